@@ -50,15 +50,15 @@ public sealed class NodeActor : UntypedActor
 
         // Use locals in the Props expressions below. Akka reads captured locals directly, but would compile the
         // expression each time if a parameter were captured too.
-        var (given, incarnation) = (ports, ports.Config.Incarnation);
-        var replica = Context.ActorOf(Props.Create(() => new ReplicaActor(given)), "replica");
+        var (actorPorts, incarnation) = (ports, ports.Config.Incarnation);
+        var replica = Context.ActorOf(Props.Create(() => new ReplicaActor(actorPorts)), "replica");
         replica.Tell(new ReplicaMessage.Subscribe(), ports.Watcher);
         Context.ActorOf(Props.Create(() => new CoordinatorActor(replica, incarnation)), "coordinator");
-        var executor = Context.ActorOf(Props.Create(() => new ExecutorActor(replica, given)), "executor");
-        Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, given)), "fencer");
+        var executor = Context.ActorOf(Props.Create(() => new ExecutorActor(replica, actorPorts)), "executor");
+        Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, actorPorts)), "fencer");
         if (ports.Watchdog is { } watchdog)
         {
-            Context.ActorOf(Props.Create(() => new WatchdogActor(replica, given, watchdog)), "watchdog");
+            Context.ActorOf(Props.Create(() => new WatchdogActor(replica, actorPorts, watchdog)), "watchdog");
         }
 
         (_replica, _executor) = (replica, executor);

@@ -45,11 +45,11 @@ internal static class ApiLimits
     /// users. Each can hold the entire cluster state.</summary>
     public const int MaxResponsesAtOnce = 16;
 
-    /// <summary>Minimum transfer rate of a body, enforced after <see cref="SlownessGrace"/>.</summary>
+    /// <summary>Minimum transfer rate of a body, enforced after <see cref="MinRateGracePeriod"/>.</summary>
     public const double MinBodyBytesPerSecond = 1024;
 
     /// <summary>How long a client may send or read more slowly than the minimum rate.</summary>
-    public static readonly TimeSpan SlownessGrace = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan MinRateGracePeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>Timeout for receiving a request's headers.</summary>
     public static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(5);

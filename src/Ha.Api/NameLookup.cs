@@ -16,11 +16,11 @@ internal static class NameLookup
     public static string? UnknownResource(Cib cib, string name)
     {
         var ids = AllResources(cib.Configuration).Select(resource => resource.Id).ToList();
-        return ids.Contains(InstanceId.ResourceOf(name), StringComparer.Ordinal) ? null : Missing("resource", name, ids);
+        return ids.Contains(InstanceId.ResourceOf(name), StringComparer.Ordinal) ? null : NotFoundMessage("resource", name, ids);
     }
 
     /// <summary>Returns the error for a name that matches neither a resource nor a node.</summary>
-    public static string UnknownResourceOrNode(Cib cib, string name) => Missing(
+    public static string UnknownResourceOrNode(Cib cib, string name) => NotFoundMessage(
         "resource or node", name,
         [
             .. AllResources(cib.Configuration).Select(resource => resource.Id),
@@ -31,11 +31,11 @@ internal static class NameLookup
     public static string? UnknownNode(Cib cib, string name)
     {
         var names = cib.Configuration.Nodes.Select(node => node.Name).ToList();
-        return names.Contains(name, StringComparer.Ordinal) ? null : Missing("node", name, names);
+        return names.Contains(name, StringComparer.Ordinal) ? null : NotFoundMessage("node", name, names);
     }
 
     /// <summary>Returns the error for an unknown name, with the closest match or a list of the known names.</summary>
-    public static string Missing(string kind, string name, IReadOnlyList<string> known)
+    public static string NotFoundMessage(string kind, string name, IReadOnlyList<string> known)
     {
         var nearest = name.Length > UserText.MaxNameLength ? null : Nearest(name, known);
         var hint = nearest is not null ? $"; did you mean {nearest}?"

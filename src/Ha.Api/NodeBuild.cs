@@ -34,13 +34,13 @@ internal static class NodeBuild
 
     /// <summary>Returns an error if a member's version is too old for this change; otherwise null. The first release of
     /// ha does not support ticket changes, and its daemon would stop on receiving one.</summary>
-    public static string? TooOld(CibChange change, Cib cib) =>
-        change is CibChange.SetTicket && OfFirstRelease(cib) is { } old
+    public static string? VersionError(CibChange change, Cib cib) =>
+        change is CibChange.SetTicket && FirstReleaseMember(cib) is { } old
             ? $"{old} runs a version that knows no tickets: upgrade it first" : null;
 
     /// <summary>Returns the name of a member that has published no version, or null if there is none. Such a member
     /// either runs the first release of ha, which never publishes one, or has only just joined.</summary>
-    public static string? OfFirstRelease(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>
+    public static string? FirstReleaseMember(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>
         node is { IsProcessUp: true, Join: "member" } && Of(node).Length == 0)?.Name;
 
     /// <summary>Returns the change that publishes this node's version. Returns null if that version is already

@@ -69,7 +69,7 @@ internal sealed class NodeClient : IDisposable
         }
         catch (HttpRequestException e)
         {
-            return (null, Unreachable(request, e));
+            return (null, ConnectionErrorOf(request, e));
         }
     }
 
@@ -88,7 +88,7 @@ internal sealed class NodeClient : IDisposable
         }
         catch (HttpRequestException e)
         {
-            return new ApiResult<T>(null, Unreachable(request, e));
+            return new ApiResult<T>(null, ConnectionErrorOf(request, e));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -106,9 +106,9 @@ internal sealed class NodeClient : IDisposable
 
     // If the connection fails after a POST was sent, the change's outcome is unknown. If it could not be established,
     // the change did not happen.
-    private ErrorReply Unreachable(HttpRequestMessage request, HttpRequestException e) =>
-        e.InnerException is UntrustedServerException stranger
-            ? new ErrorReply { Code = ExitCode.NotPermitted, Text = stranger.Message } :
+    private ErrorReply ConnectionErrorOf(HttpRequestMessage request, HttpRequestException e) =>
+        e.InnerException is UntrustedServerException untrusted
+            ? new ErrorReply { Code = ExitCode.NotPermitted, Text = untrusted.Message } :
         e.InnerException is SocketException { SocketErrorCode: SocketError.AccessDenied }
             ? new ErrorReply
             {
@@ -142,15 +142,15 @@ internal sealed class NodeClient : IDisposable
 
         try
         {
-            return JsonSerializer.Deserialize(body, ReplyJson.Default.ErrorReply) ?? Plain(status);
+            return JsonSerializer.Deserialize(body, ReplyJson.Default.ErrorReply) ?? GenericError(status);
         }
         catch (JsonException)
         {
-            return Plain(status);
+            return GenericError(status);
         }
     }
 
-    private static ErrorReply Plain(HttpStatusCode status) =>
+    private static ErrorReply GenericError(HttpStatusCode status) =>
         new() { Code = ExitCode.Failed, Text = $"the node answered {(int)status}" };
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)

@@ -35,7 +35,7 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
 
     /// <summary>True if this user may use the API: root, the daemon's own user or a member of haclient. Group
     /// membership is looked up on every call.</summary>
-    public bool MayUse(int ownUserId, IAccounts accounts) =>
+    public bool MayUseApi(int ownUserId, IAccounts accounts) =>
         UserId == 0 || UserId == ownUserId || accounts.IsInGroup(UserId, GroupId, ClientGroup);
 
     /// <summary>Returns the user name for the audit log, or "uid N" if the user has no name.</summary>

@@ -12,7 +12,7 @@ internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
     private static readonly string[] s_nodeVerbs = ["drain", "undrain", "maintenance", "fence", "confirm-off"];
 
     /// <summary>The intercepted change; null if the command failed before producing one.</summary>
-    public RequestedChange? Wanted { get; private set; }
+    public RequestedChange? Captured { get; private set; }
 
     /// <summary>True if the command line is one that can be captured, that is, one that produces exactly one
     /// change.</summary>
@@ -22,7 +22,7 @@ internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
     /// <summary>Records the command's change and options.</summary>
     public void Intercept(
         ParseResult parsed, ChangeFlags flags, IReadOnlyList<string>? named, Func<Cib, string?> check,
-        Func<string, long, CibChange> make) => Wanted = new RequestedChange(
+        Func<string, long, CibChange> make) => Captured = new RequestedChange(
             check, now => make(parsed.GetValue(flags.Reason) ?? "", now),
             named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
             parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));

@@ -42,14 +42,14 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
                 return Unreadable($"{path} is a folder; write the path of the file in it");
             }
 
-            var folder = Path.GetDirectoryName(full)!;
+            var directory = Path.GetDirectoryName(full)!;
             var parts = new List<(string, byte[])> { (Path.GetFileName(full), Bytes(full)) };
-            parts.AddRange(WithTimeout(Path.Combine(folder, DropInDirectory), DropIns)
+            parts.AddRange(WithTimeout(Path.Combine(directory, DropInDirectory), DropIns)
                 .Select(item => ($"{DropInDirectory}/{Path.GetFileName(item)}", DropIn(item))));
 
-            var files = new DirectoryHoconFiles(folder);
+            var files = new DirectoryHoconFiles(directory);
             var read = Of(parts, files, environment, agents);
-            var open = parts.Select(part => part.Item1).Where(name => IsWorldWritable(Path.Combine(folder, name)))
+            var open = parts.Select(part => part.Item1).Where(name => IsWorldWritable(Path.Combine(directory, name)))
                 .Concat(files.WorldWritable);
             IReadOnlyList<Diagnostic> all = [.. read.File!.Diagnostics, .. open.Select(WorldWritableWarning)];
             return read with { File = read.File with { Diagnostics = all } };
@@ -100,8 +100,8 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
         IsPrivate = true,
     };
 
-    private static string[] DropIns(string folder) => Directory.Exists(folder)
-        ? [.. Directory.EnumerateFiles(folder, "*.conf").Order(StringComparer.Ordinal)] : [];
+    private static string[] DropIns(string directory) => Directory.Exists(directory)
+        ? [.. Directory.EnumerateFiles(directory, "*.conf").Order(StringComparer.Ordinal)] : [];
 
     // Drop-ins must be regular files. The user did not name them explicitly, so a FIFO here is a mistake and would
     // block forever.
@@ -121,22 +121,22 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
         return ReadBounded(stream, path, HoconDocument.MaxBytes);
     }
 
-    private static T WithTimeout<T>(string path, Func<string, T> look) =>
-        StatWithTimeout.Try(path, () => look(path), out var seen) ? seen : throw new IOException($"{path} {StatWithTimeout.NoAnswer}");
+    private static T WithTimeout<T>(string path, Func<string, T> access) =>
+        StatWithTimeout.Try(path, () => access(path), out var seen) ? seen : throw new IOException($"{path} {StatWithTimeout.NoAnswer}");
 
     /// <summary>Reads a stream up to a size limit. Works for devices and pipes, whose length is not known in
     /// advance.</summary>
-    /// <exception cref="IOException">The stream is longer than <paramref name="most"/> bytes.</exception>
-    public static byte[] ReadBounded(Stream stream, string name, long most)
+    /// <exception cref="IOException">The stream is longer than <paramref name="maxBytes"/> bytes.</exception>
+    public static byte[] ReadBounded(Stream stream, string name, long maxBytes)
     {
         using var bytes = new MemoryStream();
         var buffer = new byte[81_920];
         while (stream.Read(buffer) is > 0 and var read)
         {
             bytes.Write(buffer, 0, read);
-            if (bytes.Length > most)
+            if (bytes.Length > maxBytes)
             {
-                throw new IOException($"{name} is longer than {most} bytes");
+                throw new IOException($"{name} is longer than {maxBytes} bytes");
             }
         }
 

@@ -22,7 +22,7 @@ internal static class CommandRunner
 
         if (parsed.Errors.Count > 0)
         {
-            return Refuse(parsed, args, output, error);
+            return ReportUsageErrors(parsed, args, output, error);
         }
 
         // Disable System.CommandLine's signal handler, which ends a daemon after two seconds and fails on a second
@@ -38,7 +38,7 @@ internal static class CommandRunner
     }
 
     /// <summary>Runs a client's command line inside the daemon.</summary>
-    public static async Task<int> Answer(CommandRoot root, string[] args, InProcessInvocation call)
+    public static async Task<int> RunInProcess(CommandRoot root, string[] args, InProcessInvocation call)
     {
         ParseResult parsed;
         lock (root)
@@ -48,7 +48,7 @@ internal static class CommandRunner
 
         call.ProcessTerminationTimeout = null;
         return parsed.Errors.Count > 0
-            ? Refuse(parsed, args, call.Output, call.Error)
+            ? ReportUsageErrors(parsed, args, call.Output, call.Error)
             : await parsed.InvokeAsync(call);
     }
 
@@ -57,7 +57,7 @@ internal static class CommandRunner
     public static ParseResult Parse(RootCommand root, IReadOnlyList<string> args) =>
         root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
 
-    private static int Refuse(ParseResult parsed, string[] args, TextWriter output, TextWriter error)
+    private static int ReportUsageErrors(ParseResult parsed, string[] args, TextWriter output, TextWriter error)
     {
         var lines = UsageErrors.Of(parsed);
         if (args.Contains("--json"))

@@ -121,7 +121,7 @@ internal sealed record Invocation
 
     /// <summary>Writes text to a file.</summary>
     /// <returns>False, after printing the error, if the file cannot be written.</returns>
-    public bool Write(string path, string text)
+    public bool WriteFile(string path, string text)
     {
         try
         {

@@ -89,11 +89,11 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             ? SendOutcome.Sent : SendOutcome.TryAgain;
     }
 
-    private bool Add(ViewInput input, int most)
+    private bool Add(ViewInput input, int maxQueued)
     {
         lock (_gate)
         {
-            if (_inputs.Count >= most)
+            if (_inputs.Count >= maxQueued)
             {
                 return false;
             }
@@ -107,7 +107,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
     private void Loop()
     {
-        var said = "";
+        var lastReported = "";
         while (!_isStopping)
         {
             var why = Run();
@@ -118,9 +118,9 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
                 return;
             }
 
-            if (why != said)
+            if (why != lastReported)
             {
-                said = why;
+                lastReported = why;
                 _onEvent(new LinkEvent.Lost(why));
             }
 
@@ -160,7 +160,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             _membership = new ClusterMembership(
                 member, NumbersOf(list), SendMembership,
                 members => Add(new ViewInput.MembersKnown(members), int.MaxValue));
-            return Work(member, key);
+            return ProcessInputs(member, key);
         }
         catch (SocketException e)
         {
@@ -175,7 +175,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
     }
 
-    private string Work(LinkMember member, ClusterKey key)
+    private string ProcessInputs(LinkMember member, ClusterKey key)
     {
         var state = ViewMachine.Start(member, _list.LinkNodes, Now);
         _onEvent(new LinkEvent.Connected(member, self, _list.LinkNodes, _list.Nodes.Count == 2));
@@ -253,12 +253,12 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
                         ? encoded : (send.Message, EngineCodec.Encode(send.Message));
                     _mesh!.Send(send.To, send.Message, encoded.Bytes);
                     break;
-                case ViewEffect.ProbeHost ask:
-                    _mesh!.ProbeHost(ask.Node);
+                case ViewEffect.ProbeHost probe:
+                    _mesh!.ProbeHost(probe.Node);
                     break;
-                case ViewEffect.Publish tell:
-                    _onEvent(tell.Event);
-                    if (tell.Event is LinkEvent.RingChanged)
+                case ViewEffect.Publish publish:
+                    _onEvent(publish.Event);
+                    if (publish.Event is LinkEvent.RingChanged)
                     {
                         OnView(Describe(next.View!));
                     }
@@ -277,8 +277,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private bool SendMembership(LinkMember? to, EngineMessage message)
     {
         var bytes = EngineCodec.Encode(message);
-        return to is { } program
-            ? _mesh!.Send(program.NodeId, message, bytes)
+        return to is { } daemon
+            ? _mesh!.Send(daemon.NodeId, message, bytes)
             : _list.Nodes.Select(node => _mesh!.Send(node.Id, message, bytes)).ToList().Contains(true);
     }
 
@@ -385,10 +385,10 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         public void OnHostAnswered(uint node, bool isEmpty) =>
             link.Add(new ViewInput.HostAnswered(node, isEmpty), int.MaxValue);
 
-        public void OnPeerExited(LinkMember program)
+        public void OnPeerExited(LinkMember daemon)
         {
-            link._membership?.OnPeerExited(program);
-            link.Add(new ViewInput.DaemonExited(program), int.MaxValue);
+            link._membership?.OnPeerExited(daemon);
+            link.Add(new ViewInput.DaemonExited(daemon), int.MaxValue);
         }
 
         public void OnWarning(string text) => link.OnWarning(text);

@@ -7,7 +7,7 @@ namespace Ha.Engine;
 public static class NodeListChecks
 {
     private static readonly TimeSpan s_shortestHeartbeat = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan s_longestSilence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_maxLostAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the first error in a node list, or an empty string if it is valid.</summary>
     public static string FirstError(NodeList list)
@@ -20,7 +20,7 @@ public static class NodeListChecks
             _ when nodes.Count > NodeList.MaxNodes => $"{nodes.Count} nodes; {NodeList.MaxNodes} at most are taken",
             { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is none: write one from 1 to {ushort.MaxValue}",
             _ when list.Heartbeat < s_shortestHeartbeat => "heartbeat is shorter than 50ms: a busy host would count as lost",
-            _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_longestSilence =>
+            _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_maxLostAfter =>
                 "lost-after must be three heartbeats at least, and a minute at most",
             _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"'{name}' is there twice",
             _ when FirstDuplicate(nodes.Select(node => $"{node.Id}")) is { } id => $"two nodes have the id {id}",

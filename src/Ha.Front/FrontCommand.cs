@@ -15,7 +15,7 @@ internal static class FrontCommand
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs the command and returns its exit status.</summary>
-    public static int Run(string[] words)
+    public static int Run(string[] args)
     {
         var name = FullProgram.CalledAs();
         if (name is not ("ha" or "ha-front"))
@@ -23,22 +23,22 @@ internal static class FrontCommand
             // CIB_file names a file of the caller, which the daemon must not access on the caller's behalf.
             if (Environment.GetEnvironmentVariable("CIB_file") is { Length: > 0 })
             {
-                return FullProgram.Exec(name, words);
+                return FullProgram.Exec(name, args);
             }
 
             var resource = Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE") ?? "";
-            return Forward(name, "/v1/tool", [name, resource, .. words], words, s_toolTimeout);
+            return Forward(name, "/v1/tool", [name, resource, .. args], args, s_toolTimeout);
         }
 
         // With HA_SOCKET set (a custom socket or a per-user daemon), run the full program, which verifies who is
         // listening on the socket.
-        return words is ["status" or "why" or "events", ..] or [['[', ..], _]
+        return args is ["status" or "why" or "events", ..] or [['[', ..], _]
             && Environment.GetEnvironmentVariable("HA_SOCKET") is null or ""
-            ? Forward("ha", "/v1/command", [MayColor() ? "color" : "", .. words], words, s_timeout)
-            : FullProgram.Exec("ha", words);
+            ? Forward("ha", "/v1/command", [CanUseColor() ? "color" : "", .. args], args, s_timeout)
+            : FullProgram.Exec("ha", args);
     }
 
-    private static int Forward(string name, string path, string[] body, string[] words, TimeSpan timeout)
+    private static int Forward(string name, string path, string[] body, string[] args, TimeSpan timeout)
     {
         var socket = Environment.GetEnvironmentVariable("HA_SOCKET") is { Length: > 0 } given ? given : DefaultSocket;
         var answer = NodeCall.Post(socket, path, string.Join('\0', body), timeout, out var isLate);
@@ -55,7 +55,7 @@ internal static class FrontCommand
             || !int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var length)
             || length > answer.Length - end - 1)
         {
-            return FullProgram.Exec(name, words);
+            return FullProgram.Exec(name, args);
         }
 
         Write(Console.OpenStandardOutput(), answer.Slice(end + 1, length));
@@ -75,7 +75,7 @@ internal static class FrontCommand
         }
     }
 
-    private static bool MayColor() => !Console.IsOutputRedirected
+    private static bool CanUseColor() => !Console.IsOutputRedirected
         && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"))
         && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb");
 }

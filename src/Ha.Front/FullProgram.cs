@@ -21,21 +21,21 @@ internal static partial class FullProgram
 
     /// <summary>Replaces this process with the full program, passing the same name and arguments.</summary>
     /// <returns>Returns only if execv fails, with exit status 127.</returns>
-    public static int Exec(string name, string[] words)
+    public static int Exec(string name, string[] args)
     {
         var path = Path.Combine(Path.GetDirectoryName(Environment.ProcessPath) ?? "/", "ha");
 
         // Reset SIGPIPE to its default. The .NET runtime ignores the signal, and an ignored signal stays ignored across
         // exec.
         _ = Signal(BrokenPipe, 0);
-        _ = Execute(path, [name, .. words, null]);
+        _ = Execute(path, [name, .. args, null]);
         var reason = Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
         Console.Error.WriteLine($"{name}: {path} cannot be started: {reason}");
         return CannotStart;
     }
 
     [LibraryImport("libc", EntryPoint = "execv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Execute(string path, string?[] words);
+    private static partial int Execute(string path, string?[] args);
 
     [LibraryImport("libc", EntryPoint = "signal")]
     private static partial nint Signal(int number, nint handler);

@@ -15,7 +15,7 @@ internal static class BackfilledItems
     /// <exception cref="DbException">The database cannot be written right now.</exception>
     public static void Write(HistoryDatabase database, string stream, IReadOnlyList<HistoryItem> items, long limit)
     {
-        var oldest = HistoryReader.OldestOfFull(database, stream, limit);
+        var oldest = HistoryReader.OldestNumberIfAtLimit(database, stream, limit);
         using var connection = database.Open(toWrite: true)!;
         using var command = connection.CreateCommand();
         command.CommandText =

@@ -17,7 +17,7 @@ public sealed class HistoryExchange : IDisposable
     private const int MaxTextLength = 64 * 1024;
 
     private readonly HistoryStore _history;
-    private readonly ExchangePace _pace;
+    private readonly BackfillTiming _pace;
     private readonly Func<HistoryPeers> _peers;
     private readonly Action<string, byte[]> _post;
 
@@ -26,7 +26,7 @@ public sealed class HistoryExchange : IDisposable
     private readonly ConcurrentDictionary<string, HistorySyncMessage.Question> _questions = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _asked = new(0);
 
-    private readonly HashSet<string> _silent = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _unresponsivePeers = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _wake = new(1);
     private readonly CancellationTokenSource _stopping = new();
 
@@ -39,12 +39,12 @@ public sealed class HistoryExchange : IDisposable
     /// <param name="peers">Returns the nodes that can be asked.</param>
     /// <param name="post">Sends a direct message to a node, with no delivery guarantee.</param>
     public HistoryExchange(
-        HistoryStore history, ExchangePace pace, Func<HistoryPeers> peers, Action<string, byte[]> post)
+        HistoryStore history, BackfillTiming pace, Func<HistoryPeers> peers, Action<string, byte[]> post)
     {
         (_history, _pace, _peers, _post) = (history, pace, peers, post);
         history.GapFound = Wake;
-        _ = Task.Run(() => Until(Ask));
-        _ = Task.Run(() => Until(Answer));
+        _ = Task.Run(() => RunUntilStopped(BackfillLoop));
+        _ = Task.Run(() => RunUntilStopped(ServeRequests));
     }
 
     /// <summary>Schedules a backfill attempt, for example after a node joined or a new gap was found. Does not
@@ -58,9 +58,9 @@ public sealed class HistoryExchange : IDisposable
     }
 
     /// <summary>Handles a direct message from another node. Does not block.</summary>
-    public void OnMessage(string from, ReadOnlyMemory<byte> letter)
+    public void OnMessage(string from, ReadOnlyMemory<byte> message)
     {
-        switch (HistorySyncCodec.Decode(letter))
+        switch (HistorySyncCodec.Decode(message))
         {
             case HistorySyncMessage.Question asked:
                 _questions[from] = asked;
@@ -68,7 +68,7 @@ public sealed class HistoryExchange : IDisposable
                 break;
             case HistorySyncMessage.Answer answer when Volatile.Read(ref _expected) is { } expected
                 && expected.From == from && expected.Asked == answer.Asked:
-                expected.Came.TrySetResult(answer);
+                expected.Response.TrySetResult(answer);
                 break;
         }
     }
@@ -79,7 +79,7 @@ public sealed class HistoryExchange : IDisposable
         _stopping.Cancel();
     }
 
-    private async Task Until(Func<CancellationToken, Task> work)
+    private async Task RunUntilStopped(Func<CancellationToken, Task> work)
     {
         try
         {
@@ -91,7 +91,7 @@ public sealed class HistoryExchange : IDisposable
         }
     }
 
-    private async Task Ask(CancellationToken over)
+    private async Task BackfillLoop(CancellationToken cancel)
     {
         while (true)
         {
@@ -102,7 +102,7 @@ public sealed class HistoryExchange : IDisposable
             {
                 while (Next() is var (gap, node))
                 {
-                    await Ask(gap, node, over);
+                    await BackfillGap(gap, node, cancel);
                 }
 
                 isOpen = _history.Gaps.All.Count > 0;
@@ -112,10 +112,10 @@ public sealed class HistoryExchange : IDisposable
                 // HistoryStore reports disk failures.
             }
 
-            await _wake.WaitAsync(isOpen ? _pace.RetryInterval : Timeout.InfiniteTimeSpan, over);
+            await _wake.WaitAsync(isOpen ? _pace.RetryInterval : Timeout.InfiniteTimeSpan, cancel);
             // Wait first, so that the backfill does not compete with a failover.
-            await Task.Delay(_pace.SettleDelay, TimeProvider.System, over);
-            _silent.Clear();
+            await Task.Delay(_pace.SettleDelay, TimeProvider.System, cancel);
+            _unresponsivePeers.Clear();
         }
     }
 
@@ -129,7 +129,8 @@ public sealed class HistoryExchange : IDisposable
             {
                 _history.Gaps.Close(gap);
             }
-            else if (peers.Present.Except(gap.Told).FirstOrDefault(node => !_silent.Contains(node)) is { } node)
+            else if (peers.Present.Except(gap.Told).FirstOrDefault(
+                node => !_unresponsivePeers.Contains(node)) is { } node)
             {
                 return (gap, node);
             }
@@ -138,14 +139,14 @@ public sealed class HistoryExchange : IDisposable
         return null;
     }
 
-    private async Task Ask(HistoryGap gap, string node, CancellationToken over)
+    private async Task BackfillGap(HistoryGap gap, string node, CancellationToken cancel)
     {
         var (below, left) = (gap.Below, _history.LimitOf(gap.Stream));
         while (true)
         {
-            if (await Ask(gap, below, node, over) is not { } answer || answer.From >= below)
+            if (await RequestPage(gap, below, node, cancel) is not { } answer || answer.From >= below)
             {
-                _silent.Add(node);
+                _unresponsivePeers.Add(node);
                 return;
             }
 
@@ -166,11 +167,12 @@ public sealed class HistoryExchange : IDisposable
                 return;
             }
 
-            await Task.Delay(_pace.PageDelay, TimeProvider.System, over);
+            await Task.Delay(_pace.PageDelay, TimeProvider.System, cancel);
         }
     }
 
-    private async Task<HistorySyncMessage.Answer?> Ask(HistoryGap gap, long below, string node, CancellationToken over)
+    private async Task<HistorySyncMessage.Answer?> RequestPage(
+        HistoryGap gap, long below, string node, CancellationToken cancel)
     {
         var expected = new Expected(node, new HistorySyncMessage.Question(_asker, gap.Stream, gap.Above, below));
         Volatile.Write(ref _expected, expected);
@@ -180,7 +182,7 @@ public sealed class HistoryExchange : IDisposable
             _post(node, question);
             try
             {
-                return await expected.Came.Task.WaitAsync(_pace.AnswerTimeout, TimeProvider.System, over);
+                return await expected.Response.Task.WaitAsync(_pace.AnswerTimeout, TimeProvider.System, cancel);
             }
             catch (TimeoutException)
             {
@@ -191,15 +193,15 @@ public sealed class HistoryExchange : IDisposable
         return null;
     }
 
-    private async Task Answer(CancellationToken over)
+    private async Task ServeRequests(CancellationToken cancel)
     {
         while (true)
         {
-            await _asked.WaitAsync(over);
+            await _asked.WaitAsync(cancel);
             foreach (var from in _questions.Keys)
             {
                 if (_questions.TryRemove(from, out var asked)
-                    && await AnswerTo(asked, over) is { } answer)
+                    && await AnswerTo(asked, cancel) is { } answer)
                 {
                     _post(from, HistorySyncCodec.Encode(answer));
                 }
@@ -208,14 +210,14 @@ public sealed class HistoryExchange : IDisposable
     }
 
     // If the history cannot be read right now, send no answer. The requester times out and asks another node.
-    private async Task<HistorySyncMessage.Answer?> AnswerTo(HistorySyncMessage.Question asked, CancellationToken over)
+    private async Task<HistorySyncMessage.Answer?> AnswerTo(HistorySyncMessage.Question asked, CancellationToken cancel)
     {
         var query = new HistoryQuery
         {
             Above = asked.Above, Below = asked.Below, Max = MaxItems, IsWanted = IsShared,
         };
-        return _history.IsReady && await _history.Read(asked.Stream, query, over)
-            is { Trouble: "" } found ? AnswerTo(asked, found.Items) : null;
+        return _history.IsReady && await _history.Read(asked.Stream, query, cancel)
+            is { Error: "" } found ? AnswerTo(asked, found.Items) : null;
     }
 
     private HistorySyncMessage.Answer? AnswerTo(HistorySyncMessage.Question asked, IReadOnlyList<HistoryItem> items)
@@ -242,17 +244,17 @@ public sealed class HistoryExchange : IDisposable
     }
 
     // Events about this node's own history storage are local and are not shared.
-    private static bool IsShared(HistoryItem item) => item is not PastEvent { Kind: PastEvent.OfHistory };
+    private static bool IsShared(HistoryItem item) => item is not PastEvent { Kind: PastEvent.HistoryKind };
 
     private sealed record Expected(string From, HistorySyncMessage.Question Asked)
     {
-        public TaskCompletionSource<HistorySyncMessage.Answer> Came { get; } =
+        public TaskCompletionSource<HistorySyncMessage.Answer> Response { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }
 
 /// <summary>The delays and timeouts of the history backfill between nodes.</summary>
-public sealed record ExchangePace
+public sealed record BackfillTiming
 {
     /// <summary>The delay between a trigger, such as a membership change or a new gap, and the first backfill request.
     /// It keeps the backfill from competing with a failover.</summary>

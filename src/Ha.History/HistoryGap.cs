@@ -69,8 +69,8 @@ internal sealed class HistoryGaps(string database)
             var next = change(_all ??= Read());
             while (next.Count > MaxGaps)
             {
-                var most = next.GroupBy(gap => gap.Stream).MaxBy(group => group.Count())!.ToList();
-                var (first, second) = (most[0], most[1]);
+                var streamGaps = next.GroupBy(gap => gap.Stream).MaxBy(group => group.Count())!.ToList();
+                var (first, second) = (streamGaps[0], streamGaps[1]);
                 next.Remove(second);
                 next[next.IndexOf(first)] = new HistoryGap(
                     first.Stream, Math.Min(first.Above, second.Above), Math.Max(first.Below, second.Below), []);

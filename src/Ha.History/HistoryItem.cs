@@ -21,7 +21,7 @@ public sealed record PastEvent : HistoryItem
 {
     /// <summary>The <see cref="Kind"/> of the events that report on the history storage itself. They stay on this node
     /// and are not sent to peers.</summary>
-    public const string OfHistory = "history";
+    public const string HistoryKind = "history";
 
     /// <summary>The event category: config, plan, op, fence, member and so on.</summary>
     public string Kind { get; init; } = "";

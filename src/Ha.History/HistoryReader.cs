@@ -30,23 +30,24 @@ internal static class HistoryReader
 
     /// <summary>Returns the matching items of a history stream, oldest first.</summary>
     /// <param name="database">The database; null to search only the items passed in.</param>
-    /// <param name="waiting">This node's items that are still in the spool file. Read the spool before calling this
+    /// <param name="spooled">This node's items that are still in the spool file. Read the spool before calling this
     /// method, so that an item being moved into the database is not missed.</param>
-    /// <param name="told">The items from other nodes that are still in the spool file, in any order.</param>
+    /// <param name="backfilled">The items from other nodes that are still in the spool file, in any order.</param>
     /// <param name="stream">The stream's name.</param>
     /// <param name="query">The filter.</param>
     /// <param name="cancel">Cancels the search.</param>
     /// <exception cref="DbException">The database cannot be read.</exception>
     public static IReadOnlyList<HistoryItem> Read(
-        HistoryDatabase? database, IReadOnlyList<HistoryItem> waiting, IReadOnlyList<HistoryItem> told, string stream,
+        HistoryDatabase? database, IReadOnlyList<HistoryItem> spooled, IReadOnlyList<HistoryItem> backfilled,
+        string stream,
         HistoryQuery query, CancellationToken cancel)
     {
         var found = new Stack<HistoryItem>();
         var (last, beyond) = (long.MaxValue, 0);
         using var connection = database?.Open();
-        var own = waiting.Reverse().Concat(KeptBelow(database, connection, stream, query.Below));
+        var own = spooled.Reverse().Concat(KeptBelow(database, connection, stream, query.Below));
         var others = Merge(
-            told.OrderByDescending(item => item.Number), Rows(database, connection, "told", BackfilledQuery, stream, query.Below));
+            backfilled.OrderByDescending(item => item.Number), Rows(database, connection, "told", BackfilledQuery, stream, query.Below));
         foreach (var item in Merge(own, others))
         {
             cancel.ThrowIfCancellationRequested();
@@ -75,12 +76,12 @@ internal static class HistoryReader
     /// <summary>Returns the highest item number that this node recorded itself, ignoring items fetched from other
     /// nodes. Returns 0 if there is none or the database is corrupt; the next write detects the corruption and starts a
     /// new database.</summary>
-    public static long LastNumber(HistoryDatabase database, IReadOnlyList<HistoryItem> waiting, string stream)
+    public static long LastNumber(HistoryDatabase database, IReadOnlyList<HistoryItem> spooled, string stream)
     {
         try
         {
-            using var connection = waiting.Count > 0 ? null : database.Open();
-            return waiting.Reverse().Concat(Rows(database, connection, "journal", JournalQuery, stream, long.MaxValue, 1))
+            using var connection = spooled.Count > 0 ? null : database.Open();
+            return spooled.Reverse().Concat(Rows(database, connection, "journal", JournalQuery, stream, long.MaxValue, 1))
                 .FirstOrDefault()?.Number ?? 0;
         }
         catch (DbException e) when (database.IsCorruption(e))
@@ -91,7 +92,7 @@ internal static class HistoryReader
 
     /// <summary>Returns the number of the oldest item in a history stream if the stream has reached its retention
     /// limit; otherwise 0.</summary>
-    public static long OldestOfFull(HistoryDatabase database, string stream, long limit)
+    public static long OldestNumberIfAtLimit(HistoryDatabase database, string stream, long limit)
     {
         using var connection = database.Open();
         if (connection is null || !database.HasTable(connection, "journal"))
@@ -168,7 +169,7 @@ internal static class HistoryReader
     // Runs a paged query that selects a sort key, a format and an encoded item, in descending key order.
     private static IEnumerable<HistoryItem> Rows(
         HistoryDatabase? database, DbConnection? connection, string table, string text, string stream, long below,
-        int most = int.MaxValue)
+        int maxRows = int.MaxValue)
     {
         if (database is null || connection is null || !database.HasTable(connection, table))
         {
@@ -177,7 +178,7 @@ internal static class HistoryReader
 
         using var command = connection.CreateCommand();
         command.CommandText = text;
-        command.With("@stream", database.IdOf(stream)).With("@rows", Math.Min(most, PageSize));
+        command.With("@stream", database.IdOf(stream)).With("@rows", Math.Min(maxRows, PageSize));
         var page = new List<HistoryItem>();
         for (var isMore = true; isMore;)
         {
@@ -204,7 +205,7 @@ internal static class HistoryReader
 
             // A query with a row limit normally ends after one page. It continues if no row of the page could be
             // decoded, as with rows written by a newer version.
-            isMore = rows == Math.Min(most, PageSize) && (most == int.MaxValue || page.Count == 0);
+            isMore = rows == Math.Min(maxRows, PageSize) && (maxRows == int.MaxValue || page.Count == 0);
         }
     }
 }

@@ -20,16 +20,16 @@ internal sealed class HistorySpool(string database)
     public static string BackfillStreamOf(string stream) => $"told/{stream}";
 
     /// <summary>The path of the spool file to which new items are appended.</summary>
-    private string New => database + ".new";
+    private string AppendPath => database + ".new";
 
     /// <summary>The path of the spool file whose items are being flushed to the database.</summary>
-    public string Taken => database + ".taken";
+    public string FlushPath => database + ".taken";
 
     /// <summary>True if the spool is large enough to need an immediate flush.</summary>
-    public bool IsLarge => new FileInfo(New) is { Exists: true, Length: > MaxBytes / 8 };
+    public bool IsLarge => new FileInfo(AppendPath) is { Exists: true, Length: > MaxBytes / 8 };
 
     /// <summary>True if no items are waiting to be flushed.</summary>
-    public bool IsEmpty => !File.Exists(New) && !File.Exists(Taken);
+    public bool IsEmpty => !File.Exists(AppendPath) && !File.Exists(FlushPath);
 
     /// <summary>Appends items without fsync, so that the history does not compete for the disk with the replicated
     /// log.</summary>
@@ -44,10 +44,10 @@ internal sealed class HistorySpool(string database)
             bytes.WriteByte((byte)'\n');
         }
 
-        Directory.CreateDirectory(Path.GetDirectoryName(New) ?? "/");
+        Directory.CreateDirectory(Path.GetDirectoryName(AppendPath) ?? "/");
         lock (_gate)
         {
-            using var file = new FileStream(New, new FileStreamOptions
+            using var file = new FileStream(AppendPath, new FileStreamOptions
             {
                 Mode = FileMode.OpenOrCreate,
                 Access = FileAccess.ReadWrite,
@@ -58,7 +58,7 @@ internal sealed class HistorySpool(string database)
             var length = file.Length;
             if (length + bytes.Length > MaxBytes)
             {
-                throw new IOException($"{New} has reached {MaxBytes / 1024 / 1024} MB");
+                throw new IOException($"{AppendPath} has reached {MaxBytes / 1024 / 1024} MB");
             }
 
             try
@@ -75,25 +75,25 @@ internal sealed class HistorySpool(string database)
         }
     }
 
-    /// <summary>Renames the file of new items to <see cref="Taken"/> for flushing, unless the file of an earlier flush
-    /// is still there.</summary>
-    public void Take()
+    /// <summary>Renames the file of new items to <see cref="FlushPath"/> for flushing, unless the file of an earlier
+    /// flush is still there.</summary>
+    public void BeginFlush()
     {
         lock (_gate)
         {
-            if (!File.Exists(Taken) && File.Exists(New))
+            if (!File.Exists(FlushPath) && File.Exists(AppendPath))
             {
-                File.Move(New, Taken);
+                File.Move(AppendPath, FlushPath);
             }
         }
     }
 
-    /// <summary>Deletes <see cref="Taken"/> after a successful flush.</summary>
-    public void Drop()
+    /// <summary>Deletes <see cref="FlushPath"/> after a successful flush.</summary>
+    public void CompleteFlush()
     {
         lock (_gate)
         {
-            File.Delete(Taken);
+            File.Delete(FlushPath);
         }
     }
 
@@ -102,8 +102,8 @@ internal sealed class HistorySpool(string database)
     {
         lock (_gate)
         {
-            File.Delete(Taken);
-            File.Delete(New);
+            File.Delete(FlushPath);
+            File.Delete(AppendPath);
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class HistorySpool(string database)
     {
         lock (_gate)
         {
-            return [.. Read(Taken, stream), .. Read(New, stream)];
+            return [.. Read(FlushPath, stream), .. Read(AppendPath, stream)];
         }
     }
 

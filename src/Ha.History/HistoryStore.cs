@@ -14,7 +14,7 @@ public sealed class HistoryStore : IDisposable
     private readonly Action<HistoryStatusMessage> _report;
     private readonly HistorySpool _spool;
     private readonly HistoryGaps _gaps;
-    private readonly HistoryMarks _marks;
+    private readonly LastNumberCache _marks;
     private readonly Dictionary<string, long> _last = new(StringComparer.Ordinal);
     private readonly AutoResetEvent _wake = new(false);
     private readonly Thread _thread;
@@ -25,16 +25,16 @@ public sealed class HistoryStore : IDisposable
     /// <summary>Starts the background thread.</summary>
     /// <param name="settings">The storage location and the intervals.</param>
     /// <param name="streams">The history streams to persist.</param>
-    /// <param name="keep">Runs <see cref="HistoryWriter"/> in a separate process and waits for its result. Its token
-    /// cancels the wait when the daemon shuts down.</param>
-    /// <param name="tell">Receives storage failure and recovery messages. Called on the background thread.</param>
+    /// <param name="runWriter">Runs <see cref="HistoryWriter"/> in a separate process and waits for its result. Its
+    /// token cancels the wait when the daemon shuts down.</param>
+    /// <param name="report">Receives storage failure and recovery messages. Called on the background thread.</param>
     public HistoryStore(
         HistorySettings settings, IReadOnlyList<HistoryStream> streams,
-        Func<HistoryWriteJob, CancellationToken, HistoryWriteResult> keep, Action<HistoryStatusMessage> tell)
+        Func<HistoryWriteJob, CancellationToken, HistoryWriteResult> runWriter, Action<HistoryStatusMessage> report)
     {
-        (_settings, _streams, _runWriter, _report) = (settings, streams, keep, tell);
+        (_settings, _streams, _runWriter, _report) = (settings, streams, runWriter, report);
         (_spool, _gaps) = (new HistorySpool(settings.Path), new HistoryGaps(settings.Path));
-        _marks = new HistoryMarks(settings.Server is null ? null : settings.Path);
+        _marks = new LastNumberCache(settings.Server is null ? null : settings.Path);
         _thread = new Thread(Work) { Name = "history", IsBackground = true };
         _thread.Start();
     }
@@ -58,26 +58,26 @@ public sealed class HistoryStore : IDisposable
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(_settings.AnswerTimeout);
-        var trouble = "";
-        IReadOnlyList<HistoryItem> waiting = [], told = [];
+        var error = "";
+        IReadOnlyList<HistoryItem> spooled = [], backfilled = [];
         try
         {
-            (waiting, told) = (_spool.Read(stream), _spool.Read(HistorySpool.BackfillStreamOf(stream)));
+            (spooled, backfilled) = (_spool.Read(stream), _spool.Read(HistorySpool.BackfillStreamOf(stream)));
             var found = await Task.Factory.StartNew(
-                () => HistoryReader.Read(Database(), waiting, told, stream, query, limit.Token), limit.Token,
+                () => HistoryReader.Read(Database(), spooled, backfilled, stream, query, limit.Token), limit.Token,
                 TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(limit.Token);
             return new HistoryAnswer(found, "");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            trouble = $"{Location} is not read within {_settings.AnswerTimeout.TotalSeconds:0} s";
+            error = $"{Location} is not read within {_settings.AnswerTimeout.TotalSeconds:0} s";
         }
         catch (Exception e) when (HistoryErrors.IsRetryable(e))
         {
-            trouble = $"{Location}: {e.Message}";
+            error = $"{Location}: {e.Message}";
         }
 
-        return new HistoryAnswer(HistoryReader.Read(null, waiting, told, stream, query, cancel), trouble);
+        return new HistoryAnswer(HistoryReader.Read(null, spooled, backfilled, stream, query, cancel), error);
     }
 
     /// <summary>Returns the number of items that are retained for a stream.</summary>
@@ -109,20 +109,20 @@ public sealed class HistoryStore : IDisposable
             WaitHandle.WaitAny([_stopping.Token.WaitHandle, _wake], TimeToWait());
             // Wait briefly, so that a burst of related items is written in one batch.
             _stopping.Token.WaitHandle.WaitOne(_settings.WriteDelay);
-            var trouble = Try(SpoolNewItems);
-            if (trouble.Length > 0)
+            var error = Try(SpoolNewItems);
+            if (error.Length > 0)
             {
                 _triedAt = TimeProvider.System.GetTimestamp();
             }
             else if (!_spool.IsEmpty && !_stopping.IsCancellationRequested)
             {
-                trouble = TimeUntilFlush() <= TimeSpan.Zero || (_error.Length == 0 && _spool.IsLarge) ? Try(
+                error = TimeUntilFlush() <= TimeSpan.Zero || (_error.Length == 0 && _spool.IsLarge) ? Try(
                     FlushToDatabase) : _error;
             }
 
             if (!_stopping.IsCancellationRequested)
             {
-                ReportStatus(trouble);
+                ReportStatus(error);
             }
         }
     }
@@ -154,8 +154,8 @@ public sealed class HistoryStore : IDisposable
             if (!_last.TryGetValue(stream.Name, out var last))
             {
                 var waiting = _spool.Read(stream.Name);
-                last = waiting.Count == 0 && _marks.Find(stream.Name) is { } mark
-                    ? mark : HistoryReader.LastNumber(Database(), waiting, stream.Name);
+                last = waiting.Count == 0 && _marks.Find(stream.Name) is { } cachedLast
+                    ? cachedLast : HistoryReader.LastNumber(Database(), waiting, stream.Name);
             }
 
             if (last > stream.Newest())
@@ -180,32 +180,32 @@ public sealed class HistoryStore : IDisposable
 
     private string FlushToDatabase()
     {
-        _spool.Take();
+        _spool.BeginFlush();
         var limits = _streams.ToDictionary(stream => stream.Name, stream => stream.Limit);
-        var order = new HistoryWriteJob(_settings.Path, _spool.Taken, limits)
+        var job = new HistoryWriteJob(_settings.Path, _spool.FlushPath, limits)
         {
             Server = _settings.Server,
             Password = _settings.Server is null ? "" : Password(),
         };
-        var result = _runWriter(order, _stopping.Token);
+        var result = _runWriter(job, _stopping.Token);
         _triedAt = TimeProvider.System.GetTimestamp();
         if (result.Note.Length > 0)
         {
             // The writer found a corrupt database and started a new one, so record all earlier items as a gap.
             AddGaps(_streams.Select(stream => new HistoryGap(
-                stream.Name, 0, HistorySpool.Read(_spool.Taken, stream.Name).FirstOrDefault()?.Number
+                stream.Name, 0, HistorySpool.Read(_spool.FlushPath, stream.Name).FirstOrDefault()?.Number
                     ?? _last.GetValueOrDefault(stream.Name) + 1, [])));
         }
 
         if (result.Trouble.Length == 0)
         {
             _marks.Set(_last);
-            _spool.Drop();
+            _spool.CompleteFlush();
         }
 
         if (result.Note.Length > 0)
         {
-            _report(new HistoryStatusMessage(IsTrouble: false, result.Note));
+            _report(new HistoryStatusMessage(IsError: false, result.Note));
         }
 
         return result.Trouble;
@@ -241,20 +241,20 @@ public sealed class HistoryStore : IDisposable
         _last.Clear();
         _marks.Set(_last);
         var place = Database().SetAside([.. _streams.Select(stream => stream.Name)]);
-        _report(new HistoryStatusMessage(IsTrouble: false, $"the history of an earlier cluster is kept as {place}; a new one begins"));
+        _report(new HistoryStatusMessage(IsError: false, $"the history of an earlier cluster is kept as {place}; a new one begins"));
     }
 
-    private void ReportStatus(string trouble)
+    private void ReportStatus(string error)
     {
         var before = _error;
-        _error = trouble;
-        if (trouble.Length > 0 && before.Length == 0)
+        _error = error;
+        if (error.Length > 0 && before.Length == 0)
         {
-            _report(new HistoryStatusMessage(IsTrouble: true, $"the history cannot be written: {trouble}; it is tried again until it can"));
+            _report(new HistoryStatusMessage(IsError: true, $"the history cannot be written: {error}; it is tried again until it can"));
         }
-        else if (trouble.Length == 0 && before.Length > 0)
+        else if (error.Length == 0 && before.Length > 0)
         {
-            _report(new HistoryStatusMessage(IsTrouble: false, "the history can be written again"));
+            _report(new HistoryStatusMessage(IsError: false, "the history can be written again"));
         }
     }
 }

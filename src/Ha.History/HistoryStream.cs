@@ -41,11 +41,11 @@ public sealed record HistoryQuery
 
 /// <summary>The result of a history query.</summary>
 /// <param name="Items">The matching items, oldest first.</param>
-/// <param name="Trouble">The error that may have made the result incomplete; empty if it is complete.</param>
-public sealed record HistoryAnswer(IReadOnlyList<HistoryItem> Items, string Trouble);
+/// <param name="Error">The error that may have made the result incomplete; empty if it is complete.</param>
+public sealed record HistoryAnswer(IReadOnlyList<HistoryItem> Items, string Error);
 
 /// <summary>A status message about the history storage itself.</summary>
-/// <param name="IsTrouble">True if the history cannot be written; false for a recovery or an informational
+/// <param name="IsError">True if the history cannot be written; false for a recovery or an informational
 /// message.</param>
 /// <param name="Text">The one-sentence message.</param>
-public sealed record HistoryStatusMessage(bool IsTrouble, string Text);
+public sealed record HistoryStatusMessage(bool IsError, string Text);

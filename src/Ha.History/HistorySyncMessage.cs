@@ -39,21 +39,21 @@ internal static class HistorySyncCodec
     /// <summary>The maximum decompressed size of a message, which guards against decompression bombs.</summary>
     private const int MaxBytes = 4 * 1024 * 1024;
 
-    public static byte[] Encode(HistorySyncMessage letter)
+    public static byte[] Encode(HistorySyncMessage message)
     {
-        var sheet = letter switch
+        var payload = message switch
         {
             HistorySyncMessage.Question ask => new HistorySyncPayload(
                 ask.Asker, ask.Stream, ask.Above, ask.Below, 0, false, null),
             HistorySyncMessage.Answer { Asked: var ask } answer => new HistorySyncPayload(
                 ask.Asker, ask.Stream, ask.Above, ask.Below, answer.From, answer.IsWhole,
                 [.. answer.Items.Select(LineOf)]),
-            _ => throw new InvalidOperationException($"no bytes for {letter.GetType().Name}"),
+            _ => throw new InvalidOperationException($"no bytes for {message.GetType().Name}"),
         };
         using var bytes = new MemoryStream();
         using (var packed = new BrotliStream(bytes, CompressionLevel.Fastest))
         {
-            JsonSerializer.Serialize(packed, sheet, ItemJson.Stored.HistorySyncPayload);
+            JsonSerializer.Serialize(packed, payload, ItemJson.Stored.HistorySyncPayload);
         }
 
         return bytes.ToArray();
@@ -87,17 +87,17 @@ internal static class HistorySyncCodec
         }
     }
 
-    private static HistorySyncMessage? Read(HistorySyncPayload? sheet)
+    private static HistorySyncMessage? Read(HistorySyncPayload? payload)
     {
-        if (sheet is not { Stream: { } stream })
+        if (payload is not { Stream: { } stream })
         {
             return null;
         }
 
-        var asked = new HistorySyncMessage.Question(sheet.Asker, stream, sheet.Above, sheet.Below);
-        return sheet.Lines is { } lines
+        var asked = new HistorySyncMessage.Question(payload.Asker, stream, payload.Above, payload.Below);
+        return payload.Lines is { } lines
             ? new HistorySyncMessage.Answer(
-                asked, sheet.From, sheet.IsWhole, [.. lines.Select(ItemOf).OfType<HistoryItem>()])
+                asked, payload.From, payload.IsWhole, [.. lines.Select(ItemOf).OfType<HistoryItem>()])
             : asked;
     }
 

@@ -8,31 +8,31 @@ public static class HistoryWriter
 {
     /// <summary>Performs one flush. It is idempotent: a repeat after an interruption adds only the missing
     /// items.</summary>
-    public static HistoryWriteResult Run(HistoryWriteJob order)
+    public static HistoryWriteResult Run(HistoryWriteJob job)
     {
         try
         {
             // Take an exclusive lock, because a writer from before a daemon restart may still be running.
-            using var one = new FileStream(order.Path + ".lock", new FileStreamOptions
+            using var one = new FileStream(job.Path + ".lock", new FileStreamOptions
             {
                 Mode = FileMode.OpenOrCreate,
                 Access = FileAccess.ReadWrite,
                 Share = FileShare.None,
                 UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
             });
-            var database = HistoryDatabase.Of(order.Path, order.Server, order.Password);
+            var database = HistoryDatabase.Of(job.Path, job.Server, job.Password);
             var note = database.Prepare();
-            var trouble = Write(order, database);
-            foreach (var (stream, limit) in trouble.Length == 0 ? order.Limits : new Dictionary<string, long>())
+            var writeError = Write(job, database);
+            foreach (var (stream, limit) in writeError.Length == 0 ? job.Limits : new Dictionary<string, long>())
             {
-                if (HistorySpool.Read(order.Spool, HistorySpool.BackfillStreamOf(stream))
-                    .ToList() is { Count: > 0 } told)
+                if (HistorySpool.Read(job.Spool, HistorySpool.BackfillStreamOf(stream))
+                    .ToList() is { Count: > 0 } backfilled)
                 {
-                    BackfilledItems.Write(database, stream, told, limit);
+                    BackfilledItems.Write(database, stream, backfilled, limit);
                 }
             }
 
-            return new HistoryWriteResult(trouble, note);
+            return new HistoryWriteResult(writeError, note);
         }
         catch (Exception e) when (HistoryErrors.IsRetryable(e))
         {
@@ -40,14 +40,14 @@ public static class HistoryWriter
         }
     }
 
-    private static string Write(HistoryWriteJob order, HistoryDatabase database)
+    private static string Write(HistoryWriteJob job, HistoryDatabase database)
     {
-        var work = order.Limits.Select(stream =>
+        var work = job.Limits.Select(stream =>
         {
             var last = HistoryReader.LastNumber(database, [], stream.Key);
             return (
                 Id: database.IdOf(stream.Key), stream.Value,
-                Items: HistorySpool.Read(order.Spool, stream.Key).Where(item => item.Number > last).ToList());
+                Items: HistorySpool.Read(job.Spool, stream.Key).Where(item => item.Number > last).ToList());
         }).Where(stream => stream.Items.Count > 0).ToList();
         if (work.Count == 0)
         {
@@ -58,12 +58,12 @@ public static class HistoryWriter
         var ends = work.Select(stream =>
         {
             var end = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-            Action<string> tell = trouble => end.TrySetResult(trouble);
-            system.ActorOf(Props.Create(() => new StreamActor(stream.Id, stream.Value, stream.Items, tell)));
+            Action<string> onDone = trouble => end.TrySetResult(trouble);
+            system.ActorOf(Props.Create(() => new StreamActor(stream.Id, stream.Value, stream.Items, onDone)));
             return end.Task;
         }).ToList();
-        var troubles = Task.WhenAll(ends).GetAwaiter().GetResult();
+        var errors = Task.WhenAll(ends).GetAwaiter().GetResult();
         HistorySystem.Stop(system, database).GetAwaiter().GetResult();
-        return troubles.FirstOrDefault(trouble => trouble.Length > 0) ?? "";
+        return errors.FirstOrDefault(trouble => trouble.Length > 0) ?? "";
     }
 }

@@ -83,9 +83,9 @@ internal sealed class StreamActor(string stream, long limit, IReadOnlyList<Histo
         }
     }
 
-    private void End(string trouble)
+    private void End(string error)
     {
-        _error = trouble;
+        _error = error;
         Context.Stop(Self);
     }
 }

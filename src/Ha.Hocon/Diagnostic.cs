@@ -68,19 +68,19 @@ public sealed record Diagnostic(
         }
 
         var shown = new StringBuilder();
-        var mark = new StringBuilder();
+        var carets = new StringBuilder();
         foreach (var (index, rune) in line.EnumerateRunes().Take(MaxShownColumns).Index())
         {
             shown.Append(rune.IsBmp && PlainText.IsUnsafe((char)rune.Value) && rune.Value != '\t' ? "?" : rune.ToString());
             if (index < At.Column - 1)
             {
-                mark.Append(rune.Value == '\t' ? '\t' : ' ');
+                carets.Append(rune.Value == '\t' ? '\t' : ' ');
             }
         }
 
-        mark.Append('^', Math.Clamp(Length, 1, MaxShownColumns));
+        carets.Append('^', Math.Clamp(Length, 1, MaxShownColumns));
         var number = $"{At.Line,4}";
-        var text = $"{Heading}\n{number} | {shown}\n     | {mark}{(Fix.Length > 0 ? $" {PlainText.Line(Fix)}" : "")}";
+        var text = $"{Heading}\n{number} | {shown}\n     | {carets}{(Fix.Length > 0 ? $" {PlainText.Line(Fix)}" : "")}";
         return Related is null ? text : $"{text}\n       {PlainText.Line($"{Related.At}: {Related.Note}")}";
     }
 

@@ -29,10 +29,10 @@ public readonly unsafe partial record struct FileStat(
     /// <summary>Returns the metadata of an open file descriptor, like fstat.</summary>
     internal static FileStat? Of(int descriptor) => Query(descriptor, "", EmptyPath);
 
-    private static FileStat? Query(int folder, string path, int flags)
+    private static FileStat? Query(int directoryFd, string path, int flags)
     {
         StatxBuffer answer;
-        return StatX(folder, path, flags, BasicStats, &answer) != 0
+        return StatX(directoryFd, path, flags, BasicStats, &answer) != 0
             ? null
             : new FileStat(
                 answer.UserId, answer.GroupId, (UnixFileMode)(answer.Mode & PermissionBits),
@@ -49,7 +49,7 @@ public readonly unsafe partial record struct FileStat(
     }
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
-    private static partial int StatX(int folder, string path, int flags, uint mask, StatxBuffer* answer);
+    private static partial int StatX(int directoryFd, string path, int flags, uint mask, StatxBuffer* answer);
 
     /// <summary>The needed fields of struct statx, whose layout is the same on all architectures.</summary>
     [StructLayout(LayoutKind.Explicit, Size = 256)]

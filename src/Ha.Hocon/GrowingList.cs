@@ -10,8 +10,8 @@ internal sealed class GrowingList(List<Layer> layers)
 
     /// <summary>Returns the items to append if the syntax node is a += and the key's value so far is a list or unset.
     /// Otherwise returns null.</summary>
-    public HoconNode.List? MayTake(HoconNode node) =>
-        node is HoconNode.Concatenation { Parts: [HoconNode.Before, HoconNode.List added] }
+    public HoconNode.List? ItemsToAppend(HoconNode node) =>
+        node is HoconNode.Concatenation { Parts: [HoconNode.PreviousValue, HoconNode.List added] }
         && (_items is not null || layers is [] or [Layer.Known { Value: HoconArray }])
             ? added
             : null;

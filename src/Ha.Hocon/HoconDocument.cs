@@ -50,7 +50,7 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
                 continue;
             }
 
-            var node = new HoconParser(new HoconText(file, text), all.Of(file), diagnostics).Parse();
+            var node = new HoconParser(new HoconText(file, text), all.ForTopLevelFile(file), diagnostics).Parse();
             if (node is HoconNode.Object body)
             {
                 entries.AddRange(body.Entries);
@@ -90,9 +90,9 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
             return null;
         }
 
-        if (BomText.Utf16(bytes) is { } marked)
+        if (BomText.Utf16(bytes) is { } utf16Text)
         {
-            return marked;
+            return utf16Text;
         }
 
         try

@@ -5,25 +5,25 @@ public interface IHoconFiles
 {
     /// <summary>Returns the content of a file; null if it does not exist or may not be read.</summary>
     /// <param name="path">The path, relative to the configuration directory.</param>
-    /// <param name="silent">Set to the file's full path if the access timed out, as on a hung network mount; otherwise
-    /// empty.</param>
-    byte[]? Read(string path, out string silent);
+    /// <param name="timedOutPath">Set to the file's full path if the access timed out, as on a hung network mount;
+    /// otherwise empty.</param>
+    byte[]? Read(string path, out string timedOutPath);
 }
 
 /// <summary>A file source without any files, which disables includes.</summary>
 public sealed class NoHoconFiles : IHoconFiles
 {
     /// <inheritdoc/>
-    public byte[]? Read(string path, out string silent)
+    public byte[]? Read(string path, out string timedOutPath)
     {
-        silent = "";
+        timedOutPath = "";
         return null;
     }
 }
 
 /// <summary>Serves included files from one directory and its subdirectories. A path that leaves the directory through a
 /// symbolic link, in any component, is refused.</summary>
-public sealed class DirectoryHoconFiles(string folder) : IHoconFiles
+public sealed class DirectoryHoconFiles(string directory) : IHoconFiles
 {
     /// <summary>The maximum number of symbolic links to follow, the same as the kernel's limit.</summary>
     private const int MaxLinks = 40;
@@ -45,11 +45,11 @@ public sealed class DirectoryHoconFiles(string folder) : IHoconFiles
     };
 
     /// <inheritdoc/>
-    public byte[]? Read(string path, out string silent)
+    public byte[]? Read(string path, out string timedOutPath)
     {
         // Resolving symbolic links can hang just like reading, so the timeout covers both.
-        var full = Path.GetFullPath(Path.Combine(folder, path));
-        silent = StatWithTimeout.Try(full, () => Find(path), out var file, Limit) ? "" : full;
+        var full = Path.GetFullPath(Path.Combine(directory, path));
+        timedOutPath = StatWithTimeout.Try(full, () => Find(path), out var file, Limit) ? "" : full;
         if (file is not null && (file.Mode & UnixFileMode.OtherWrite) != 0)
         {
             _worldWritable.Add(path);
@@ -59,7 +59,7 @@ public sealed class DirectoryHoconFiles(string folder) : IHoconFiles
     }
 
     private RegularFile? Find(string path) =>
-        RealPath(Path.GetFullPath(folder)) is { } root
+        RealPath(Path.GetFullPath(directory)) is { } root
         && RealPath(Path.GetFullPath(Path.Combine(root, path))) is { } real
         && real.StartsWith(root.EndsWith('/') ? root : root + "/", StringComparison.Ordinal)
             ? Open(real) : null;

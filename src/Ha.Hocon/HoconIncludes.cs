@@ -25,7 +25,7 @@ internal sealed class HoconIncludes(
     public IReadOnlyList<IReadOnlyList<string>> Scopes => scopes;
 
     /// <summary>Returns the include context for another top-level file of the same document.</summary>
-    public HoconIncludes Of(string file) => new(this, [file], [[]]);
+    public HoconIncludes ForTopLevelFile(string file) => new(this, [file], [[]]);
 
     private IHoconFiles Files => files;
 
@@ -43,26 +43,26 @@ internal sealed class HoconIncludes(
             return [];
         }
 
-        var folder = Path.GetDirectoryName(fromFile) ?? "";
+        var directory = Path.GetDirectoryName(fromFile) ?? "";
         var isFound = false;
         var entries = new List<HoconNode.Entry>();
         string[] candidates = HasKnownEnd(name) ? [name] : [name + ".properties", name + ".json", name + ".conf", name];
         foreach (var candidate in candidates)
         {
             var full =
-                Path.Combine(folder, string.Join('/', candidate.Split('/').Where(part => part is not ("." or ""))));
+                Path.Combine(directory, string.Join('/', candidate.Split('/').Where(part => part is not ("." or ""))));
             if (_tally.HasTimedOut)
             {
                 // A timeout was already reported. Skip further includes, because each could hang just as long.
                 return [];
             }
 
-            var read = files.Read(full, out var silent);
-            if (silent.Length > 0)
+            var read = files.Read(full, out var timedOutPath);
+            if (timedOutPath.Length > 0)
             {
                 _tally.HasTimedOut = true;
                 diagnostics.Error(
-                    "HA1205", at, $"'{name}' cannot be read: {silent} {StatWithTimeout.NoAnswer}",
+                    "HA1205", at, $"'{name}' cannot be read: {timedOutPath} {StatWithTimeout.NoAnswer}",
                     "include what lies on a disk of this host");
                 return [];
             }

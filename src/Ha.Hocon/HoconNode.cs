@@ -18,7 +18,8 @@ internal abstract record HoconNode(Position At)
         private Dictionary<string, List<Entry>> ByName => _byName ??= Sort();
 
         /// <summary>Returns all entries with the given key, in source order.</summary>
-        public IReadOnlyList<Entry> Of(string name) => ByName.TryGetValue(name, out var entries) ? entries : [];
+        public IReadOnlyList<Entry> EntriesNamed(string name) =>
+            ByName.TryGetValue(name, out var entries) ? entries : [];
 
         private Dictionary<string, List<Entry>> Sort()
         {
@@ -53,7 +54,7 @@ internal abstract record HoconNode(Position At)
 
     /// <summary>A placeholder for the key's previous value. The parser turns a += into a concatenation that starts with
     /// this node.</summary>
-    public sealed record Before(Position At) : HoconNode(At);
+    public sealed record PreviousValue(Position At) : HoconNode(At);
 
     /// <summary>A HOCON value concatenation: several values on one line, with the whitespace between them.</summary>
     public sealed record Concatenation(Position At, IReadOnlyList<HoconNode> Parts) : HoconNode(At);

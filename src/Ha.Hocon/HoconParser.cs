@@ -214,7 +214,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
                 text.Skip(2);
                 return ParseValueAfterSeparator(path, at) is { } added
                     ? new HoconNode.Concatenation(
-                        added.At, [new HoconNode.Before(parts[^1].At), new HoconNode.List(added.At, [added])])
+                        added.At, [new HoconNode.PreviousValue(parts[^1].At), new HoconNode.List(added.At, [added])])
                     : null;
         }
 

@@ -58,7 +58,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         if (value is not null
             && slot.Expanded?.OfType<Layer.Link>().FirstOrDefault(link => link.IsDirect) is { } direct)
         {
-            value = Limited(value, direct.At);
+            value = CountTowardLimit(value, direct.At);
         }
 
         slot.Value = value;
@@ -123,7 +123,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
 
         var layers = new List<Layer>();
         var growing = new GrowingList(layers);
-        var first = Math.Max(0, slot.Layers.FindLastIndex(layer => layer.Hides));
+        var first = Math.Max(0, slot.Layers.FindLastIndex(layer => layer.OverridesEarlier));
         for (var index = first; index < slot.Layers.Count; index++)
         {
             slot.ExpandingAt = index;
@@ -131,14 +131,14 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
             // self-reference would take exponential time.
             slot.SoFar = index > first ? growing.SoFar : null;
             if (index > first && slot.Layers[index] is Layer.Written { Node: var node }
-                && growing.MayTake(node) is { } more)
+                && growing.ItemsToAppend(node) is { } more)
             {
                 growing.Add(node.At, ListOf(more, slot, index));
             }
             else
             {
                 growing.End();
-                Put(layers, Final(slot.Layers[index], slot, index));
+                Put(layers, EvaluateLayer(slot.Layers[index], slot, index));
             }
         }
 
@@ -159,7 +159,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         layers.AddRange(added);
     }
 
-    private IReadOnlyList<Layer> Final(Layer layer, Slot slot, int index) => layer switch
+    private IReadOnlyList<Layer> EvaluateLayer(Layer layer, Slot slot, int index) => layer switch
     {
         Layer.Known or Layer.Written { Node: HoconNode.Object } => [layer],
         Layer.Link link => Follow(link.Target, link.Source, link.IsDirect),
@@ -173,7 +173,8 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         Expand(target, source.At) switch
         {
             [] => [],
-            [.., Layer.Known known] => [Limited(known.Value, source.At) is { } value ? new Layer.Known(value) : known],
+            [.., Layer.Known known] =>
+                [CountTowardLimit(known.Value, source.At) is { } value ? new Layer.Known(value) : known],
             _ => [new Layer.Link(target, source, isDirect)],
         };
 
@@ -187,7 +188,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
                 return [new Layer.Known(ListOf(list, slot, index))];
             case HoconNode.Object:
                 return [new Layer.Written(node)];
-            case HoconNode.Before before:
+            case HoconNode.PreviousValue before:
                 return Follow(
                     slot.Before(index), new HoconNode.Substitution(before.At, ["+="], true, []), isDirect: false);
             case HoconNode.Substitution substitution:
@@ -197,7 +198,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
                 return HoconConcatenation.Join(concatenation, parts, diagnostics) switch
                 {
                     [Layer.Known { Value: HoconScalar text }] when parts.Count > 1
-                        && Limited(text, concatenation.At) is null => [],
+                        && CountTowardLimit(text, concatenation.At) is null => [],
                     var joined => joined,
                 };
             default:
@@ -237,7 +238,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         {
             if (layer is Layer.Written { Node: HoconNode.Object body })
             {
-                foreach (var entry in body.Of(name))
+                foreach (var entry in body.EntriesNamed(name))
                 {
                     layers.Add(new Layer.Written(entry.Value));
                     nameAt = entry.At;
@@ -367,7 +368,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         return false;
     }
 
-    private HoconValue? Limited(HoconValue value, Position at)
+    private HoconValue? CountTowardLimit(HoconValue value, Position at)
     {
         _expanded += value.Weight;
         if (_expanded <= MaxExpandedLength)

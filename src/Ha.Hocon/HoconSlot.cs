@@ -22,7 +22,7 @@ internal abstract record Layer(Position At)
 
     /// <summary>True if this value replaces all values assigned to the key earlier, instead of merging with them. Only
     /// a self-reference can still reach those values.</summary>
-    public bool Hides => this is Known or Written { Node: HoconNode.Scalar or HoconNode.List };
+    public bool OverridesEarlier => this is Known or Written { Node: HoconNode.Scalar or HoconNode.List };
 }
 
 /// <summary>The resolution state of one key path in a HOCON document, with all values assigned to it in

@@ -14,15 +14,15 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
 
     /// <summary>Reads a file with a timeout.</summary>
     /// <param name="path">The file's path.</param>
-    /// <param name="most">The maximum size in bytes.</param>
+    /// <param name="maxBytes">The maximum size in bytes.</param>
     /// <param name="file">The file; null on failure.</param>
     /// <returns>Empty on success; otherwise an error phrase to append to the file name, such as "is a pipe, not a
     /// file".</returns>
-    public static string Read(string path, int most, out RegularFile? file)
+    public static string Read(string path, int maxBytes, out RegularFile? file)
     {
         file = null;
         if (!StatWithTimeout.Try(
-            path, () => (Refusal: ReadWithoutTimeout(path, most, out var found), File: found), out var read))
+            path, () => (Refusal: ReadWithoutTimeout(path, maxBytes, out var found), File: found), out var read))
         {
             return StatWithTimeout.NoAnswer;
         }
@@ -32,7 +32,7 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
     }
 
     /// <summary>Like <see cref="Read"/>, but on the calling thread and without a timeout.</summary>
-    internal static string ReadWithoutTimeout(string path, int most, out RegularFile? file)
+    internal static string ReadWithoutTimeout(string path, int maxBytes, out RegularFile? file)
     {
         file = null;
         if (path.Contains('\0', StringComparison.Ordinal))
@@ -58,21 +58,21 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
 
         // The reported size can be wrong, as in /proc, or the file can grow, so enforce the limit on the bytes actually
         // read.
-        var bytes = new byte[(int)Math.Min(most, Math.Max(facts.Length, 4095)) + 1];
+        var bytes = new byte[(int)Math.Min(maxBytes, Math.Max(facts.Length, 4095)) + 1];
         var length = 0;
         try
         {
             while (RandomAccess.Read(handle, bytes.AsSpan(length), length) is > 0 and var read)
             {
                 length += read;
-                if (length > most)
+                if (length > maxBytes)
                 {
-                    return $"has more than {most} bytes";
+                    return $"has more than {maxBytes} bytes";
                 }
 
                 if (length == bytes.Length)
                 {
-                    Array.Resize(ref bytes, (int)Math.Min((long)most + 1, bytes.Length * 2L));
+                    Array.Resize(ref bytes, (int)Math.Min((long)maxBytes + 1, bytes.Length * 2L));
                 }
             }
         }

@@ -36,16 +36,16 @@ public static class StatWithTimeout
             return false;
         }
 
-        var looking = Task.Factory.StartNew(
+        var readTask = Task.Factory.StartNew(
             read, CancellationToken.None, TaskCreationOptions.LongRunning, threads ?? TaskScheduler.Default);
-        if (Task.WaitAny([looking], limit ?? Limit) < 0)
+        if (Task.WaitAny([readTask], limit ?? Limit) < 0)
         {
-            s_hungPaths[path] = looking;
-            _ = looking.ContinueWith(_ => s_hungPaths.TryRemove(path, out Task? _), TaskScheduler.Default);
+            s_hungPaths[path] = readTask;
+            _ = readTask.ContinueWith(_ => s_hungPaths.TryRemove(path, out Task? _), TaskScheduler.Default);
             return false;
         }
 
-        answer = looking.GetAwaiter().GetResult();
+        answer = readTask.GetAwaiter().GetResult();
         return true;
     }
 }

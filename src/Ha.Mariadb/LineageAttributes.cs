@@ -20,14 +20,14 @@ internal sealed class LineageAttributes(MariadbServer server)
             return "";
         }
 
-        var lineage = LineageChecks.Of(sets);
+        var lineage = LineageChecks.LineageOf(sets);
         server.DataDirectory.Write(lineage);
         return await Publish(LineageName, record, lineage, cancel);
     }
 
     /// <summary>Returns the lineage (all GTIDs that it has or can ever assign) of the primary named in the record, or
     /// null if that primary has not published it.</summary>
-    public GtidSet? Of(SyncRecord record) => Published(record.Primary, LineageName, record);
+    public GtidSet? LineageOf(SyncRecord record) => Published(record.Primary, LineageName, record);
 
     /// <summary>Publishes the set of transactions that this server has. Call this before publishing the server's
     /// <see cref="DataReport"/>, which contains only their count.</summary>
@@ -41,7 +41,8 @@ internal sealed class LineageAttributes(MariadbServer server)
     public GtidSet? HeldBy(string node) => server.Facts.Record is { } record ? Published(node, HeldName, record) : null;
 
     /// <summary>Returns a message that lists this replica's errant transactions, or empty if there are none.</summary>
-    public string Errant(MariadbStatus status) => status.Sets is { } sets && server.DataDirectory.Lineage is { } lineage
+    public string ErrantTransactionsError(MariadbStatus status) =>
+        status.Sets is { } sets && server.DataDirectory.Lineage is { } lineage
         && server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self
         && LineageChecks.Errant(sets, lineage) is { IsEmpty: false } errant
             ? $"it has errant transactions, which no primary wrote: {errant.Text}" : "";

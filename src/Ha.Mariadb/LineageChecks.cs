@@ -22,10 +22,10 @@ public static class LineageChecks
 {
     /// <summary>Returns a primary's lineage: its logged GTIDs plus all future GTIDs of its UUID. Client writes do not
     /// change the result.</summary>
-    public static GtidSet Of(GtidStatus primary) => primary.Logged.With(GtidSet.AllOf(primary.Server));
+    public static GtidSet LineageOf(GtidStatus primary) => primary.Logged.With(GtidSet.AllOf(primary.Server));
 
     /// <summary>Returns the server's transactions that the primary neither has nor can ever assign (see
-    /// <see cref="Of"/>). The server may start replicating only if there are none.</summary>
+    /// <see cref="LineageOf"/>). The server may start replicating only if there are none.</summary>
     public static GtidSet Foreign(GtidStatus own, GtidSet lineage) => own.All.Without(lineage);
 
     /// <summary>Returns the errant transactions, which were written directly on the replica. Transactions received from
@@ -40,9 +40,9 @@ public static class LineageChecks
     /// <param name="own">The candidate's transactions.</param>
     /// <param name="heldBy">Returns the transactions that a node had when it reported its position, or null if it did
     /// not publish them.</param>
-    public static PromotionAnswer May(PromotionView view, GtidSet own, Func<string, GtidSet?> heldBy)
+    public static PromotionAnswer Decide(PromotionView view, GtidSet own, Func<string, GtidSet?> heldBy)
     {
-        var answer = PromotionChecks.May(view);
+        var answer = PromotionChecks.Decide(view);
         if (answer is not PromotionAnswer.Yes || view.Record is not { } record || record.Primary == view.Self
             || view.AcceptedSerial == record.Serial)
         {
@@ -50,7 +50,7 @@ public static class LineageChecks
         }
 
         var (node, lacking) = view.Reports
-            .Where(report => report.SystemId == record.SystemId && record.Voters.Contains(report.Node)
+            .Where(report => report.SystemId == record.SystemId && record.SyncStandbys.Contains(report.Node)
                 && report.Position.Timeline == view.Own.Position.Timeline)
             .OrderBy(report => report.Node, StringComparer.Ordinal)
             .Select(report => (report.Node, Lacking: heldBy(report.Node)?.Without(own)))

@@ -7,7 +7,7 @@ using Ha.Resources.Database;
 namespace Ha.Mariadb;
 
 /// <summary>The <c>ha:mariadb</c> agent, which runs MariaDB or MySQL with semi-synchronous replication as a promotable
-/// clone. See <see cref="VoterMachine"/> for why no acknowledged transaction is lost.</summary>
+/// clone. See <see cref="SyncStandbyMachine"/> for why no acknowledged transaction is lost.</summary>
 internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
     : DatabaseAgent<MariadbSettings, MariadbInstance>(facts, time, log, MariadbSettings.Metadata.Agent.Type)
 {
@@ -17,7 +17,7 @@ internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Actio
         Metadata = MariadbSettings.Metadata,
         Create = around => new MariadbAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
         CheckFile = MariadbFileChecks.Check,
-        InspectHost = MariadbInspection.Of,
+        InspectHost = MariadbInspection.Inspect,
         Workload = new("mariadb", 3306, "test", "root", MariadbWorkload.Run, MariadbWorkload.Clean, "MYSQL_PWD"),
     };
 

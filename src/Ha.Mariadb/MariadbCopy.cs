@@ -121,10 +121,10 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             await using var stream = await link.AuthenticateAsServer(socket, other, deadline.Token);
             deadline.CancelAfter(Timeout.InfiniteTimeSpan);
             using var unpack = PipedProgram.Start(server.Account, [Unpack, "-x", "-C", fresh]);
-            var isWhole = await CopyLink.Receive(stream, unpack.Input, cancel);
+            var isComplete = await CopyLink.Receive(stream, unpack.Input, cancel);
             var error = await unpack.WaitForExit(cancel);
             return error.Length > 0 ? $"the copy cannot be written: {error}"
-                : isWhole ? "" : $"{primary} could not copy all of its data; its notes say why";
+                : isComplete ? "" : $"{primary} could not copy all of its data; its notes say why";
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -197,7 +197,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             async () => (error = await backup.WaitForExit(cancel)).Length == 0, cancel);
         while (!sending.IsCompleted)
         {
-            await new WaitingCommits(server).Free(cancel);
+            await new WaitingCommits(server).Release(cancel);
             await Task.WhenAny(sending, Task.Delay(s_pollInterval, server.Time, cancel));
         }
 

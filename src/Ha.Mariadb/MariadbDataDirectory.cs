@@ -13,7 +13,7 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     private const long MinFreeBytes = 64L << 20;
     private const long MaxLogBytes = 16L << 20;
     private const int LastLines = 200;
-    private const string MarkFile = "ha-mark";
+    private const string MarkerFile = "ha-mark";
     private const string LineageFile = "ha-lineage";
     private const string Seed = "ha-seed";
     private const string Complete = "ha-complete";
@@ -30,22 +30,23 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     /// <summary>The name of the init file that contains <see cref="ServerDialect.InitFileSql"/>.</summary>
     public const string InitFile = "ha-first.sql";
 
-    private (MariadbMarker? Mark, bool IsRead) _mark;
+    private (MariadbMarker? Mark, bool IsRead) _marker;
     private GtidSet? _lineage;
 
     /// <summary>The data directory of the temporary server that receives a clone; see
     /// <see cref="MysqlCopy"/>.</summary>
-    public string SeedDirectory => Of(Seed);
+    public string SeedDirectory => PathOf(Seed);
 
     /// <summary>The stored GTID set that contains all transactions allowed in this data (the lineage; see
     /// <see cref="LineageChecks"/>). It comes from the primary that the server last replicated from, or from the server
     /// itself if it was the primary. Null if none is stored.</summary>
     public GtidSet? Lineage => _lineage ??= account.Impersonate(
-        () => File.Exists(Of(LineageFile)) ? GtidSet.Parse(File.ReadAllText(Of(LineageFile))) ?? GtidSet.Empty : null);
+        () => File.Exists(PathOf(LineageFile)) ? GtidSet.Parse(File.ReadAllText(PathOf(LineageFile)))
+            ?? GtidSet.Empty : null);
 
     /// <summary>The kind of data that the directory contains.</summary>
     public DataKind Kind => account.Impersonate(() =>
-        !Directory.Exists(Of("mysql")) || Directory.Exists(Of(Complete)) || Directory.Exists(Of(Moving)) ? DataKind.None
+        !Directory.Exists(PathOf("mysql")) || Directory.Exists(PathOf(Complete)) || Directory.Exists(PathOf(Moving)) ? DataKind.None
         : Marker is not null ? DataKind.Marked
         : Directory.GetDirectories(settings.Data).Select(path => Path.GetFileName(path))
             .Any(name => !s_systemDirectories.Contains(name) && !name.StartsWith('#') && !name.StartsWith('.'))
@@ -56,14 +57,15 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     {
         get
         {
-            if (!_mark.IsRead)
+            if (!_marker.IsRead)
             {
-                _mark = (account.Impersonate(
-                    () => File.Exists(Of(MarkFile)) ? MariadbMarker.Parse(File.ReadAllText(Of(MarkFile))) : null),
+                _marker = (account.Impersonate(
+                    () => File.Exists(PathOf(MarkerFile)) ? MariadbMarker.Parse(
+                        File.ReadAllText(PathOf(MarkerFile))) : null),
                     true);
             }
 
-            return _mark.Mark;
+            return _marker.Mark;
         }
     }
 
@@ -75,7 +77,7 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
         get
         {
             // FNV-1a is used because, unlike string.GetHashCode, it gives the same result in every process.
-            var made = account.Impersonate(() => Directory.GetCreationTimeUtc(Of("mysql")).Ticks);
+            var made = account.Impersonate(() => Directory.GetCreationTimeUtc(PathOf("mysql")).Ticks);
             var text = string.Create(CultureInfo.InvariantCulture, $"{node} {made}");
             return Encoding.UTF8.GetBytes(text).Aggregate(
                 14695981039346656037, (hash, letter) => (hash ^ letter) * 1099511628211) | 1;
@@ -83,15 +85,15 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     }
 
     /// <summary>Writes the marker file and flushes it to disk.</summary>
-    public void Write(MariadbMarker mark)
+    public void Write(MariadbMarker marker)
     {
-        if (Marker == mark)
+        if (Marker == marker)
         {
             return;
         }
 
-        account.Impersonate(() => WriteTo(Of(MarkFile), mark.Text));
-        _mark = (mark, true);
+        account.Impersonate(() => WriteTo(PathOf(MarkerFile), marker.Text));
+        _marker = (marker, true);
     }
 
     /// <summary>Writes the lineage file and flushes it to disk.</summary>
@@ -99,7 +101,7 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     {
         if (Lineage != lineage)
         {
-            account.Impersonate(() => WriteTo(Of(LineageFile), lineage.Text));
+            account.Impersonate(() => WriteTo(PathOf(LineageFile), lineage.Text));
             _lineage = lineage;
         }
     }
@@ -108,52 +110,54 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     /// server's configuration, if any.</summary>
     public void WriteInitFile(string statements, string? configured) => account.Impersonate(() =>
     {
-        var text = statements + (configured is { Length: > 0 } ? File.ReadAllText(Of(configured)) : "");
+        var text = statements + (configured is { Length: > 0 } ? File.ReadAllText(PathOf(configured)) : "");
 
         // Skip the write if the file is unchanged, so that the server can start even when the disk is full.
-        if (!File.Exists(Of(InitFile)) || File.ReadAllText(Of(InitFile)) != text + "\n")
+        if (!File.Exists(PathOf(InitFile)) || File.ReadAllText(PathOf(InitFile)) != text + "\n")
         {
-            WriteTo(Of(InitFile), text, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            WriteTo(PathOf(InitFile), text, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
     });
 
     /// <summary>Replaces the data with the finished copy. An interrupted call can be repeated: until the replacement
     /// completes, the directory counts as empty and the copy stays intact.</summary>
-    /// <param name="mark">The contents of the copy's marker file, or null to resume an interrupted replacement.</param>
-    public bool PutInPlace(MariadbMarker? mark)
+    /// <param name="marker">The contents of the copy's marker file, or null to resume an interrupted
+    /// replacement.</param>
+    public bool PutInPlace(MariadbMarker? marker)
     {
-        (_mark, _lineage) = (default, null);
-        if (mark is not null)
+        (_marker, _lineage) = (default, null);
+        if (marker is not null)
         {
-            WriteTo(Path.Combine(Of(StagingName), MarkFile), mark.Text);
-            Directory.Move(Of(StagingName), Of(Complete));
+            WriteTo(Path.Combine(PathOf(StagingName), MarkerFile), marker.Text);
+            Directory.Move(PathOf(StagingName), PathOf(Complete));
         }
 
         DataDirectorySwap.ReplaceContents(
-            settings.Data, Complete, name => !name.StartsWith("debian-", StringComparison.Ordinal), MarkFile);
+            settings.Data, Complete, name => !name.StartsWith("debian-", StringComparison.Ordinal), MarkerFile);
         return true;
     }
 
     /// <summary>True if a complete copy exists whose installation was interrupted, so that only
     /// <see cref="PutInPlace"/> remains to be done.</summary>
-    public bool HasCopy => account.Impersonate(() => Directory.Exists(Of(Complete)) || Directory.Exists(Of(Moving)));
+    public bool HasCopy =>
+        account.Impersonate(() => Directory.Exists(PathOf(Complete)) || Directory.Exists(PathOf(Moving)));
 
     /// <summary>Creates an empty staging directory for a copy and returns its path.</summary>
     public string BeginCopy() => account.Impersonate(() =>
     {
-        if (Directory.Exists(Of(StagingName)))
+        if (Directory.Exists(PathOf(StagingName)))
         {
-            Directory.Delete(Of(StagingName), recursive: true);
+            Directory.Delete(PathOf(StagingName), recursive: true);
         }
 
-        return Directory.CreateDirectory(Of(StagingName)).FullName;
+        return Directory.CreateDirectory(PathOf(StagingName)).FullName;
     });
 
     /// <summary>Returns a warning if the disk is nearly full, otherwise empty.</summary>
     public string DiskWarning() => DiskSpace.Warning(account, settings.Data, MinFreeBytes);
 
     /// <summary>The file that receives the server's output unless its configuration names an error log.</summary>
-    public string StartLog => Of("ha-start.log");
+    public string StartLog => PathOf("ha-start.log");
 
     /// <summary>Rotates the start log when it is too large. No logrotate configuration covers this file.</summary>
     public void RotateLog() => account.Impersonate(() =>
@@ -184,7 +188,7 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
         }
     }
 
-    private string Of(string name) => Path.Combine(settings.Data, name);
+    private string PathOf(string name) => Path.Combine(settings.Data, name);
 
     private static void WriteTo(string path, string text, UnixFileMode? mode = null)
     {

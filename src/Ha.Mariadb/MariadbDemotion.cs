@@ -70,12 +70,12 @@ internal sealed class MariadbDemotion(MariadbServer server)
             _ => (await server.StopReceiving(CancellationToken.None)).Length == 0
                 && (await server.WaitUntilApplied(limit / 4, CancellationToken.None)).Length == 0,
         };
-        if (isAtRest && server.IsComplete && server.DataDirectory.Marker is { } mark
+        if (isAtRest && server.IsComplete && server.DataDirectory.Marker is { } marker
             && await server.QueryStatus(CancellationToken.None) is { } last
-            && server.Lineage.Errant(last).Length == 0)
+            && server.Lineage.ErrantTransactionsError(last).Length == 0)
         {
             server.DataDirectory.Write(
-                mark with { Run = MariadbMarker.Clean, Gtid = GtidText.Merge(last.Logged, last.Applied) });
+                marker with { Run = MariadbMarker.Clean, Gtid = GtidText.Merge(last.Logged, last.Applied) });
         }
 
         if (isAtRest)
@@ -93,13 +93,13 @@ internal sealed class MariadbDemotion(MariadbServer server)
 
     private async Task<bool> MakeReadOnly(TimeSpan limit)
     {
-        var patience = limit / 3 < s_waitTimeout ? limit / 3 : s_waitTimeout;
+        var timeout = limit / 3 < s_waitTimeout ? limit / 3 : s_waitTimeout;
         if (!server.Process.Find())
         {
             return false;
         }
 
-        if (await server.Execute(sql => sql.Seal, patience, CancellationToken.None)
+        if (await server.Execute(sql => sql.ReadOnlySql, timeout, CancellationToken.None)
             is { Length: > 0 })
         {
             server.Log("the server does not end its writes in time: it is killed");
@@ -111,7 +111,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
 
         // MySQL takes a second to disable semi-sync while replicas are connected, so that is left to the next reconcile
         // pass.
-        return server.LastStatus is { Dialect.SealsAll: true }
+        return server.LastStatus is { Dialect.ReadOnlyBlocksAll: true }
             || (await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 0", CancellationToken.None)).Length == 0;
     }
 }

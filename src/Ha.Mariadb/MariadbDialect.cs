@@ -12,9 +12,9 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string SemiSyncPrimary => "rpl_semi_sync_master_enabled";
 
-    public override string Seal => "set global read_only = 1";
+    public override string ReadOnlySql => "set global read_only = 1";
 
-    public override bool SealsAll => false;
+    public override bool ReadOnlyBlocksAll => false;
 
     public override string StatusSql =>
         "select @@global.read_only closed, @@global.gtid_binlog_pos logged, @@global.gtid_slave_pos applied, "
@@ -31,12 +31,12 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string WaitFunction => "master_gtid_wait";
 
-    public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> said) => new(
-        this, IsOn(said["closed"]), IsOn(said["closed"]), said["logged"], said["applied"], IsOn(said["acknowledging"]),
-        IsOn(said["waiting"]),
-        !said.TryGetValue("Master_Host", out var host) ? null : new ReplicaThreadStatus(
-            host, said["Slave_IO_Running"], said["Slave_SQL_Running"], said["Gtid_IO_Pos"], ErrorOf(said, "IO"), ErrorOf(said, "SQL")),
-        said["pid"].EndsWith(PidFile, StringComparison.Ordinal), Sets: null);
+    public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns) => new(
+        this, IsOn(columns["closed"]), IsOn(columns["closed"]), columns["logged"], columns["applied"], IsOn(columns["acknowledging"]),
+        IsOn(columns["waiting"]),
+        !columns.TryGetValue("Master_Host", out var host) ? null : new ReplicaThreadStatus(
+            host, columns["Slave_IO_Running"], columns["Slave_SQL_Running"], columns["Gtid_IO_Pos"], ErrorOf(columns, "IO"), ErrorOf(columns, "SQL")),
+        columns["pid"].EndsWith(PidFile, StringComparison.Ordinal), Sets: null);
 
     public override string ChangeSourceSql(MariadbSettings settings, string address, MariadbStatus status) =>
         (GtidText.NumberOf(status.Logged) > GtidText.NumberOf(status.Applied)
@@ -46,7 +46,7 @@ internal sealed class MariadbDialect : ServerDialect
         + "master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 2";
 
     public override string CreateUserSql(MariadbSettings settings, uint primaryId) =>
-        $"set session server_id = {primaryId}; {UserText(settings, "replication slave")}";
+        $"set session server_id = {primaryId}; {CreateUserWithGrantsSql(settings, "replication slave")}";
 
     public override string InitCopySql(string position) =>
         $"reset master; set global gtid_binlog_state = {Quoted(position)}; set global gtid_slave_pos = {Quoted(position)}";
@@ -54,7 +54,7 @@ internal sealed class MariadbDialect : ServerDialect
     public override string? InitFileSql(MariadbSettings settings) => null;
 
     public override IEnumerable<string> Options(
-        MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured) =>
+        MariadbSettings settings, bool keepsBinlog, IReadOnlyList<string> configured) =>
     [
         "--skip-slave-start=1", "--log-slave-updates=1", "--gtid-domain-id=0", "--gtid-strict-mode=1",
         $"--slave-parallel-threads={ThreadsOf(ValueOf(configured, "slave-parallel-threads"))}", "--slave-net-timeout=10",
@@ -64,7 +64,7 @@ internal sealed class MariadbDialect : ServerDialect
         "--rpl-semi-sync-slave-enabled=0", "--rpl-semi-sync-master-enabled=0",
         "--rpl-semi-sync-master-timeout=4294967295", "--rpl-semi-sync-master-wait-no-slave=1",
         "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
-        $"--init-rpl-role={(isWhole ? "MASTER" : "SLAVE")}",
+        $"--init-rpl-role={(keepsBinlog ? "MASTER" : "SLAVE")}",
         .. ValueOf(configured, "log-bin") is null ? ["--log-bin=ha-bin"] : Array.Empty<string>(),
     ];
 

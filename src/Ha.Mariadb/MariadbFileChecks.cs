@@ -10,9 +10,9 @@ internal static class MariadbFileChecks
     /// <summary>Checks every <c>ha:mariadb</c> resource in the configuration.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        foreach (var primitive in DatabaseFileChecks.Of(configuration, MariadbSettings.Metadata.Agent))
+        foreach (var primitive in DatabaseFileChecks.PrimitivesOf(configuration, MariadbSettings.Metadata.Agent))
         {
-            if (primitive.Parameters.Written("replication_password") is null)
+            if (primitive.Parameters.FindFirst("replication_password") is null)
             {
                 DatabaseFileChecks.Warn(
                     "HA2163", primitive.Origin, $"'{primitive.Id}': replicas come without a password: whoever reaches the server can read "

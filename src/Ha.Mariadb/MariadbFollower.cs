@@ -31,10 +31,10 @@ internal sealed class MariadbFollower(MariadbServer server)
     private string _divergedReason = "";
     private string _error = "";
     private string _followed = "";
-    private long? _silentUnder;
+    private long? _notAckingSerial;
     private bool _isFollowing;
-    private WalPosition _covered;
-    private WalPosition _wanted;
+    private WalPosition _reachedPoint;
+    private WalPosition _requiredPoint;
 
     /// <summary>Resets the timers and the detected divergence. Called after a start or a demotion.</summary>
     public void Reset() => (_begunAt, _healthyAt, _failedAt, _isDiverged, _wasStarted, _followed) =
@@ -46,15 +46,15 @@ internal sealed class MariadbFollower(MariadbServer server)
 
     /// <summary>True if another node was promoted and the server does not replicate from it yet.</summary>
     public bool NeedsRepoint => server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self
-        && !server.MustStayDetached && _followed.Length > 0 && _followed != NameOf(record);
+        && !server.MustStayDetached && _followed.Length > 0 && _followed != PromotionIdOf(record);
 
     /// <summary>Returns the next step toward running as a replica (start, wait, copy or refuse), without performing
     /// it.</summary>
-    public MariadbJoinStep Plan()
+    public MariadbJoinStep NextJoinStep()
     {
-        var (record, mark) = (server.Facts.Record, server.DataDirectory.Marker);
+        var (record, marker) = (server.Facts.Record, server.DataDirectory.Marker);
         return MariadbJoinMachine.Next(new MariadbJoinView(
-            server.Facts.Cluster.Self, record, server.DataDirectory.Kind, mark?.Identity ?? 0,
+            server.Facts.Cluster.Self, record, server.DataDirectory.Kind, marker?.Identity ?? 0,
             IsPrimaryUp: record is not null && server.Facts.PrimaryAt(record.Primary) is not null, _isDiverged,
             server.Facts.HasSuccessors && server.Time.GetElapsedTime(_begunAt) < s_successorTimeout));
     }
@@ -69,12 +69,12 @@ internal sealed class MariadbFollower(MariadbServer server)
             return _error;
         }
 
-        var step = _wasStarted && DetectTruncateFailure() ? MariadbJoinStep.Wait : Plan();
+        var step = _wasStarted && DetectTruncateFailure() ? MariadbJoinStep.Wait : NextJoinStep();
         _wasStarted = step == MariadbJoinStep.StartToFollow;
         _error = step switch
         {
-            MariadbJoinStep.StartWhole => await Start(isWhole: true, cancel),
-            MariadbJoinStep.StartToFollow => await Start(isWhole: false, cancel),
+            MariadbJoinStep.StartWhole => await Start(keepsBinlog: true, cancel),
+            MariadbJoinStep.StartToFollow => await Start(keepsBinlog: false, cancel),
             MariadbJoinStep.Clone => await Clone(cancel),
             MariadbJoinStep.Wait => "waits for a primary",
             _ => ForeignDataError,
@@ -87,10 +87,10 @@ internal sealed class MariadbFollower(MariadbServer server)
     /// <returns>True if the server was stopped because it cannot replicate with its current data.</returns>
     public async Task<bool> Follow(MariadbStatus status, CancellationToken cancel)
     {
-        var (record, mark) = (server.Facts.Record, server.DataDirectory.Marker);
-        if (mark?.Run == MariadbMarker.Copy)
+        var (record, marker) = (server.Facts.Record, server.DataDirectory.Marker);
+        if (marker?.Run == MariadbMarker.Copy)
         {
-            await BeginCopy(mark, cancel);
+            await BeginCopy(marker, cancel);
             return false;
         }
 
@@ -100,28 +100,28 @@ internal sealed class MariadbFollower(MariadbServer server)
             return false;
         }
 
-        var step = Plan();
+        var step = NextJoinStep();
         if (step is MariadbJoinStep.Refuse or MariadbJoinStep.Clone or MariadbJoinStep.Wait)
         {
             _error = step == MariadbJoinStep.Refuse ? ForeignDataError : "waits for a primary, to have a copy of its data";
             return step == MariadbJoinStep.Clone && await GiveUp(_isDiverged ? _divergedReason : "its data is none of this cluster's");
         }
 
-        if (_followed != NameOf(record))
+        if (_followed != PromotionIdOf(record))
         {
             var host = server.Facts.Cluster.AddressOf(record.Primary);
             if (_followed.Length > 0 || status.Source is not { IsRunning: true } || status.Source.Host != host
-                || mark!.Era != record.Reached.Timeline || mark.Run != server.RunId)
+                || marker!.Era != record.Reached.Timeline || marker.Run != server.RunId)
             {
-                return await Repoint(record, mark!, status, cancel);
+                return await Repoint(record, marker!, status, cancel);
             }
 
             // The daemon was restarted, and the server kept replicating from the right primary meanwhile.
-            _followed = NameOf(record);
-            _silentUnder = status.MayAcknowledge ? null : record.Serial;
+            _followed = PromotionIdOf(record);
+            _notAckingSerial = status.MayAcknowledge ? null : record.Serial;
         }
 
-        return await Maintain(record, mark!, status, cancel);
+        return await Maintain(record, marker!, status, cancel);
     }
 
     /// <summary>Checks whether the server exited at startup because it could not truncate its binlog. Crash recovery
@@ -131,7 +131,7 @@ internal sealed class MariadbFollower(MariadbServer server)
     /// copy.</returns>
     public bool DetectTruncateFailure()
     {
-        if (Plan() != MariadbJoinStep.StartToFollow
+        if (NextJoinStep() != MariadbJoinStep.StartToFollow
             || !server.DataDirectory.ReadLastError().Contains("Cannot truncate the binary log", StringComparison.Ordinal))
         {
             return false;
@@ -150,7 +150,8 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self)
         {
             _isFollowing = false;
-            _silentUnder = record.Voters.Contains(server.Facts.Cluster.Self) ? record.Serial : _silentUnder ?? 0;
+            _notAckingSerial = record.SyncStandbys.Contains(
+                server.Facts.Cluster.Self) ? record.Serial : _notAckingSerial ?? 0;
             await PublishState(cancel);
         }
     }
@@ -158,10 +159,10 @@ internal sealed class MariadbFollower(MariadbServer server)
     private string ForeignDataError => "its data is another database's than the cluster's; "
         + $"keep what you need of it, then empty {server.Settings.Data}: it is copied";
 
-    private static string NameOf(SyncRecord record) =>
+    private static string PromotionIdOf(SyncRecord record) =>
         string.Create(CultureInfo.InvariantCulture, $"{record.Primary} {record.Reached.Timeline}");
 
-    private async Task<string> Start(bool isWhole, CancellationToken cancel)
+    private async Task<string> Start(bool keepsBinlog, CancellationToken cancel)
     {
         if (await server.Programs.CheckInstalled(cancel) is { Length: > 0 } missing)
         {
@@ -171,7 +172,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         server.ClearStatus();
         await server.Programs.Dialect.CopyFor(server).CleanUp(cancel);
         var era = server.Facts.Record?.Reached.Timeline ?? 0;
-        var error = await server.Programs.Start(isWhole, era, cancel);
+        var error = await server.Programs.Start(keepsBinlog, era, cancel);
         var began = server.Time.GetTimestamp();
         while (error.Length == 0 && !server.Process.Find())
         {
@@ -183,8 +184,8 @@ internal sealed class MariadbFollower(MariadbServer server)
             await Task.Delay(s_pollInterval, server.Time, CancellationToken.None);
         }
 
-        (_followed, _silentUnder, _isFollowing) = ("", server.Facts.Record?.Serial ?? 0, false);
-        _wanted = server.IsComplete ? _wanted : ReplicaAttribute.Unreachable;
+        (_followed, _notAckingSerial, _isFollowing) = ("", server.Facts.Record?.Serial ?? 0, false);
+        _requiredPoint = server.IsComplete ? _requiredPoint : ReplicaAttribute.Unreachable;
         return error;
     }
 
@@ -206,7 +207,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         }
 
         (_isDiverged, _divergedReason) = (false, "");
-        return await Start(isWhole: false, cancel);
+        return await Start(keepsBinlog: false, cancel);
     }
 
     // Takes a fresh copy of the primary and replaces the local data with it.
@@ -223,7 +224,7 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         try
         {
-            MariadbMarker? mark = null;
+            MariadbMarker? marker = null;
             if (!server.DataDirectory.HasCopy)
             {
                 server.Account.CreateDirectory(server.Settings.Data, (UnixFileMode)0b111_000_000);
@@ -236,11 +237,12 @@ internal sealed class MariadbFollower(MariadbServer server)
 
                 // The copy belongs to this era (promotion number) only if no other promotion happened while it was
                 // being taken.
-                var era = server.Facts.Record is { } now && NameOf(now) == NameOf(record) ? record.Reached.Timeline : 0;
-                mark = new MariadbMarker(record.SystemId, era, MariadbMarker.Copy, position);
+                var era = server.Facts.Record is { } now && PromotionIdOf(now) == PromotionIdOf(
+                    record) ? record.Reached.Timeline : 0;
+                marker = new MariadbMarker(record.SystemId, era, MariadbMarker.Copy, position);
             }
 
-            await server.Account.ImpersonateAsync(() => server.DataDirectory.PutInPlace(mark));
+            await server.Account.ImpersonateAsync(() => server.DataDirectory.PutInPlace(marker));
             return "";
         }
         catch (Exception e) when (MariadbCopy.IsExpected(e))
@@ -250,23 +252,23 @@ internal sealed class MariadbFollower(MariadbServer server)
     }
 
     // Starts the binlog of a fresh copy at the position that the primary had when it was copied.
-    private async Task BeginCopy(MariadbMarker mark, CancellationToken cancel)
+    private async Task BeginCopy(MariadbMarker marker, CancellationToken cancel)
     {
-        _error = await server.Execute(sql => sql.InitCopySql(mark.Gtid), cancel);
+        _error = await server.Execute(sql => sql.InitCopySql(marker.Gtid), cancel);
         if (_error.Length == 0)
         {
-            server.DataDirectory.Write(mark with { Run = MariadbMarker.Clean });
+            server.DataDirectory.Write(marker with { Run = MariadbMarker.Clean });
         }
     }
 
     // Points the server at a new primary, after it has applied everything that it received from the previous one.
     private async Task<bool> Repoint(
-        SyncRecord record, MariadbMarker mark, MariadbStatus status, CancellationToken cancel)
+        SyncRecord record, MariadbMarker marker, MariadbStatus status, CancellationToken cancel)
     {
         var (era, self) = (record.Reached.Timeline, server.Facts.Cluster.Self);
-        var own = new WalPosition(mark.Era, status.Number);
-        var isBeginning = VoterMachine.IsPrefix(record, own);
-        if (!isBeginning && mark.Era >= era - 1)
+        var own = new WalPosition(marker.Era, status.Number);
+        var isBeginning = SyncStandbyMachine.IsPrefix(record, own);
+        if (!isBeginning && marker.Era >= era - 1)
         {
             _isDiverged = true;
             return await GiveUp($"it has transactions up to {status.Number} that {record.Primary}, promoted at {record.Reached.Lsn}, never had");
@@ -274,7 +276,7 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         if (status.Sets is { } sets)
         {
-            if (server.Lineage.Of(record) is not { } lineage)
+            if (server.Lineage.LineageOf(record) is not { } lineage)
             {
                 return false;
             }
@@ -299,17 +301,18 @@ internal sealed class MariadbFollower(MariadbServer server)
         }
 
         // Repointing discards transactions that were received but cannot be applied. The primary still has them.
-        var isComplete = server.IsComplete && (mark.Run == MariadbMarker.Clean || status.Source is { Applying: "Yes" });
-        var mayAcknowledge = isBeginning && VoterMachine.MayAcknowledge(record, self, isComplete, _silentUnder);
-        _silentUnder = mayAcknowledge ? null : record.Serial;
+        var isComplete = server.IsComplete && (marker.Run == MariadbMarker.Clean || status.Source is { Applying: "Yes" });
+        var mayAcknowledge = isBeginning && SyncStandbyMachine.MayAcknowledge(
+            record, self, isComplete, _notAckingSerial);
+        _notAckingSerial = mayAcknowledge ? null : record.Serial;
         if (!mayAcknowledge)
         {
-            _wanted = NextPoint(record);
+            _requiredPoint = NextPoint(record);
         }
 
         _isFollowing = true;
         await PublishState(cancel);
-        server.DataDirectory.Write(new MariadbMarker(mark.Identity, isBeginning ? era : mark.Era, isComplete ? server.RunId : "", ""));
+        server.DataDirectory.Write(new MariadbMarker(marker.Identity, isBeginning ? era : marker.Era, isComplete ? server.RunId : "", ""));
         _error = await server.StopApplying(cancel);
         _error = _error.Length > 0 ? _error : await server.Execute(
             sql => $"{sql.ChangeSourceSql(server.Settings, server.Facts.Cluster.AddressOf(record.Primary), status)}; set global {sql.SemiSyncPrimary} = 0; "
@@ -318,7 +321,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (_error.Length == 0)
         {
             server.Log($"follows {record.Primary}{(mayAcknowledge ? "" : ", and acknowledges nothing yet")}");
-            (_followed, _healthyAt) = (NameOf(record), server.Time.GetTimestamp());
+            (_followed, _healthyAt) = (PromotionIdOf(record), server.Time.GetTimestamp());
         }
 
         return false;
@@ -343,14 +346,14 @@ internal sealed class MariadbFollower(MariadbServer server)
         sql => $"stop {sql.Replica} io_thread; set global {sql.SemiSyncReplica} = {(isOn ? 1 : 0)}; start {sql.Replica} io_thread", cancel);
 
     private async Task<bool> Maintain(
-        SyncRecord record, MariadbMarker mark, MariadbStatus status, CancellationToken cancel)
+        SyncRecord record, MariadbMarker marker, MariadbStatus status, CancellationToken cancel)
     {
-        if (server.Lineage.Of(record) is { } lineage)
+        if (server.Lineage.LineageOf(record) is { } lineage)
         {
             server.DataDirectory.Write(lineage);
         }
 
-        if (server.Lineage.Errant(status) is { Length: > 0 } errant)
+        if (server.Lineage.ErrantTransactionsError(status) is { Length: > 0 } errant)
         {
             return await StopDiverged(errant, cancel);
         }
@@ -358,41 +361,42 @@ internal sealed class MariadbFollower(MariadbServer server)
         _isFollowing = status.Source is { IsRunning: true };
         if (!_isFollowing)
         {
-            return await HandleBrokenReplication(record, mark, status, cancel);
+            return await HandleBrokenReplication(record, marker, status, cancel);
         }
 
         (_healthyAt, _error) = (server.Time.GetTimestamp(), "");
         if (PointOf(server.Facts, record) is { } point && status.Number >= point.Number)
         {
-            _covered = point.Name;
+            _reachedPoint = point.Name;
         }
 
-        if (_covered >= _wanted && (mark.Run != server.RunId || mark.Era != record.Reached.Timeline))
+        if (_reachedPoint >= _requiredPoint && (marker.Run != server.RunId || marker.Era != record.Reached.Timeline))
         {
             // The replica has reached the binlog position (sync point) that it asked the primary to publish. It
             // therefore again has every row that it acknowledged before its server exited.
-            server.DataDirectory.Write(mark with { Run = server.RunId, Era = record.Reached.Timeline });
+            server.DataDirectory.Write(marker with { Run = server.RunId, Era = record.Reached.Timeline });
         }
 
-        var isVoter = record.Voters.Contains(server.Facts.Cluster.Self);
-        if (!status.MayAcknowledge && _silentUnder is not null
-            && VoterMachine.MayAcknowledge(record, server.Facts.Cluster.Self, server.IsComplete, _silentUnder))
+        var isSyncStandby = record.SyncStandbys.Contains(server.Facts.Cluster.Self);
+        if (!status.MayAcknowledge && _notAckingSerial is not null
+            && SyncStandbyMachine.MayAcknowledge(
+                record, server.Facts.Cluster.Self, server.IsComplete, _notAckingSerial))
         {
             // Publish the change before enabling acknowledgments. The SQL thread must keep running while the I/O thread
             // restarts, or the server would discard its relay log.
-            _silentUnder = null;
+            _notAckingSerial = null;
             await PublishState(cancel);
             _error = await SetAcknowledging(isOn: true, cancel);
             return false;
         }
 
-        if (status.MayAcknowledge && !isVoter)
+        if (status.MayAcknowledge && !isSyncStandby)
         {
             _error = await SetAcknowledging(isOn: false, cancel);
         }
         else if (!status.MayAcknowledge)
         {
-            _silentUnder = isVoter ? record.Serial : _silentUnder ?? record.Serial;
+            _notAckingSerial = isSyncStandby ? record.Serial : _notAckingSerial ?? record.Serial;
         }
 
         await PublishState(cancel);
@@ -402,7 +406,7 @@ internal sealed class MariadbFollower(MariadbServer server)
     // Handles a replica that is not replicating. The cause may be transient, may need an administrator, or may be data
     // that has diverged from the primary.
     private async Task<bool> HandleBrokenReplication(
-        SyncRecord record, MariadbMarker mark, MariadbStatus status, CancellationToken cancel)
+        SyncRecord record, MariadbMarker marker, MariadbStatus status, CancellationToken cancel)
     {
         await PublishState(cancel);
         var isUp = server.Facts.PrimaryAt(record.Primary) is not null
@@ -416,7 +420,7 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         if (status.Source is not { } source)
         {
-            return await Repoint(record, mark, status, cancel);
+            return await Repoint(record, marker, status, cancel);
         }
 
         var (cannotReceive, cannotApply) = (source.HasNoPosition, source.ApplyError.Number != 0);
@@ -433,7 +437,7 @@ internal sealed class MariadbFollower(MariadbServer server)
             // it.
             _healthyAt = server.Time.GetTimestamp();
             return (source.Receiving == "No" || source.Applying == "No")
-                && await Repoint(record, mark, status, cancel);
+                && await Repoint(record, marker, status, cancel);
         }
 
         _isDiverged = true;
@@ -466,7 +470,8 @@ internal sealed class MariadbFollower(MariadbServer server)
 
     private Task<string> PublishState(CancellationToken cancel) =>
         server.Facts.Publish(
-            ReplicaAttribute.Name, new ReplicaAttribute(_silentUnder, _isFollowing, _covered, _wanted).Text, cancel);
+            ReplicaAttribute.Name,
+            new ReplicaAttribute(_notAckingSerial, _isFollowing, _reachedPoint, _requiredPoint).Text, cancel);
 
     // Returns the ID of a sync point (a numbered binlog position) that the primary will publish only after this replica
     // has asked for it. One number is skipped, because the primary may already be creating the next point.

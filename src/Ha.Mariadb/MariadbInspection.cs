@@ -37,7 +37,7 @@ public static class MariadbInspection
     private static readonly string[] s_units = ["mariadb.socket", "mariadb.service", "mysql.service", "mysqld.service"];
 
     /// <inheritdoc cref="HostInspector"/>
-    public static async Task<ValueList<HostFinding>> Of(
+    public static async Task<ValueList<HostFinding>> Inspect(
         ValueMap<string> parameters, IReadOnlyList<(string Node, string Address)> nodes, CancellationToken cancel)
     {
         if (MariadbSettings.Read(parameters).Settings is not { } settings)

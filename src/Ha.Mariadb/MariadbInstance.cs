@@ -75,7 +75,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
         _failure = "";
         _follower.Reset();
         _wanted = ServerRole.Standby;
-        var step = _follower.Plan();
+        var step = _follower.NextJoinStep();
         var isStarting = step is MariadbJoinStep.StartWhole or MariadbJoinStep.StartToFollow;
         if ((isStarting || step == MariadbJoinStep.Refuse) && !_server.Process.IsAlive()
             && await _follower.Step(cancel) is { Length: > 0 } error)
@@ -315,7 +315,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
             if (!status.IsSealed)
             {
                 _server.Log("the server accepts writes, and nobody promoted it: it is read_only again");
-                await _server.Execute(sql => sql.Seal, cancel);
+                await _server.Execute(sql => sql.ReadOnlySql, cancel);
             }
             else if (status is { IsQuiesced: true, IsWaiting: true })
             {
@@ -328,7 +328,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
             }
         }
 
-        if (_failure.Length > 0 || !_promotion.IsSettled)
+        if (_failure.Length > 0 || !_promotion.HasOpenPoll)
         {
             await facts.PublishScore(ScoreOf(status), cancel);
         }
@@ -343,7 +343,8 @@ internal sealed class MariadbInstance : IDatabaseInstance
     private int? ScoreOf(MariadbStatus status)
     {
         var (facts, kind) = (_server.Facts, _server.DataDirectory.Kind);
-        if (_failure.Length > 0 || status.Source?.ApplyError.Number is > 0 || _server.Lineage.Errant(status).Length > 0
+        if (_failure.Length > 0 || status.Source?.ApplyError.Number is > 0 || _server.Lineage.ErrantTransactionsError(
+            status).Length > 0
             || (kind == DataKind.Marked && !_server.IsComplete))
         {
             return null;
@@ -353,7 +354,7 @@ internal sealed class MariadbInstance : IDatabaseInstance
             new KeyValuePair<string, string>(report.Node, report.Position.ToString())));
         var state = _wanted == ServerRole.Primary ? ServerState.Primary : ServerState.Standby;
         var own = new WalPosition(_server.DataDirectory.Marker?.Era ?? 0, status.Number);
-        return PromotionScoreRules.Of(new ScoreView(facts.Cluster.Self, state, facts.Record, own, known))
+        return PromotionScoreRules.Compute(new ScoreView(facts.Cluster.Self, state, facts.Record, own, known))
             // Prefer a node with user databases over a node with only a fresh package installation.
             - (facts.Record is null && kind == DataKind.Fresh ? FreshHandicap : 0);
     }

@@ -13,13 +13,13 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
 
     // The set of synchronous standbys is left unchanged for this long after a promotion, because the old primary often
     // returns quickly.
-    private static readonly TimeSpan s_voterChangeDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_standbyChangeDelay = TimeSpan.FromSeconds(1);
 
     // How often to check for commits that are stuck waiting for a semi-sync acknowledgment; see TriggerAck.
     private static readonly TimeSpan s_pushInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pushTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<string, long> _silent = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _notAckingSince = new(StringComparer.Ordinal);
     private IServerCopy? _copy;
     private long? _promotedAt;
     private long _point;
@@ -30,7 +30,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
     public void Reset(bool isPromoted)
     {
-        _silent.Clear();
+        _notAckingSince.Clear();
         _stuck = null;
         (_promotedAt, _point) = (isPromoted ? server.Time.GetTimestamp() : null, 0);
     }
@@ -48,7 +48,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             return "";
         }
 
-        var untold = await server.Lineage.PublishLineage(record, status, cancel);
+        var lineageError = await server.Lineage.PublishLineage(record, status, cancel);
         await facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
         await facts.Publish(ReplicaAttribute.Name, null, cancel);
         _copy ??= status.Dialect.CopyFor(server);
@@ -56,8 +56,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         await _copy.Serve(CancellationToken.None);
         var notes = (string[])
         [
-            IsWithin(s_voterChangeDelay) ? "" : await UpdateVoters(record, cancel),
-            untold.Length > 0 ? $"no replica can begin to follow: {untold}" : "",
+            IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(record, cancel),
+            lineageError.Length > 0 ? $"no replica can begin to follow: {lineageError}" : "",
             wasHolding ? "the primary refuses writes until a replica has a copy of its data"
                 : status.IsReadOnly ? "somebody made the primary read_only: it refuses writes (set global read_only = 0)" : "",
             status.IsWaiting ? "" : $"ACKNOWLEDGES WITHOUT A COPY: somebody set {status.Dialect.SemiSyncPrimary} to 0",
@@ -72,29 +72,29 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
 
     private bool IsWithin(TimeSpan time) => _promotedAt is { } at && server.Time.GetElapsedTime(at) < time;
 
-    private async Task<string> UpdateVoters(SyncRecord record, CancellationToken cancel)
+    private async Task<string> UpdateSyncStandbys(SyncRecord record, CancellationToken cancel)
     {
         var view = ViewOf(record);
         if (view.Others.Any(one =>
-            one is { IsFollowing: true, SilentSince: null } && record.Voters.Contains(one.Node)))
+            one is { IsFollowing: true, NotAckingSince: null } && record.SyncStandbys.Contains(one.Node)))
         {
             await TriggerAck(cancel);
         }
 
-        switch (VoterMachine.Next(view))
+        switch (SyncStandbyMachine.Next(view))
         {
-            case VoterStep.Commit commit:
+            case SyncStandbyStep.Commit commit:
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length == 0)
                 {
-                    server.Log($"each commit is on one of {string.Join(", ", commit.Record.Voters)}, too");
+                    server.Log($"each commit is on one of {string.Join(", ", commit.Record.SyncStandbys)}, too");
                 }
 
                 return error.Length > 0 ? $"the voters could not be committed: {error}" : "";
-            case VoterStep.NewPoint mark:
-                await PublishPoint(record, mark.Number, cancel);
+            case SyncStandbyStep.NewPoint point:
+                await PublishPoint(record, point.Number, cancel);
                 return "";
-            case VoterStep.Idle rest:
+            case SyncStandbyStep.Idle rest:
                 await ReleaseStuckCommit(view, cancel);
                 return rest.Note;
             default:
@@ -125,10 +125,11 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     // Releases a commit that is stuck waiting for a semi-sync acknowledgment. A dummy write cannot help once two commit
     // groups are waiting, because nothing more reaches the binlog. Instead, the commit is released when a synchronous
     // standby reports in its node attribute that it has the whole binlog.
-    private async Task ReleaseStuckCommit(VoterView view, CancellationToken cancel)
+    private async Task ReleaseStuckCommit(SyncStandbyView view, CancellationToken cancel)
     {
         var voters = view.Others
-            .Where(one => one is { IsFollowing: true, SilentSince: null } && view.Record.Voters.Contains(one.Node))
+            .Where(one => one is { IsFollowing: true, NotAckingSince: null } && view.Record.SyncStandbys.Contains(
+                one.Node))
             .ToList();
         if (_pushing.IsCompleted || voters.Count == 0 || server.LastStatus?.Dialect.StuckCommitSql is not { } text
             || await server.QueryColumn(text, cancel) is not [var release, ..])
@@ -142,7 +143,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             _stuck = await PublishPoint(view.Record, _point + 1, cancel) is { } number
                 ? (release, _point, number) : null;
         }
-        else if (voters.Find(one => one.Covered >= stuck.Point) is { } voter)
+        else if (voters.Find(one => one.ReachedPoint >= stuck.Point) is { } voter)
         {
             server.Log($"lets a commit through that {voter.Node} has, and did not answer for");
             await server.Execute(release, cancel);
@@ -181,10 +182,10 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
     }
 
-    private VoterView ViewOf(SyncRecord record)
+    private SyncStandbyView ViewOf(SyncRecord record)
     {
         var (cluster, era) = (server.Facts.Cluster, record.Reached.Timeline);
-        var words = cluster.Nodes.Concat(record.Voters).Distinct(StringComparer.Ordinal).Where(
+        var replicas = cluster.Nodes.Concat(record.SyncStandbys).Distinct(StringComparer.Ordinal).Where(
             node => node != cluster.Self)
             .Select(
                 node => (Node: node, Word: ReplicaAttribute.Parse(server.Facts.Published(node, ReplicaAttribute.Name))))
@@ -193,25 +194,25 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
 
         // After a daemon restart, continue numbering the sync points (published binlog positions) from the highest one
         // that a replica has reached.
-        _point = Math.Max(_point, words.Select(one => NumberOf(one.Word?.Covered)).DefaultIfEmpty().Max());
-        foreach (var (node, word) in words)
+        _point = Math.Max(_point, replicas.Select(one => NumberOf(one.Word?.ReachedPoint)).DefaultIfEmpty().Max());
+        foreach (var (node, word) in replicas)
         {
-            if (!cluster.IsOff(node) && word?.SilentUnder != record.Serial)
+            if (!cluster.IsOff(node) && word?.NotAckingSerial != record.Serial)
             {
-                _silent.Remove(node);
+                _notAckingSince.Remove(node);
             }
             else
             {
-                _silent.TryAdd(node, _point);
+                _notAckingSince.TryAdd(node, _point);
             }
         }
 
-        return new VoterView(
+        return new SyncStandbyView(
             cluster.Self, record, _point,
-            words.Select(one => new MariadbReplicaView(
+            replicas.Select(one => new MariadbReplicaView(
                 one.Node, one.Word is { IsFollowing: true } && cluster.Members.Contains(one.Node),
-                _silent.TryGetValue(one.Node, out var since) ? since : null, NumberOf(one.Word?.Covered),
-                    NumberOf(one.Word?.Wanted)))
+                _notAckingSince.TryGetValue(one.Node, out var since) ? since : null, NumberOf(one.Word?.ReachedPoint),
+                    NumberOf(one.Word?.RequiredPoint)))
                 .ToValueList());
     }
 }

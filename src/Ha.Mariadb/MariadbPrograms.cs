@@ -7,7 +7,7 @@ namespace Ha.Mariadb;
 
 /// <summary>Runs the MariaDB or MySQL server binary under the server's account, and builds its command line.</summary>
 internal sealed class MariadbPrograms(
-    MariadbSettings settings, ServerAccount account, MariadbDataDirectory folder, string node)
+    MariadbSettings settings, ServerAccount account, MariadbDataDirectory dataDirectory, string node)
 {
     /// <summary>The possible process names of a server.</summary>
     public static readonly string[] ProcessNames = ["mariadbd", "mysqld"];
@@ -50,7 +50,7 @@ internal sealed class MariadbPrograms(
         if (_refusal is null)
         {
             var end = await account.Run(server, ["--version"], s_noEnvironment, s_runTimeout, cancel);
-            if (!end.Output.Contains(" Ver ", StringComparison.Ordinal) || MariadbVersions.Of(end.Output) is not { } version)
+            if (!end.Output.Contains(" Ver ", StringComparison.Ordinal) || MariadbVersions.Parse(end.Output) is not { } version)
             {
                 return $"{server} is neither MariaDB nor MySQL: it says '{SafeText.Of(end.Output.Trim())}'";
             }
@@ -64,21 +64,21 @@ internal sealed class MariadbPrograms(
 
     /// <summary>Starts the server read-only and with replication stopped. The process is detached, so that it survives
     /// a restart of the daemon.</summary>
-    /// <param name="isWhole">True to keep unacknowledged transactions in the binlog during crash recovery. Pass true
-    /// for a server that may continue as primary, and false for one that will be a replica.</param>
+    /// <param name="keepsBinlog">True to keep unacknowledged transactions in the binlog during crash recovery. Pass
+    /// true for a server that may continue as primary, and false for one that will be a replica.</param>
     /// <param name="era">The current primary's promotion number, from which the replica's <c>server_id</c> is
     /// derived.</param>
     /// <param name="cancel">Takes effect only before the server is launched.</param>
     /// <returns>An error message, or empty on success.</returns>
-    public async Task<string> Start(bool isWhole, int era, CancellationToken cancel)
+    public async Task<string> Start(bool keepsBinlog, int era, CancellationToken cancel)
     {
         account.CreateDirectory(Path.GetDirectoryName(settings.Socket)!, ForAll);
-        folder.RotateLog();
+        dataDirectory.RotateLog();
         var configured = await ConfiguredOptions(cancel);
         cancel.ThrowIfCancellationRequested();
         if (Dialect.InitFileSql(settings) is { } statements)
         {
-            folder.WriteInitFile(statements, ValueOf(configured, "init-file"));
+            dataDirectory.WriteInitFile(statements, ValueOf(configured, "init-file"));
         }
 
         // The launch is not cancelable: the server would keep starting while the agent cannot yet find its process.
@@ -86,7 +86,7 @@ internal sealed class MariadbPrograms(
             CultureInfo.InvariantCulture,
             $"ulimit -n {OpenFiles} 2> /dev/null; exec /usr/bin/setsid -f \"$@\" >> \"$0\" 2>&1 < /dev/null");
         var end = await account.Run(
-            "/bin/sh", ["-c", script, folder.StartLog, ServerPath!, .. Arguments(Dialect, settings, ReplicaIdOf(node, era), isWhole, configured)],
+            "/bin/sh", ["-c", script, dataDirectory.StartLog, ServerPath!, .. Arguments(Dialect, settings, ReplicaIdOf(node, era), keepsBinlog, configured)],
             s_noEnvironment, s_runTimeout, CancellationToken.None);
         return end is { ExitCode: 0 } ? "" : SafeText.Of($"{ServerPath} could not be started: {end.Errors.Trim()}");
     }
@@ -112,16 +112,16 @@ internal sealed class MariadbPrograms(
     /// <summary>Builds the server's command line. The options that prevent data loss are set here so that they override
     /// the configuration files.</summary>
     /// <param name="id">The <c>server_id</c>.</param>
-    /// <param name="isWhole">See <see cref="Start"/>.</param>
+    /// <param name="keepsBinlog">See <see cref="Start"/>.</param>
     /// <param name="configured">The options in the server's configuration files.</param>
     public static IReadOnlyList<string> Arguments(
-        ServerDialect dialect, MariadbSettings settings, uint id, bool isWhole, IReadOnlyList<string> configured) =>
+        ServerDialect dialect, MariadbSettings settings, uint id, bool keepsBinlog, IReadOnlyList<string> configured) =>
     [
         .. ConfigFile(settings), $"--datadir={settings.Data}", $"--socket={settings.Socket}",
         string.Create(CultureInfo.InvariantCulture, $"--port={settings.Port}"), $"--pid-file={settings.Data}{PidFile}",
         string.Create(CultureInfo.InvariantCulture, $"--server-id={id}"),
         "--read-only=1", "--relay-log=ha-relay", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1",
-        .. dialect.Options(settings, isWhole, configured),
+        .. dialect.Options(settings, keepsBinlog, configured),
     ];
 
     /// <summary>Returns the <c>server_id</c> that a node uses as primary. It must be unique, and is a hash of the node

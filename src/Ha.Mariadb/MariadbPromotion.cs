@@ -22,7 +22,7 @@ internal sealed class MariadbPromotion : ICandidate
     }
 
     /// <inheritdoc cref="PromotionPoll.HasOpenPoll"/>
-    public bool IsSettled => _poll.HasOpenPoll;
+    public bool HasOpenPoll => _poll.HasOpenPoll;
 
     InstanceFacts ICandidate.Facts => _server.Facts;
 
@@ -40,8 +40,8 @@ internal sealed class MariadbPromotion : ICandidate
 
     Task<bool> ICandidate.Detach(CancellationToken cancel) => _server.Detach(cancel);
 
-    PromotionAnswer ICandidate.May(PromotionView view) => _server.LastStatus?.Sets is { } sets
-        ? LineageChecks.May(view, sets.All, _server.Lineage.HeldBy) : PromotionChecks.May(view);
+    PromotionAnswer ICandidate.Decide(PromotionView view) => _server.LastStatus?.Sets is { } sets
+        ? LineageChecks.Decide(view, sets.All, _server.Lineage.HeldBy) : PromotionChecks.Decide(view);
 
     // If no node has a database yet, the promoted node's fresh installation becomes the cluster's database.
     async Task<DataReport?> ICandidate.GetDataReport(CancellationToken cancel) =>
@@ -83,7 +83,7 @@ internal sealed class MariadbPromotion : ICandidate
         }
 
         _timings.Chosen();
-        var record = VoterMachine.AtPromotion(facts.Cluster.Self, seen, own.SystemId, status.Number);
+        var record = SyncStandbyMachine.AtPromotion(facts.Cluster.Self, seen, own.SystemId, status.Number);
         var committing = facts.CommitRecord(seen, record, cancel);
         var publishing = _server.Lineage.PublishLineage(record, status, cancel);
         error = await _server.StopApplying(cancel);
@@ -119,7 +119,7 @@ internal sealed class MariadbPromotion : ICandidate
         return "";
     }
 
-    async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
+    async Task<string> ICandidate.Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
     {
         var address = _server.Facts.Cluster.AddressOf(after.Node);
         if (await _server.QueryStatus(cancel) is not { } status)

@@ -59,7 +59,7 @@ internal sealed class MariadbServer : IDisposable
 
     /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
     /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
-    public bool MustStayDetached => Promise.Holds(Era);
+    public bool MustStayDetached => Promise.IsInEffect(PromotionId);
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
     /// stopped.</summary>
@@ -72,7 +72,7 @@ internal sealed class MariadbServer : IDisposable
     public string LastError { get; private set; } = "the server does not answer";
 
     // Identifies the current promotion. It changes even if the same node is promoted again.
-    private string? Era => Facts.Record is { } record
+    private string? PromotionId => Facts.Record is { } record
         ? string.Create(CultureInfo.InvariantCulture, $"{record.Primary} {record.Reached.Timeline}") : null;
 
     /// <summary>Identifies the current run of the server by boot ID, PID and process start time.</summary>
@@ -80,8 +80,8 @@ internal sealed class MariadbServer : IDisposable
 
     /// <summary>True if the data contains every row that this server ever acknowledged. It is false after an exit that
     /// may have lost received but unapplied transactions.</summary>
-    public bool IsComplete => DataDirectory.Marker is { } mark
-        && (mark.Run == MariadbMarker.Clean || (Process.IsAlive() && mark.Run == RunId));
+    public bool IsComplete => DataDirectory.Marker is { } marker
+        && (marker.Run == MariadbMarker.Clean || (Process.IsAlive() && marker.Run == RunId));
 
     /// <summary>Switches to new settings, which must have the same data directory and account.</summary>
     [MemberNotNull(nameof(Settings), nameof(DataDirectory), nameof(Programs))]
@@ -170,17 +170,17 @@ internal sealed class MariadbServer : IDisposable
     public async Task<DataReport?> GetDataReport(CancellationToken cancel)
     {
         var self = Facts.Cluster.Self;
-        var (kind, mark) = (DataDirectory.Kind, DataDirectory.Marker);
+        var (kind, marker) = (DataDirectory.Kind, DataDirectory.Marker);
         if (kind is DataKind.None or DataKind.Fresh)
         {
             return new DataReport(self, 0, default, IsAtRest: true);
         }
 
-        var identity = mark?.Identity ?? DataDirectory.OwnIdentity;
+        var identity = marker?.Identity ?? DataDirectory.OwnIdentity;
         if (!Process.IsAlive())
         {
-            return mark is { Run: MariadbMarker.Clean, Gtid.Length: > 0 }
-                ? new DataReport(self, identity, new WalPosition(mark.Era, GtidText.NumberOf(mark.Gtid)),
+            return marker is { Run: MariadbMarker.Clean, Gtid.Length: > 0 }
+                ? new DataReport(self, identity, new WalPosition(marker.Era, GtidText.NumberOf(marker.Gtid)),
                     IsAtRest: true) : null;
         }
 
@@ -189,20 +189,20 @@ internal sealed class MariadbServer : IDisposable
             return null;
         }
 
-        if (mark is not null && !IsComplete)
+        if (marker is not null && !IsComplete)
         {
             LastError = "the server ended with rows that it had acknowledged and not applied; a primary must give them to it again";
             return null;
         }
 
-        if (Lineage.Errant(status) is { Length: > 0 } errant)
+        if (Lineage.ErrantTransactionsError(status) is { Length: > 0 } errant)
         {
             LastError = errant;
             return null;
         }
 
         return new DataReport(
-            self, identity, new WalPosition(mark?.Era ?? 0, status.Number),
+            self, identity, new WalPosition(marker?.Era ?? 0, status.Number),
                 IsAtRest: status is { IsReadOnly: true, IsWaiting: false });
     }
 
@@ -216,7 +216,7 @@ internal sealed class MariadbServer : IDisposable
             return true;
         }
 
-        Promise.Give(Era);
+        Promise.Give(PromotionId);
         return (await Execute(sql => $"set global {sql.SemiSyncReplica} = 0", cancel)).Length == 0
             && (await StopReceiving(cancel)).Length == 0;
     }

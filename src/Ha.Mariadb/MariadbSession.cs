@@ -60,17 +60,17 @@ internal sealed class MariadbSession : IDisposable
         using var locked = await Acquire(cancel);
         await using var command = new MySqlCommand(Dialect.StatusSql, _connection);
         await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
-        var said = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        var columns = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         do
         {
             var hasRow = await reader.ReadAsync(CancellationToken.None);
             for (var index = 0; hasRow && index < reader.FieldCount; index++)
             {
-                said[reader.GetName(index)] = TextOf(reader, index);
+                columns[reader.GetName(index)] = TextOf(reader, index);
             }
         }
         while (await reader.NextResultAsync(CancellationToken.None));
-        return Dialect.ParseStatus(said);
+        return Dialect.ParseStatus(columns);
     }
 
     /// <summary>Runs a query that returns a single value. Returns empty for NULL.</summary>

@@ -11,31 +11,31 @@ public sealed record MariadbSettings
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "mariadb"),
-        Meaning = "MariaDB or MySQL with semi-synchronous replication, as a promotable clone",
+        ShortDescription = "MariaDB or MySQL with semi-synchronous replication, as a promotable clone",
         Parameters =
         [
-            new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, Meaning = "The data folder" },
-            new AgentParameter { Name = "binary", Meaning = "The server's program, where it is not the package's" },
-            new AgentParameter { Name = "config", Meaning = "Its only configuration file, instead of those that it reads by itself" },
-            new AgentParameter { Name = "user", Default = "mysql", Meaning = "Account of the server, and the database user that the agent is" },
-            new AgentParameter { Name = "port", Type = "integer", Default = "3306", Meaning = "Where it listens" },
-            new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", Meaning = "Its local socket" },
-            new AgentParameter { Name = "replication_user", Default = "replicator", Meaning = "Who replicas connect as" },
-            new AgentParameter { Name = "replication_password", IsPrivate = true, Meaning = "His password" },
+            new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data folder" },
+            new AgentParameter { Name = "binary", ShortDescription = "The server's program, where it is not the package's" },
+            new AgentParameter { Name = "config", ShortDescription = "Its only configuration file, instead of those that it reads by itself" },
+            new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "Account of the server, and the database user that the agent is" },
+            new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "Where it listens" },
+            new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", ShortDescription = "Its local socket" },
+            new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "Who replicas connect as" },
+            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "His password" },
             new AgentParameter
             {
                 Name = "copy_port", Type = "integer", Default = "4444",
-                Meaning = "Where a host takes a copy of the primary's data",
+                ShortDescription = "Where a host takes a copy of the primary's data",
             },
             new AgentParameter
             {
                 Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "none"],
-                Meaning = "A server that cannot follow with its data has it copied anew; none leaves it to you",
+                ShortDescription = "A server that cannot follow with its data has it copied anew; none leaves it to you",
             },
             new AgentParameter
             {
                 Name = "silence_timeout", Type = "second", Default = "5s",
-                Meaning = "A server that has not answered for so long has failed",
+                ShortDescription = "A server that has not answered for so long has failed",
             },
         ],
         Actions =
@@ -115,10 +115,10 @@ public sealed record MariadbSettings
             return path;
         }
 
-        int Number(string name, string text, int most, string expected)
+        int Number(string name, string text, int max, string expected)
         {
             if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < 1
-                || number > most)
+                || number > max)
             {
                 Refuse(name, expected);
             }

@@ -3,7 +3,8 @@ namespace Ha.Mariadb;
 /// <summary>A snapshot of a MariaDB or MySQL server's replication state.</summary>
 /// <param name="Dialect">Whether the server is MariaDB or MySQL.</param>
 /// <param name="IsReadOnly">True if <c>read_only</c> is set.</param>
-/// <param name="IsSealed">True if the strictest read-only mode is set; see <see cref="ServerDialect.Seal"/>.</param>
+/// <param name="IsSealed">True if the strictest read-only mode is set; see
+/// <see cref="ServerDialect.ReadOnlySql"/>.</param>
 /// <param name="Logged">The GTID position at the end of the server's own binlog.</param>
 /// <param name="Applied">The GTID position up to which it has applied replicated transactions.</param>
 /// <param name="MayAcknowledge">True if semi-sync is enabled for the replica role, so that it acknowledges received
@@ -18,7 +19,7 @@ internal sealed record MariadbStatus(
     bool IsWaiting, ReplicaThreadStatus? Source, bool IsOurs, GtidStatus? Sets)
 {
     /// <summary>True if no account can write, not even a privileged one, and no commit is in progress.</summary>
-    public bool IsQuiesced => IsSealed && Dialect.SealsAll;
+    public bool IsQuiesced => IsSealed && Dialect.ReadOnlyBlocksAll;
 
     /// <summary>The number of the server's latest transaction, whether applied or only received.</summary>
     public ulong Number => GtidText.NumberOf(GtidText.Merge(GtidText.Merge(Logged, Applied), Source?.Received ?? ""));

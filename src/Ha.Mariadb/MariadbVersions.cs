@@ -17,16 +17,17 @@ public static partial class MariadbVersions
 
     /// <summary>Parses the version from <c>--version</c> output, such as "mariadbd Ver 10.11.18-MariaDB-0+deb12u1 for
     /// ...". Returns null if there is none.</summary>
-    public static Version? Of(string said) =>
-        Number().Match(said.Split(" Ver ")[^1]) is { Success: true } match ? Version.Parse(match.Value) : null;
+    public static Version? Parse(string output) =>
+        Number().Match(output.Split(" Ver ")[^1]) is { Success: true } match ? Version.Parse(match.Value) : null;
 
     /// <summary>Returns the reason why this version is unsupported, or empty if it is supported.</summary>
     public static string CheckVersion(Version version) => version >= s_allFixedFrom || Array.Exists(
             s_firstFixed, one => one.Major == version.Major && one.Minor == version.Minor && version >= one) ? ""
         : version < s_firstFixed[0] ? $"MariaDB {version} is too old; ha:mariadb needs 10.5 or later"
         : $"MariaDB {version} can lose acknowledged rows after a crash (MDEV-33465): upgrade to "
-            + (Array.Find(s_firstFixed, one => one.Major == version.Major && one.Minor == version.Minor) is { } mended
-                ? $"{mended} or later" : "10.11.9 or later");
+            + (Array.Find(
+                s_firstFixed, one => one.Major == version.Major && one.Minor == version.Minor) is { } firstFixed
+                ? $"{firstFixed} or later" : "10.11.9 or later");
 
     [GeneratedRegex(@"\b\d{1,3}\.\d{1,3}\.\d{1,3}\b")]
     private static partial Regex Number();

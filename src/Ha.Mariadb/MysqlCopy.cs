@@ -69,12 +69,12 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
     /// <inheritdoc/>
     public async Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel)
     {
-        var folder = server.DataDirectory.SeedDirectory;
-        var seed = server.Settings with { Data = folder, Socket = $"{folder}/socket" };
-        string[] words =
+        var seedDirectory = server.DataDirectory.SeedDirectory;
+        var seed = server.Settings with { Data = seedDirectory, Socket = $"{seedDirectory}/socket" };
+        string[] command =
         [
-            server.Programs.ServerPath!, .. MariadbPrograms.ConfigFile(seed), $"--datadir={folder}", $"--socket={seed.Socket}",
-            $"--pid-file={folder}/pid", "--skip-networking", "--loose-mysqlx=0", "--skip-log-bin", "--relay-log=relay",
+            server.Programs.ServerPath!, .. MariadbPrograms.ConfigFile(seed), $"--datadir={seedDirectory}", $"--socket={seed.Socket}",
+            $"--pid-file={seedDirectory}/pid", "--skip-networking", "--loose-mysqlx=0", "--skip-log-bin", "--relay-log=relay",
             "--skip-log-error", "--read-only=0", "--super-read-only=0", "--innodb-buffer-pool-size=64M",
             "--loose-innodb-redo-log-capacity=8M", "--innodb-flush-log-at-trx-commit=0", "--innodb-doublewrite=0",
             "--auto-generate-certs=0", "--sha256-password-auto-generate-rsa-keys=0", "--caching-sha2-password-auto-generate-rsa-keys=0",
@@ -89,14 +89,14 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             // The staging directory must not exist, because the clone plugin creates it.
             await RemoveSeed();
             server.Account.Impersonate(() => DataDirectorySwap.Delete(fresh));
-            server.Account.CreateDirectory(folder, (UnixFileMode)0b111_000_000);
-            using var making = PipedProgram.Start(server.Account, [.. words, "--initialize-insecure", "--init-file=/dev/null"]);
+            server.Account.CreateDirectory(seedDirectory, (UnixFileMode)0b111_000_000);
+            using var making = PipedProgram.Start(server.Account, [.. command, "--initialize-insecure", "--init-file=/dev/null"]);
             if (await making.WaitForExit(cancel).WaitAsync(s_seedTimeout, cancel) is { Length: > 0 } why)
             {
                 return ("", $"no server can be made that takes the copy: {why}");
             }
 
-            using var seedServer = PipedProgram.Start(server.Account, [.. words, MysqlDialect.Plugins, "--init-file=/dev/null"]);
+            using var seedServer = PipedProgram.Start(server.Account, [.. command, MysqlDialect.Plugins, "--init-file=/dev/null"]);
             using var session = await ConnectToSeed(seed with { User = "root" }, seedServer.WaitForExit(cancel), cancel);
             return ("", await Clone(session, record, fresh, cancel));
         }
@@ -141,8 +141,8 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
         while (server.Time.GetElapsedTime(began) < s_answerTimeout && server.Facts.PrimaryAt(primary) is not null)
         {
             await server.Facts.Publish(Wanted, requestId, cancel);
-            if (server.Facts.Published(primary, Answered)?.Split(':', 2) is [var wishes, var tables]
-                && wishes.Split(',').Contains(requestId))
+            if (server.Facts.Published(primary, Answered)?.Split(':', 2) is [var requestIds, var tables]
+                && requestIds.Split(',').Contains(requestId))
             {
                 return tables.Length == 0 ? ""
                     : $"a copy of {primary} would lack the rows of {tables}: there, set sql_log_bin = 0; alter table ... engine = InnoDB";
@@ -157,16 +157,16 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
     private async Task AnswerRequests(CancellationToken cancel)
     {
         var facts = server.Facts;
-        var wishes = string.Join(
+        var requestIds = string.Join(
             ',', facts.Cluster.Members.Select(node => facts.Published(node, Wanted)).OfType<string>());
-        if (wishes.Length == 0)
+        if (requestIds.Length == 0)
         {
             await facts.Publish(Answered, null, cancel);
         }
-        else if (facts.Published(facts.Cluster.Self, Answered)?.Split(':')[0] != wishes
+        else if (facts.Published(facts.Cluster.Self, Answered)?.Split(':')[0] != requestIds
             && await server.QueryColumn(LostTables, cancel) is { } tables)
         {
-            await facts.Publish(Answered, $"{wishes}:{SafeText.Of(string.Join(", ", tables))}", cancel);
+            await facts.Publish(Answered, $"{requestIds}:{SafeText.Of(string.Join(", ", tables))}", cancel);
         }
     }
 
@@ -176,7 +176,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
     private async Task ReleaseWaitingCommits(CancellationToken cancel)
     {
         using var side = await Open(server.Settings, server.Account);
-        var sealing = side.Execute(side.Dialect.Seal, s_sealTimeout, cancel);
+        var sealing = side.Execute(side.Dialect.ReadOnlySql, s_sealTimeout, cancel);
         var isQueued = $"{Threads} id = {side.Id} and state in ('Waiting for global read lock', 'Waiting for commit lock')";
         while (!sealing.IsCompleted && await server.QueryColumn(isQueued, cancel) is not [_])
         {
@@ -185,7 +185,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
 
         if (await server.DisconnectClients(cancel, spared: $"id = {side.Id}") && !sealing.IsCompleted
             && await server.Execute(
-                sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.Seal}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
+                sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
             server.Log($"the server may acknowledge without a copy, and is killed: {error}");
             await server.Terminate(isClean: false, s_endTimeout);

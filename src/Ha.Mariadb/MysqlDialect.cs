@@ -29,9 +29,9 @@ internal sealed class MysqlDialect : ServerDialect
 
     public override string SemiSyncPrimary => "rpl_semi_sync_source_enabled";
 
-    public override string Seal => "set global super_read_only = 1";
+    public override string ReadOnlySql => "set global super_read_only = 1";
 
-    public override bool SealsAll => true;
+    public override bool ReadOnlyBlocksAll => true;
 
     // The order of the queries matters. A transaction moves from the retrieved set to gtid_owned and then to
     // gtid_executed. With this order, a transaction that moves between two queries is neither missed nor mistaken for
@@ -50,20 +50,20 @@ internal sealed class MysqlDialect : ServerDialect
 
     public override string WaitFunction => "wait_for_executed_gtid_set";
 
-    public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> said)
+    public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns)
     {
-        GtidSet Set(string name) => GtidSet.Parse(said.GetValueOrDefault(name, ""))
-            ?? throw new InvalidOperationException($"'{SafeText.Of(said[name])}' is no set of transactions");
-        var (executed, received, isWaiting) = (Set("executed"), Set("Retrieved_Gtid_Set"), IsOn(said["waiting"]));
+        GtidSet Set(string name) => GtidSet.Parse(columns.GetValueOrDefault(name, ""))
+            ?? throw new InvalidOperationException($"'{SafeText.Of(columns[name])}' is no set of transactions");
+        var (executed, received, isWaiting) = (Set("executed"), Set("Retrieved_Gtid_Set"), IsOn(columns["waiting"]));
 
         // A commit that waits for a replica is already in the binlog, and may be acknowledged, before it appears in
         // gtid_executed.
         var logged = isWaiting ? executed.With(Set("owned")) : executed;
         return new MariadbStatus(
-            this, IsOn(said["closed"]), IsOn(said["sealed"]), logged.Text, executed.Text, IsOn(said["acknowledging"]), isWaiting,
-            !said.TryGetValue("Source_Host", out var host) ? null : new ReplicaThreadStatus(
-                host, said["Replica_IO_Running"], said["Replica_SQL_Running"], received.Text, ErrorOf(said, "IO"), ErrorOf(said, "SQL")),
-            said["pid"].EndsWith(PidFile, StringComparison.Ordinal), new GtidStatus(Guid.Parse(said["uuid"]), logged, received));
+            this, IsOn(columns["closed"]), IsOn(columns["sealed"]), logged.Text, executed.Text, IsOn(columns["acknowledging"]), isWaiting,
+            !columns.TryGetValue("Source_Host", out var host) ? null : new ReplicaThreadStatus(
+                host, columns["Replica_IO_Running"], columns["Replica_SQL_Running"], received.Text, ErrorOf(columns, "IO"), ErrorOf(columns, "SQL")),
+            columns["pid"].EndsWith(PidFile, StringComparison.Ordinal), new GtidStatus(Guid.Parse(columns["uuid"]), logged, received));
     }
 
     public override string ChangeSourceSql(MariadbSettings settings, string address, MariadbStatus status) =>
@@ -72,22 +72,22 @@ internal sealed class MysqlDialect : ServerDialect
         + "source_auto_position = 1, source_ssl = 1, source_connect_retry = 1, source_retry_count = 86400, source_heartbeat_period = 2";
 
     public override string CreateUserSql(MariadbSettings settings, uint primaryId) =>
-        $"set global super_read_only = 0; {UserText(settings, "replication slave, backup_admin")}; {Seal}";
+        $"set global super_read_only = 0; {CreateUserWithGrantsSql(settings, "replication slave, backup_admin")}; {ReadOnlySql}";
 
     // A MySQL clone already includes its GTID set, so no position needs to be set.
-    public override string InitCopySql(string position) => Seal;
+    public override string InitCopySql(string position) => ReadOnlySql;
 
     // Creates the agent's socket-authenticated user, which MariaDB's packages create automatically. This grants nothing
     // new, because that account already owns the data files.
     public override string InitFileSql(MariadbSettings settings) =>
         "set session sql_log_bin = 0;\nset global super_read_only = 0;\n"
         + $"create user if not exists {Quoted(settings.User)}@localhost identified with auth_socket;\n"
-        + $"grant all on *.* to {Quoted(settings.User)}@localhost with grant option;\n{Seal};\n";
+        + $"grant all on *.* to {Quoted(settings.User)}@localhost with grant option;\n{ReadOnlySql};\n";
 
     // MySQL always keeps its whole binlog after a crash, so the second parameter is unused. LineageChecks detects the
     // resulting divergence.
     public override IEnumerable<string> Options(
-        MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured) =>
+        MariadbSettings settings, bool keepsBinlog, IReadOnlyList<string> configured) =>
     [
         Plugins, $"--init-file={settings.Data}/{MariadbDataDirectory.InitFile}", "--super-read-only=1",
         // Values saved with SET PERSIST would otherwise override this command line.

@@ -33,14 +33,14 @@ internal sealed class PipedProgram : IDisposable
     public Stream Output => _process.StandardOutput.BaseStream;
 
     /// <summary>Starts a program under the given account.</summary>
-    /// <param name="words">The program's path and its arguments.</param>
-    public static PipedProgram Start(ServerAccount account, IReadOnlyList<string> words)
+    /// <param name="command">The program's path and its arguments.</param>
+    public static PipedProgram Start(ServerAccount account, IReadOnlyList<string> command)
     {
         var start = new ProcessStartInfo(
             "/bin/sh",
             [
                 "-c", Script, "sh", "/usr/bin/setpriv", $"--reuid={account.Name}",
-                string.Create(CultureInfo.InvariantCulture, $"--regid={account.GroupId}"), "--init-groups", "--", .. words,
+                string.Create(CultureInfo.InvariantCulture, $"--regid={account.GroupId}"), "--init-groups", "--", .. command,
             ])
         {
             RedirectStandardInput = true,

@@ -25,11 +25,11 @@ internal abstract class ServerDialect
     public abstract string SemiSyncPrimary { get; }
 
     /// <summary>The statement that sets the strictest read-only mode that the server supports.</summary>
-    public abstract string Seal { get; }
+    public abstract string ReadOnlySql { get; }
 
-    /// <summary>True if <see cref="Seal"/> also blocks privileged accounts, so that no commit can be waiting once it
-    /// has completed.</summary>
-    public abstract bool SealsAll { get; }
+    /// <summary>True if <see cref="ReadOnlySql"/> also blocks privileged accounts, so that no commit can be waiting
+    /// once it has completed.</summary>
+    public abstract bool ReadOnlyBlocksAll { get; }
 
     /// <summary>The queries whose results <see cref="ParseStatus"/> parses. They avoid SHOW STATUS, which blocks while
     /// a commit waits for a replica.</summary>
@@ -53,7 +53,7 @@ internal abstract class ServerDialect
 
     /// <summary>Parses the results of <see cref="StatusSql"/>, which are keyed by column name.</summary>
     /// <exception cref="InvalidOperationException">A value is malformed.</exception>
-    public abstract MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> said);
+    public abstract MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns);
 
     /// <summary>Returns the statements that configure replication from the given address, starting at the server's
     /// current position.</summary>
@@ -71,7 +71,7 @@ internal abstract class ServerDialect
 
     /// <summary>Returns the dialect-specific part of <see cref="MariadbPrograms.Arguments"/>.</summary>
     public abstract IEnumerable<string> Options(
-        MariadbSettings settings, bool isWhole, IReadOnlyList<string> configured);
+        MariadbSettings settings, bool keepsBinlog, IReadOnlyList<string> configured);
 
     /// <summary>Returns the reason why this server version cannot be used with these settings, or empty if it
     /// can.</summary>
@@ -88,9 +88,9 @@ internal abstract class ServerDialect
     protected static bool IsOn(string value) => value is not ("0" or "OFF" or "False");
 
     /// <summary>Returns the last error of a replication thread, "IO" or "SQL".</summary>
-    protected static (int Number, string Text) ErrorOf(IReadOnlyDictionary<string, string> said, string thread) => (
-        int.Parse(said[$"Last_{thread}_Errno"], CultureInfo.InvariantCulture),
-        SafeText.Of(said[$"Last_{thread}_Error"]));
+    protected static (int Number, string Text) ErrorOf(IReadOnlyDictionary<string, string> columns, string thread) => (
+        int.Parse(columns[$"Last_{thread}_Errno"], CultureInfo.InvariantCulture),
+        SafeText.Of(columns[$"Last_{thread}_Error"]));
 
     /// <summary>Returns the number of parallel applier threads: the configured value, but at least four. With fewer, a
     /// replica lags by seconds.</summary>
@@ -98,7 +98,7 @@ internal abstract class ServerDialect
         uint.TryParse(configured, CultureInfo.InvariantCulture, out var own) && own > 4 ? own : 4;
 
     /// <summary>Returns the statements that create the replication user with the given privileges.</summary>
-    protected static string UserText(MariadbSettings settings, string rights)
+    protected static string CreateUserWithGrantsSql(MariadbSettings settings, string rights)
     {
         var user = $"{MariadbSession.Quoted(settings.ReplicationUser)}@'%'";
         return $"create user if not exists {user} identified by {MariadbSession.Quoted(settings.ReplicationPassword ?? "")}; "

@@ -16,7 +16,7 @@ internal sealed class WaitingCommits(MariadbServer server)
 
     /// <summary>Ends any commits that have waited for a replica for two seconds. All clients are disconnected, so none
     /// of them sees such a commit succeed.</summary>
-    public async Task Free(CancellationToken cancel)
+    public async Task Release(CancellationToken cancel)
     {
         if (await server.QueryColumn($"{Threads} {Waits} and time >= 2", cancel) is not [_, ..])
         {

@@ -30,9 +30,9 @@ internal static partial class HeapTuning
     /// <param name="fileBytes">The size of the input file.</param>
     public static unsafe void Reserve(long fileBytes)
     {
-        var most = Math.Min(MaxBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / PartOfMemory);
-        var room = Math.Min(most, Math.Max(MinBytes, fileBytes * BytesForEachByte));
-        if (room < 2 * LargeObjectBytes || !GC.TryStartNoGCRegion(room, LargeObjectBytes))
+        var limit = Math.Min(MaxBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / PartOfMemory);
+        var reservedBytes = Math.Min(limit, Math.Max(MinBytes, fileBytes * BytesForEachByte));
+        if (reservedBytes < 2 * LargeObjectBytes || !GC.TryStartNoGCRegion(reservedBytes, LargeObjectBytes))
         {
             return;
         }
@@ -42,8 +42,8 @@ internal static partial class HeapTuning
         // until madvise fails.
         var first = new object();
         var middle = *(long*)Unsafe.AsPointer(ref first) & ~(HugePageBytes - 1);
-        _ = madvise((nint)middle, (nuint)room, HugePages);
-        for (var at = middle - StepBytes; at > middle - room; at -= StepBytes)
+        _ = madvise((nint)middle, (nuint)reservedBytes, HugePages);
+        for (var at = middle - StepBytes; at > middle - reservedBytes; at -= StepBytes)
         {
             if (madvise((nint)at, StepBytes, HugePages) != 0)
             {

@@ -38,9 +38,9 @@ internal static class PlanCommand
             return Ok;
         }
 
-        if (!TryOptions(args, out var options, out var mistake) || options.GetValueOrDefault("file") is not { } path)
+        if (!TryOptions(args, out var options, out var parseError) || options.GetValueOrDefault("file") is not { } path)
         {
-            error.WriteLine($"ha-plan: {(mistake.Length > 0 ? mistake : "name a CIB in XML")}");
+            error.WriteLine($"ha-plan: {(parseError.Length > 0 ? parseError : "name a CIB in XML")}");
             error.WriteLine(Help);
             return Usage;
         }
@@ -118,10 +118,10 @@ internal static class PlanCommand
     /// <summary>Returns a UTF-8 writer with a large buffer and no byte order mark.</summary>
     public static StreamWriter Writer(Stream to) => new(to, new UTF8Encoding(false), FileBufferBytes);
 
-    private static bool TryOptions(string[] args, out Dictionary<string, string> options, out string mistake)
+    private static bool TryOptions(string[] args, out Dictionary<string, string> options, out string parseError)
     {
         options = new Dictionary<string, string>(StringComparer.Ordinal);
-        mistake = "";
+        parseError = "";
         for (var index = 0; index < args.Length; index++)
         {
             var word = args[index] switch
@@ -146,7 +146,7 @@ internal static class PlanCommand
                 case "" when options.TryAdd("file", args[index]):
                     break;
                 default:
-                    mistake = string.Create(CultureInfo.InvariantCulture, $"'{args[index]}' is not understood here");
+                    parseError = string.Create(CultureInfo.InvariantCulture, $"'{args[index]}' is not understood here");
                     return false;
             }
         }

@@ -92,7 +92,7 @@ public static class FencingFacts
         var run = Scheduler.Unpack(LiveInput.Of(seen, now), now);
         return run.Options.PriorityFencingDelayMs <= 0 || run.FindNode(target) is not { } node
             || run.Nodes.Where(each => !each.IsRemoteKind).Select(each => each.Priority).Distinct().Count() < 2
-                ? null : TimeSpan.FromMilliseconds(FenceActions.PriorityDelayMs(run, node));
+                ? null : TimeSpan.FromMilliseconds(FenceActionFactory.PriorityDelayMs(run, node));
     }
 
     private static bool HasDevice(Resource resource) => resource switch

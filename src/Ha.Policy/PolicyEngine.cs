@@ -35,12 +35,12 @@ public static class PolicyEngine
     /// <summary>Returns true if the two CIBs differ in nothing that the scheduler reads, so that they give the same
     /// plan at any given time. Such differences are common, because agents store their own data in the cluster
     /// properties.</summary>
-    public static bool IsAlike(Cib one, Cib other) =>
+    public static bool YieldsSamePlan(Cib one, Cib other) =>
         ReferenceEquals(one, other)
         || (one.Status with { Sequence = other.Status.Sequence } == other.Status
             && one.ImportedAttributes == other.ImportedAttributes
             && one.Configuration with { Properties = other.Configuration.Properties } == other.Configuration
-            && OptionsView.IsAlike(one.Configuration.Properties, other.Configuration.Properties));
+            && OptionReading.HaveSameOptions(one.Configuration.Properties, other.Configuration.Properties));
 
     // Returns the next time at which the plan can change without a CIB change; null for never.
     private static long? RecheckAt(PolicyRun run, Cib cib, long now)

@@ -150,15 +150,15 @@ public sealed record TransitionGraph
         }
     }
 
-    private const byte Open = 1;
-    private const byte Passed = 2;
-    private const byte Waits = 3;
+    private const byte Visiting = 1;
+    private const byte Done = 2;
+    private const byte NotDone = 3;
 
     private bool AreInputsDone(GraphAction action, byte[] state, Func<GraphAction, bool>? isDone)
     {
         foreach (var input in action.Inputs)
         {
-            if (!IsPassed(input, state, isDone))
+            if (!IsDone(input, state, isDone))
             {
                 return false;
             }
@@ -167,16 +167,16 @@ public sealed record TransitionGraph
         return true;
     }
 
-    private bool IsPassed(int place, byte[] state, Func<GraphAction, bool>? isDone)
+    private bool IsDone(int index, byte[] state, Func<GraphAction, bool>? isDone)
     {
-        if (state[place] == 0)
+        if (state[index] == 0)
         {
-            state[place] = Open;
-            state[place] = isDone?.Invoke(Actions[place]) is true
-                || (Actions[place].Kind == ActionKind.Pseudo && AreInputsDone(Actions[place], state, isDone))
-                    ? Passed : Waits;
+            state[index] = Visiting;
+            state[index] = isDone?.Invoke(Actions[index]) is true
+                || (Actions[index].Kind == ActionKind.Pseudo && AreInputsDone(Actions[index], state, isDone))
+                    ? Done : NotDone;
         }
 
-        return state[place] == Passed;
+        return state[index] == Done;
     }
 }

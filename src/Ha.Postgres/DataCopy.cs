@@ -38,7 +38,7 @@ internal sealed class DataCopy
     /// <exception cref="IOException">The data directory is not empty and does not contain PostgreSQL data.</exception>
     public static DataCopy Begin(string data, IReadOnlyList<string> tablespaces)
     {
-        var log = LogOf(data);
+        var log = WalDirectoryOf(data);
         var copy = new DataCopy(data, log)
         {
             Arguments =
@@ -55,15 +55,15 @@ internal sealed class DataCopy
         }
         else if (!copy.IsComplete
             && DataDirectorySwap.Entries(data).Find(
-                name => name is not (FreshName or LogName or StartLogName)) is { } stranger)
+                name => name is not (FreshName or LogName or StartLogName)) is { } unexpected)
         {
             throw new IOException(
-                $"{data} has no PG_VERSION, so it is no data folder, and it is not empty ({SafeText.Of(stranger)}): empty it, or set pgdata");
+                $"{data} has no PG_VERSION, so it is no data folder, and it is not empty ({SafeText.Of(unexpected)}): empty it, or set pgdata");
         }
 
-        foreach (var folder in copy.IsComplete ? [] : tablespaces.Append(data).Concat(log is null ? [] : [log]))
+        foreach (var directory in copy.IsComplete ? [] : tablespaces.Append(data).Concat(log is null ? [] : [log]))
         {
-            DataDirectorySwap.Delete(Path.Combine(folder, FreshName));
+            DataDirectorySwap.Delete(Path.Combine(directory, FreshName));
         }
 
         return copy;
@@ -116,7 +116,7 @@ internal sealed class DataCopy
     }
 
     // Returns the WAL directory if pg_wal is a symlink or a separate mount, otherwise null.
-    private static string? LogOf(string data)
+    private static string? WalDirectoryOf(string data)
     {
         var path = Path.Combine(data, LogName);
         return TargetOf(path)

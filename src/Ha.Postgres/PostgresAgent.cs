@@ -19,7 +19,7 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
         Create = around => new PostgresAgent(
             around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
         CheckFile = PostgresFileChecks.Check,
-        InspectHost = PostgresHostInspection.Of,
+        InspectHost = PostgresHostInspection.Inspect,
         Workload = new("postgresql", 5432, "postgres", "postgres", PostgresWorkload.Run, PostgresWorkload.Clean),
     };
 

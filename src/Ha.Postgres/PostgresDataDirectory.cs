@@ -30,7 +30,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     {
         try
         {
-            _ = File.GetAttributes(Of("PG_VERSION"));
+            _ = File.GetAttributes(PathOf("PG_VERSION"));
             return true;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
@@ -60,7 +60,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
             var bytes = new byte[ControlFile.NeededBytes];
             var count = account.Impersonate(() =>
             {
-                using var file = File.OpenHandle(Of("global/pg_control"), options: FileOptions.None);
+                using var file = File.OpenHandle(PathOf("global/pg_control"), options: FileOptions.None);
                 return RandomAccess.Read(file, bytes, 0);
             });
             return ControlFile.TryDecode(bytes.AsSpan(0, count), out var control, out var error)
@@ -74,7 +74,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
 
     /// <summary>Returns the state of the data, based on <c>standby.signal</c> and the control file.</summary>
     public DataState State() => !HasData ? DataState.Empty
-        : account.Impersonate(() => File.Exists(Of("standby.signal"))) ? DataState.Standby
+        : account.Impersonate(() => File.Exists(PathOf("standby.signal"))) ? DataState.Standby
         : Control().Control?.State ?? DataState.PrimaryCrashed;
 
     /// <summary>Returns the highest timeline among the WAL segment names, or 0 on error. The segments show a new
@@ -83,7 +83,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     {
         try
         {
-            return account.Impersonate(() => Directory.GetFiles(Of("pg_wal")))
+            return account.Impersonate(() => Directory.GetFiles(PathOf("pg_wal")))
                 .Select(System.IO.Path.GetFileName)
                 .Where(name => name is { Length: 24 })
                 .Select(name => int.TryParse(
@@ -126,7 +126,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     }
 
     /// <summary>Returns a warning if the WAL disk or the data disk is nearly full, otherwise empty.</summary>
-    public string DiskWarning() => DiskSpace.Warning(account, Of("pg_wal"), MinFreeBytes) is { Length: > 0 } full ? full
+    public string DiskWarning() => DiskSpace.Warning(account, PathOf("pg_wal"), MinFreeBytes) is { Length: > 0 } full ? full
         : DiskSpace.Warning(account, settings.Data, MinFreeBytes);
 
     /// <summary>Returns the path of the libpq password file that holds the replication password.</summary>
@@ -134,12 +134,12 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         System.IO.Path.Combine(settings.Data, PasswordFile);
 
     /// <summary>The file that receives the server's output until its own logging has started.</summary>
-    public string StartLog => Of("ha-start.log");
+    public string StartLog => PathOf("ha-start.log");
 
     /// <summary>Returns the last fatal errors in the start log, or a pointer to that log if there are none.</summary>
     public string ReadLastError()
     {
-        var words = new List<string>();
+        var messages = new List<string>();
         try
         {
             foreach (var line in account.Impersonate(() => File.ReadLines(StartLog).TakeLast(LastLines).ToList()))
@@ -148,7 +148,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
                     .Select(word => line.IndexOf(word, StringComparison.Ordinal)).Max();
                 if (at >= 0)
                 {
-                    words.Add(line[at..]);
+                    messages.Add(line[at..]);
                 }
             }
         }
@@ -157,7 +157,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
             // The server failed before it created its log.
         }
 
-        return words.Count == 0 ? $"see {StartLog}" : string.Join(' ', words.TakeLast(2));
+        return messages.Count == 0 ? $"see {StartLog}" : string.Join(' ', messages.TakeLast(2));
     }
 
     /// <summary>Writes settings to <c>postgresql.auto.conf</c>.</summary>
@@ -178,7 +178,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     /// <summary>Creates <c>standby.signal</c>, so that the server next starts as a standby.</summary>
     public void MarkStandby()
     {
-        if (!account.Impersonate(() => File.Exists(Of("standby.signal"))))
+        if (!account.Impersonate(() => File.Exists(PathOf("standby.signal"))))
         {
             Write("standby.signal", "");
         }
@@ -196,8 +196,8 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     }
 
     /// <summary>The tablespace directories outside the data directory.</summary>
-    public IReadOnlyList<string> Tablespaces => account.Impersonate(() => !Directory.Exists(Of("pg_tblspc")) ? []
-        : Directory.GetFileSystemEntries(Of("pg_tblspc"))
+    public IReadOnlyList<string> Tablespaces => account.Impersonate(() => !Directory.Exists(PathOf("pg_tblspc")) ? []
+        : Directory.GetFileSystemEntries(PathOf("pg_tblspc"))
             .Select(link => new FileInfo(link).LinkTarget)
             .OfType<string>()
             .Where(target => target.StartsWith('/'))
@@ -205,27 +205,27 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
 
     /// <summary>The modification time of the server's configuration file.</summary>
     public DateTime ConfiguredAt =>
-        account.Impersonate(() => File.GetLastWriteTimeUtc(settings.ConfigFile ?? Of("postgresql.conf")));
+        account.Impersonate(() => File.GetLastWriteTimeUtc(settings.ConfigFile ?? PathOf("postgresql.conf")));
 
     /// <summary>Returns the environment variables for the server from the "environment" file (NAME = 'value') that
     /// Debian keeps next to <c>postgresql.conf</c>.</summary>
     public Dictionary<string, string> Environment()
     {
-        var path = System.IO.Path.Combine(System.IO.Path.GetDirectoryName(settings.ConfigFile ?? Of("")) ?? "/", "environment");
+        var path = System.IO.Path.Combine(System.IO.Path.GetDirectoryName(settings.ConfigFile ?? PathOf("")) ?? "/", "environment");
         return settings.ConfigFile is null ? [] : ServerConfiguration.Environment(ReadText(path));
     }
 
     /// <summary>The contents of <c>postgresql.auto.conf</c>, which both the agent and ALTER SYSTEM write.</summary>
     public string Settings => ReadText(AutoFile);
 
-    private string Of(string name) => System.IO.Path.Combine(settings.Data, name);
+    private string PathOf(string name) => System.IO.Path.Combine(settings.Data, name);
 
     // Returns empty if the file does not exist.
     private string ReadText(string name) => account.Impersonate(() =>
     {
         try
         {
-            return File.ReadAllText(Of(name));
+            return File.ReadAllText(PathOf(name));
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -235,7 +235,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
 
     private void Write(string name, string text) => account.Impersonate(() =>
     {
-        var (path, next) = (Of(name), Of(name) + ".ha");
+        var (path, next) = (PathOf(name), PathOf(name) + ".ha");
         File.Delete(next);
         var options = new FileStreamOptions
         {

@@ -11,17 +11,17 @@ internal static class PostgresFileChecks
     /// <summary>Checks every <c>ha:postgresql</c> resource in the configuration.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        foreach (var primitive in DatabaseFileChecks.Of(configuration, PostgresSettings.Metadata.Agent))
+        foreach (var primitive in DatabaseFileChecks.PrimitivesOf(configuration, PostgresSettings.Metadata.Agent))
         {
-            if (primitive.Parameters.Written("synchronous") is { Value: "off" } off
-                && primitive.Parameters.Written("max_loss") is null)
+            if (primitive.Parameters.FindFirst("synchronous") is { Value: "off" } off
+                && primitive.Parameters.FindFirst("max_loss") is null)
             {
                 DatabaseFileChecks.Warn(
                     "HA2131", off.Origin, $"'{primitive.Id}': commits wait for no standby, and no bound on loss is set: nobody "
                     + "is promoted when the primary is lost", "set max_loss in bytes, or synchronous = quorum", diagnostics);
             }
 
-            if (primitive.Parameters.Written("when_alone") is { Value: "go-on" } alone)
+            if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
                     "HA2132", alone.Origin, $"'{primitive.Id}': without standbys rows are acknowledged that nobody else has",

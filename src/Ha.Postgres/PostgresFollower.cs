@@ -29,8 +29,8 @@ internal sealed class PostgresFollower(PostgresServer server)
     private bool _rewindFailed;
     private bool _isDiverged;
     private int _rewinds;
-    private string? _pointed = "";
-    private int _promises;
+    private string? _configuredPrimary = "";
+    private int _detachCount;
     private Task<ReplicationAnswer>? _probe;
     private string _error = "";
 
@@ -50,7 +50,7 @@ internal sealed class PostgresFollower(PostgresServer server)
 
     /// <summary>Returns the next step toward running as a standby (start, wait, rewind, clone or refuse), without
     /// performing it.</summary>
-    public JoinStep Plan()
+    public JoinStep NextJoinStep()
     {
         var record = server.Facts.Record;
         var control = server.DataDirectory.Control().Control;
@@ -80,16 +80,16 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         var address = server.Facts.Record is { } record ? server.Facts.Cluster.AddressOf(record.Primary) : "";
-        var step = Plan();
+        var step = NextJoinStep();
         if (step is JoinStep.Rewind or JoinStep.Clone && server.Facts.Record is { } known
             && server.Facts.PrimaryAt(known.Primary) is not null)
         {
             // Check first that the primary accepts replication connections, so that the rewind or clone does not fail
             // halfway.
             var answer = await ReplicationProbe.Run(server.Settings, address, from: null, cancel);
-            if (ErrorOf(known.Primary, answer) is { Length: > 0 } trouble)
+            if (ErrorOf(known.Primary, answer) is { Length: > 0 } error)
             {
-                (_error, _failedAt) = (trouble, server.Time.GetTimestamp());
+                (_error, _failedAt) = (error, server.Time.GetTimestamp());
                 return _error;
             }
         }
@@ -218,14 +218,14 @@ internal sealed class PostgresFollower(PostgresServer server)
     /// <summary>True if the standby must be pointed at the current primary, because another node was promoted, or
     /// because the standby was detached for a promotion and may now reconnect.</summary>
     public bool NeedsRepoint => !server.MustStayDetached
-        && (_promises != server.Promise.Count || _pointed != server.Facts.Record?.Primary);
+        && (_detachCount != server.Promise.Count || _configuredPrimary != server.Facts.Record?.Primary);
 
     /// <summary>Configures the standby to replicate from the current primary.</summary>
     public void Repoint()
     {
-        if (_promises != server.Promise.Count)
+        if (_detachCount != server.Promise.Count)
         {
-            (_promises, _pointed) = (server.Promise.Count, "");
+            (_detachCount, _configuredPrimary) = (server.Promise.Count, "");
         }
 
         var (facts, self) = (server.Facts, server.Facts.Cluster.Self);
@@ -236,9 +236,9 @@ internal sealed class PostgresFollower(PostgresServer server)
             // Set in the file rather than on the command line, because pg_rewind starts the server itself and requires
             // this setting.
             ("wal_log_hints", "on"));
-        if (_pointed != primary)
+        if (_configuredPrimary != primary)
         {
-            _pointed = primary;
+            _configuredPrimary = primary;
             if (primary is not null && primary != self)
             {
                 var record = facts.Record!;
@@ -296,7 +296,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     {
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
         server.DataDirectory.MarkStandby();
-        _pointed = server.Facts.Record?.Primary;
+        _configuredPrimary = server.Facts.Record?.Primary;
         Repoint();
         var error = await server.Programs.Start(cancel);
         server.ClearStatus();

@@ -33,7 +33,7 @@ public static class PostgresHostInspection
     /// <summary>Runs all checks and returns the problems found.</summary>
     /// <param name="parameters">The resource's parameters, with secrets resolved.</param>
     /// <param name="nodes">The names and addresses of the nodes.</param>
-    public static async Task<ValueList<HostFinding>> Of(
+    public static async Task<ValueList<HostFinding>> Inspect(
         ValueMap<string> parameters, IReadOnlyList<(string Node, string Address)> nodes, CancellationToken cancel)
     {
         var (settings, _) = PostgresSettings.Read(parameters);
@@ -53,12 +53,12 @@ public static class PostgresHostInspection
             return [new HostFinding(BadDataDirectory, $"{settings.Data} {StatWithTimeout.NoAnswer}", "")];
         }
 
-        var folder = new PostgresDataDirectory(settings, account);
+        var dataDirectory = new PostgresDataDirectory(settings, account);
         var findings = new List<HostFinding>();
         try
         {
             findings.AddRange(CheckPermissions(settings, account));
-            findings.AddRange(await Version(folder, settings, account, cancel));
+            findings.AddRange(await Version(dataDirectory, settings, account, cancel));
             findings.AddRange(Locks(settings, account));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -67,18 +67,18 @@ public static class PostgresHostInspection
             return findings.ToValueList();
         }
 
-        var own = folder.HasData ? folder.Control().Control?.SystemId : null;
+        var own = dataDirectory.HasData ? dataDirectory.Control().Control?.SystemId : null;
         var answers = await Task.WhenAll(nodes.Select(async node => (
             node.Node,
             Answer: await ReplicationProbe.Run(settings, node.Address, from: null, cancel))));
-        findings.AddRange(answers.SelectMany(one => Servers(settings, one.Node, own, one.Answer)));
+        findings.AddRange(answers.SelectMany(one => FindingsOf(settings, one.Node, own, one.Answer)));
         return findings.ToValueList();
     }
 
     /// <summary>Converts the result of a replication probe into findings.</summary>
     /// <param name="node">The node whose server was probed.</param>
     /// <param name="own">The system identifier of the local data; null if there is none.</param>
-    public static IEnumerable<HostFinding> Servers(
+    public static IEnumerable<HostFinding> FindingsOf(
         PostgresSettings settings, string node, ulong? own, ReplicationAnswer answer) => answer switch
     {
         ReplicationAnswer.Refused refused =>
@@ -94,36 +94,36 @@ public static class PostgresHostInspection
 
     /// <summary>Extracts the major version from <c>--version</c> output, such as "postgres (PostgreSQL) 15.18
     /// (Debian)". Returns empty if there is none.</summary>
-    public static string MajorOf(string said)
+    public static string MajorOf(string output)
     {
         const string product = "(PostgreSQL) ";
-        var at = said.IndexOf(product, StringComparison.Ordinal);
-        return at < 0 ? "" : string.Concat(said[(at + product.Length)..].TakeWhile(char.IsAsciiDigit));
+        var at = output.IndexOf(product, StringComparison.Ordinal);
+        return at < 0 ? "" : string.Concat(output[(at + product.Length)..].TakeWhile(char.IsAsciiDigit));
     }
 
     private static async Task<ValueList<HostFinding>> Version(
-        PostgresDataDirectory folder, PostgresSettings settings, ServerAccount account, CancellationToken cancel)
+        PostgresDataDirectory dataDirectory, PostgresSettings settings, ServerAccount account, CancellationToken cancel)
     {
-        if (folder.Version is { } known && PostgresVersions.CheckVersion(known) is { Length: > 0 } refusal)
+        if (dataDirectory.Version is { } known && PostgresVersions.CheckVersion(known) is { Length: > 0 } refusal)
         {
             return [new HostFinding(OtherVersion, $"the data in {settings.Data} cannot be used: {refusal}", "")];
         }
 
-        var program = Path.Combine(folder.BinDirectory, "postgres");
+        var program = Path.Combine(dataDirectory.BinDirectory, "postgres");
         if (!File.Exists(program))
         {
             return
             [
                 new HostFinding(
                     OtherVersion,
-                    folder.HasData ? $"the data in {settings.Data} is of version {folder.Version}, and {program} does not exist"
-                        : $"there is no PostgreSQL in {folder.BinDirectory}",
-                    folder.HasData ? $"install PostgreSQL {folder.Version}, set bindir, or upgrade the data (pg_upgrade)"
+                    dataDirectory.HasData ? $"the data in {settings.Data} is of version {dataDirectory.Version}, and {program} does not exist"
+                        : $"there is no PostgreSQL in {dataDirectory.BinDirectory}",
+                    dataDirectory.HasData ? $"install PostgreSQL {dataDirectory.Version}, set bindir, or upgrade the data (pg_upgrade)"
                         : "install it, or set bindir"),
             ];
         }
 
-        if (folder.Version is not { } version)
+        if (dataDirectory.Version is not { } version)
         {
             return [];
         }
@@ -135,7 +135,7 @@ public static class PostgresHostInspection
             ? [new HostFinding(
                 OtherVersion, $"the data in {settings.Data} is of version {version}, and {program} is of version {major}",
                 $"set bindir to the programs of version {version}, or upgrade the data (pg_upgrade)")]
-            : folder.Control() is (null, var unreadable)
+            : dataDirectory.Control() is (null, var unreadable)
             ? [new HostFinding(OtherVersion, unreadable, "")] : [];
     }
 

@@ -74,7 +74,7 @@ internal sealed class PostgresInstance : IDatabaseInstance
         _failure = "";
         _join.Reset();
         _wanted = ServerRole.Standby;
-        var step = _join.Plan();
+        var step = _join.NextJoinStep();
         if (step == JoinStep.Refuse)
         {
             await _join.Step(cancel);
@@ -258,18 +258,18 @@ internal sealed class PostgresInstance : IDatabaseInstance
     }
 
     private async Task<(bool Done, string Error)> StopServer(
-        ServerRole role, TimeSpan limit, int? score = null, Action? isTelling = null)
+        ServerRole role, TimeSpan limit, int? score = null, Action? onPublishing = null)
     {
         var began = _server.Time.GetTimestamp();
         using var locked = await _serverLock.Interrupt();
         _wanted = role;
         using var deadline = new CancellationTokenSource(s_publishTimeout, _server.Time);
-        var told = Task.WhenAll(
+        var publishing = Task.WhenAll(
             IgnoreTimeout(() => _server.Facts.PublishScore(score, deadline.Token)),
             IgnoreTimeout(() => _server.Facts.ClearPrimary(deadline.Token)));
-        isTelling?.Invoke();
+        onPublishing?.Invoke();
         var isGone = await _server.Terminate((limit - _server.Time.GetElapsedTime(began)) * StopShare);
-        await told;
+        await publishing;
         return isGone ? (true, "") : (false, "a process of the server cannot be ended");
     }
 
@@ -378,11 +378,11 @@ internal sealed class PostgresInstance : IDatabaseInstance
         var known = ValueMap<string>.Of(facts.Reports(null).Select(report =>
             new KeyValuePair<string, string>(report.Node, report.Position.ToString())));
         var state = _wanted == ServerRole.Primary ? ServerState.Primary : ServerState.Standby;
-        if (_failure.Length > 0 || !_promotion.IsSettled)
+        if (_failure.Length > 0 || !_promotion.HasOpenPoll)
         {
             await facts.PublishScore(
                 _failure.Length > 0 ? null
-                    : PromotionScoreRules.Of(new ScoreView(self, state, facts.Record, own, known)),
+                    : PromotionScoreRules.Compute(new ScoreView(self, state, facts.Record, own, known)),
                 cancel);
         }
 

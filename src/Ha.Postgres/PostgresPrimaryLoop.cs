@@ -29,7 +29,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     private Task? _checkpoint;
     private ValueList<string> _slotsFor = [];
     private long _slotsAt;
-    private string _exceptions = "";
+    private string _overridesWarning = "";
 
     /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
     /// <param name="list">The synchronous standbys set at the promotion; null if the server was found running.</param>
@@ -49,7 +49,8 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     {
         await CheckSlotsAndOverrides(cancel);
         await PublishReadiness(timeline, cancel);
-        var notes = (string[])[await UpdateSyncList(status, cancel), server.EnforceSyncCommit(status), _exceptions];
+        var notes =
+            (string[])[await UpdateSyncList(status, cancel), server.EnforceSyncCommit(status), _overridesWarning];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
 
@@ -69,7 +70,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         (_slotsFor, _slotsAt) = (nodes, server.Time.GetTimestamp());
         var exceptions = server.Settings.Rule.Needed == 0 ? ""
             : await session.QueryText(CommitChecks.OverridesSql, cancel);
-        _exceptions = exceptions.Length == 0 ? "" : $"acknowledges without a copy what comes from {exceptions}";
+        _overridesWarning = exceptions.Length == 0 ? "" : $"acknowledges without a copy what comes from {exceptions}";
     }
 
     /// <summary>Returns SQL that ensures a replication slot for each given node. It first drops inactive slots that

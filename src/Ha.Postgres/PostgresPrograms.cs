@@ -6,7 +6,7 @@ namespace Ha.Postgres;
 /// <summary>Runs PostgreSQL's programs (pg_ctl, pg_rewind, pg_basebackup, postgres) under the server's
 /// account.</summary>
 internal sealed class PostgresPrograms(
-    PostgresSettings settings, ServerAccount account, PostgresDataDirectory folder, string node)
+    PostgresSettings settings, ServerAccount account, PostgresDataDirectory dataDirectory, string node)
 {
     private const string CopyName = "ha:copy";
 
@@ -23,16 +23,16 @@ internal sealed class PostgresPrograms(
     /// or empty if so.</summary>
     public string CheckInstalled()
     {
-        if (folder.Version is { } major && PostgresVersions.CheckVersion(major) is { Length: > 0 } refusal)
+        if (dataDirectory.Version is { } major && PostgresVersions.CheckVersion(major) is { Length: > 0 } refusal)
         {
             return $"the data in {settings.Data} cannot be used: {refusal}";
         }
 
         var absent = new[] { "postgres", "pg_ctl", "pg_rewind", "pg_basebackup" }
-            .FirstOrDefault(name => !File.Exists(Path.Combine(folder.BinDirectory, name)));
+            .FirstOrDefault(name => !File.Exists(Path.Combine(dataDirectory.BinDirectory, name)));
         return absent is null ? ""
-            : $"{Path.Combine(folder.BinDirectory, absent)} does not exist" + (folder.HasData
-                ? $"; the data in {settings.Data} is of version {folder.Version}: install that, or set bindir" : "");
+            : $"{Path.Combine(dataDirectory.BinDirectory, absent)} does not exist" + (dataDirectory.HasData
+                ? $"; the data in {settings.Data} is of version {dataDirectory.Version}: install that, or set bindir" : "");
     }
 
     /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
@@ -41,18 +41,18 @@ internal sealed class PostgresPrograms(
     public async Task<string> Start(CancellationToken cancel)
     {
         account.CreateDirectory(settings.SocketDirectory, ForAll);
-        if (PostgresVersions.NeedsStatsDirectory(folder.Version ?? 0)
+        if (PostgresVersions.NeedsStatsDirectory(dataDirectory.Version ?? 0)
             && await Setting("stats_temp_directory", cancel) is ['/', ..] statistics)
         {
             // On Debian this directory is under /run and disappears at each boot. Without it, autovacuum never runs.
             account.CreateDirectory(statistics, OwnerOnly);
         }
 
-        if (_commit.At != folder.ConfiguredAt)
+        if (_commit.At != dataDirectory.ConfiguredAt)
         {
             // Cache the value until the configuration file changes. Reading it spawns a process, and clients may be
             // waiting for this start.
-            _commit = (folder.ConfiguredAt, await Setting("synchronous_commit", cancel));
+            _commit = (dataDirectory.ConfiguredAt, await Setting("synchronous_commit", cancel));
         }
 
         var commit = settings.Rule.Needed == 0 ? null : CommitChecks.SafeValue(_commit.Value);
@@ -66,8 +66,8 @@ internal sealed class PostgresPrograms(
             $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'"));
         return await Run(
             "pg_ctl",
-            ["start", "-W", "-s", "-D", settings.Data, "-l", folder.StartLog, "-o", options],
-            folder.Environment(), s_startTimeout, CancellationToken.None);
+            ["start", "-W", "-s", "-D", settings.Data, "-l", dataDirectory.StartLog, "-o", options],
+            dataDirectory.Environment(), s_startTimeout, CancellationToken.None);
     }
 
     /// <summary>Runs pg_rewind to remove changes that the primary never had.</summary>
@@ -75,7 +75,7 @@ internal sealed class PostgresPrograms(
     public async Task<string> Rewind(string address, TimeSpan timeout, CancellationToken cancel)
     {
         string[] config = [];
-        if (settings.ConfigFile is { } file && PostgresVersions.CanRewindWithConfig(folder.Version ?? 0))
+        if (settings.ConfigFile is { } file && PostgresVersions.CanRewindWithConfig(dataDirectory.Version ?? 0))
         {
             config = [$"--config-file={file}"];
         }
@@ -135,13 +135,13 @@ internal sealed class PostgresPrograms(
     private async Task<string> Setting(string name, CancellationToken cancel)
     {
         var end = await account.Run(
-            Path.Combine(folder.BinDirectory, "postgres"), ["-C", name, "-D", settings.Data, .. Config], s_noEnvironment, s_startTimeout,
+            Path.Combine(dataDirectory.BinDirectory, "postgres"), ["-C", name, "-D", settings.Data, .. Config], s_noEnvironment, s_startTimeout,
             cancel);
         return end.ExitCode == 0 ? end.Output.Trim() : "";
     }
 
     private async Task<string> Recover(TimeSpan timeout, CancellationToken cancel) =>
-        folder.Control().Control is { IsShutDown: true } ? ""
+        dataDirectory.Control().Control is { IsShutDown: true } ? ""
             : await Run(
                 "postgres", ["--single", "-F", "-D", settings.Data, .. Config, "template1"], s_noEnvironment, timeout, cancel);
 
@@ -150,7 +150,7 @@ internal sealed class PostgresPrograms(
     // Uses a separate application_name. Under the node's name, the primary would count a running backup as a
     // synchronous standby.
     private string Source(string address) => ServerConfiguration.ConnectionInfo(
-        settings, CopyName, address, ServerConfiguration.AddedParameters(folder.Settings), passwordFile: null);
+        settings, CopyName, address, ServerConfiguration.AddedParameters(dataDirectory.Settings), passwordFile: null);
 
     private Dictionary<string, string> Password => settings.ReplicationPassword is not { } password ? s_noEnvironment
         : new Dictionary<string, string>(StringComparer.Ordinal) { ["PGPASSWORD"] = password };
@@ -160,8 +160,8 @@ internal sealed class PostgresPrograms(
         TimeSpan timeout, CancellationToken cancel)
     {
         var end = await account.Run(
-            Path.Combine(folder.BinDirectory, program), arguments, environment, timeout, cancel);
-        var said = end.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            Path.Combine(dataDirectory.BinDirectory, program), arguments, environment, timeout, cancel);
+        var message = end.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .FirstOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase)
                 || line.Contains("fatal", StringComparison.OrdinalIgnoreCase))
             ?? end.Errors.Trim().Split('\n')[^1];
@@ -170,7 +170,7 @@ internal sealed class PostgresPrograms(
             { SpawnError: not 0 } => $"{program} could not be run: error {end.SpawnError}",
             { TimedOut: true } => $"{program} took longer than {timeout.TotalSeconds:0} s and was killed",
             { ExitCode: 0 } => "",
-            _ => SafeText.Of($"{program} failed: {said}"),
+            _ => SafeText.Of($"{program} failed: {message}"),
         };
     }
 }

@@ -28,7 +28,7 @@ internal sealed class PostgresPromotion : ICandidate
     }
 
     /// <inheritdoc cref="PromotionPoll.HasOpenPoll"/>
-    public bool IsSettled => _poll.HasOpenPoll;
+    public bool HasOpenPoll => _poll.HasOpenPoll;
 
     InstanceFacts ICandidate.Facts => _server.Facts;
 
@@ -136,7 +136,7 @@ internal sealed class PostgresPromotion : ICandidate
 
     // Streams the missing WAL from another standby. There is no primary at this point, and that WAL may contain
     // acknowledged commits.
-    async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
+    async Task<string> ICandidate.Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
     {
         var cluster = _server.Facts.Cluster;
         _server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));

@@ -214,7 +214,7 @@ internal sealed class PostgresServer : IDisposable
 
     /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
     /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
-    public bool MustStayDetached => Promise.Holds(Facts.Record?.Primary);
+    public bool MustStayDetached => Promise.IsInEffect(Facts.Record?.Primary);
 
     /// <summary>True if the server may still have replication slots, which only a primary needs.</summary>
     public bool HasSlots { get; set; } = true;

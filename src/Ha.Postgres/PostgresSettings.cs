@@ -11,47 +11,47 @@ public sealed record PostgresSettings
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "postgresql"),
-        Meaning = "PostgreSQL with streaming replication, as a promotable clone",
+        ShortDescription = "PostgreSQL with streaming replication, as a promotable clone",
         Parameters =
         [
-            new AgentParameter { Name = "pgdata", IsRequired = true, IsUnique = true, Meaning = "The data folder" },
-            new AgentParameter { Name = "bindir", Meaning = "PostgreSQL's programs, where they are not Debian's or Red Hat's" },
-            new AgentParameter { Name = "config", Meaning = "postgresql.conf, where it is not in the data folder" },
-            new AgentParameter { Name = "user", Default = "postgres", Meaning = "Account of the server, and its first database user" },
-            new AgentParameter { Name = "port", Type = "integer", Default = "5432", Meaning = "Where it listens" },
-            new AgentParameter { Name = "socket_folder", Default = "/var/run/postgresql", Meaning = "Its local socket" },
-            new AgentParameter { Name = "replication_user", Default = "replicator", Meaning = "Who standbys connect as" },
-            new AgentParameter { Name = "replication_password", IsPrivate = true, Meaning = "His password" },
+            new AgentParameter { Name = "pgdata", IsRequired = true, IsUnique = true, ShortDescription = "The data folder" },
+            new AgentParameter { Name = "bindir", ShortDescription = "PostgreSQL's programs, where they are not Debian's or Red Hat's" },
+            new AgentParameter { Name = "config", ShortDescription = "postgresql.conf, where it is not in the data folder" },
+            new AgentParameter { Name = "user", Default = "postgres", ShortDescription = "Account of the server, and its first database user" },
+            new AgentParameter { Name = "port", Type = "integer", Default = "5432", ShortDescription = "Where it listens" },
+            new AgentParameter { Name = "socket_folder", Default = "/var/run/postgresql", ShortDescription = "Its local socket" },
+            new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "Who standbys connect as" },
+            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "His password" },
             new AgentParameter
             {
                 Name = "synchronous", Type = "select", Default = "quorum", Words = ["quorum", "off"],
-                Meaning = "off: commits wait for nobody; then a promotion needs max_loss",
+                ShortDescription = "off: commits wait for nobody; then a promotion needs max_loss",
             },
             new AgentParameter
             {
                 Name = "copies", Type = "integer", Default = "1",
-                Meaning = "Standbys that have a row before its client hears of it",
+                ShortDescription = "Standbys that have a row before its client hears of it",
             },
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                Meaning = "With fewer standbys than copies: wait, or go on with fewer",
+                ShortDescription = "With fewer standbys than copies: wait, or go on with fewer",
             },
-            new AgentParameter { Name = "max_loss", Type = "integer", Meaning = "Bytes that a promotion may lose while commits wait for nobody" },
+            new AgentParameter { Name = "max_loss", Type = "integer", ShortDescription = "Bytes that a promotion may lose while commits wait for nobody" },
             new AgentParameter
             {
                 Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
-                Meaning = "An old primary is rewound, else cloned; rewind never clones, none leaves it to you",
+                ShortDescription = "An old primary is rewound, else cloned; rewind never clones, none leaves it to you",
             },
             new AgentParameter
             {
                 Name = "silence_timeout", Type = "second", Default = "5s",
-                Meaning = "A server that has not answered for so long has failed",
+                ShortDescription = "A server that has not answered for so long has failed",
             },
             new AgentParameter
             {
                 Name = "drain_timeout", Type = "second", Default = "1s",
-                Meaning = "How long a stopping primary waits for a standby that takes nothing of the rest of its log",
+                ShortDescription = "How long a stopping primary waits for a standby that takes nothing of the rest of its log",
             },
         ],
         Actions =
@@ -180,9 +180,9 @@ public sealed record PostgresSettings
         return error.Length > 0 ? (null, error) : (settings, "");
     }
 
-    private static Func<string, int?> Number(int least, int most) => text =>
+    private static Func<string, int?> Number(int least, int max) => text =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least
-            && number <= most ? number : null;
+            && number <= max ? number : null;
 
     private static TimeSpan? Seconds(string text) =>
         Number(1, 600)(text.EndsWith('s') ? text[..^1] : text) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;

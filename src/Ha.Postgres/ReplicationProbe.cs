@@ -67,7 +67,7 @@ public static class ReplicationProbe
             var identity = await connection.IdentifySystem(cancel);
             return !ulong.TryParse(identity.SystemId, out var id)
                 ? new ReplicationAnswer.Unreachable($"its identity is '{SafeText.Of(identity.SystemId)}'")
-                : (from is { } position ? await LogFrom(connection, position, cancel) : null)
+                : (from is { } position ? await TryStreamFrom(connection, position, cancel) : null)
                     ?? new ReplicationAnswer.Accepted(id);
         }
         catch (PostgresException e)
@@ -112,7 +112,7 @@ public static class ReplicationProbe
 
     // Returns null if the server can stream from the position. A timeout also counts as success, because a server with
     // no newer WAL sends nothing.
-    private static async Task<ReplicationAnswer?> LogFrom(
+    private static async Task<ReplicationAnswer?> TryStreamFrom(
         PhysicalReplicationConnection connection, WalPosition position, CancellationToken cancel)
     {
         const string noSuchFile = "58P01";

@@ -5,17 +5,17 @@ using Ha.Resources.Database;
 namespace Ha.Postgres;
 
 /// <summary>A value of <c>synchronous_standby_names</c>.</summary>
-/// <param name="Voters">The names of the listed standbys.</param>
+/// <param name="Standbys">The names of the listed standbys.</param>
 /// <param name="Needed">How many of them each commit waits for.</param>
-public sealed record SyncList(ValueList<string> Voters, int Needed)
+public sealed record SyncList(ValueList<string> Standbys, int Needed)
 {
     /// <summary>The empty list, with which commits wait for no standby.</summary>
     public static readonly SyncList None = new([], 0);
 
     /// <summary>The list in the syntax of <c>synchronous_standby_names</c>, such as <c>ANY 1 ("n2","n3")</c>.</summary>
-    public string Text => Needed == 0 || Voters.IsEmpty
+    public string Text => Needed == 0 || Standbys.IsEmpty
         ? ""
-        : string.Create(CultureInfo.InvariantCulture, $"ANY {Needed} ({string.Join(',', Voters.Select(Quoted))})");
+        : string.Create(CultureInfo.InvariantCulture, $"ANY {Needed} ({string.Join(',', Standbys.Select(Quoted))})");
 
     /// <summary>Parses the format of <see cref="Text"/>. Returns <see cref="None"/> for any other text.</summary>
     public static SyncList Parse(string text)
@@ -48,9 +48,9 @@ public sealed record SyncList(ValueList<string> Voters, int Needed)
 
 /// <summary>The configured requirement for synchronous replication.</summary>
 /// <param name="Needed">The number of standbys that must have a transaction before it is acknowledged.</param>
-/// <param name="GoesOnAlone">True if, with too few standbys, the primary continues with fewer copies and a warning
-/// instead of blocking commits.</param>
-public sealed record SyncRule(int Needed, bool GoesOnAlone);
+/// <param name="ContinuesWithoutStandbys">True if, with too few standbys, the primary continues with fewer copies and a
+/// warning instead of blocking commits.</param>
+public sealed record SyncRule(int Needed, bool ContinuesWithoutStandbys);
 
 /// <summary>The primary's view of a connected standby.</summary>
 /// <param name="IsStreaming">True if the standby is streaming and its node is a cluster member.</param>
@@ -73,7 +73,7 @@ public sealed record SyncView(
 {
     /// <summary>True if enough listed standbys are streaming for commits to complete.</summary>
     public bool HasEnoughStandbys => Applied.Needed
-        <= Standbys.Count(standby => standby.IsStreaming && Applied.Voters.Contains(standby.Node));
+        <= Standbys.Count(standby => standby.IsStreaming && Applied.Standbys.Contains(standby.Node));
 }
 
 /// <summary>The next step that <see cref="SyncListMachine"/> asks the primary to take.</summary>
@@ -108,14 +108,14 @@ public static class SyncListMachine
             return new SyncStep.Idle("");
         }
 
-        var wanted = Wanted(view);
+        var wanted = DesiredList(view);
         var record = view.Record;
 
         // A change that weakens the guarantee (more standbys may acknowledge, or fewer must) is committed to the sync
         // record before the server applies it.
-        var wider = SyncRecord.Sorted(record.Voters.Concat(wanted.Voters));
+        var wider = SyncRecord.Sorted(record.SyncStandbys.Concat(wanted.Standbys));
         var fewer = Math.Min(record.Needed, wanted.Needed);
-        if (wider != record.Voters || fewer != record.Needed)
+        if (wider != record.SyncStandbys || fewer != record.Needed)
         {
             return Write(view, wider, fewer);
         }
@@ -127,19 +127,19 @@ public static class SyncListMachine
 
         // A change that strengthens the guarantee (fewer standbys may acknowledge, or more must) is committed only once
         // the listed standbys have all previously acknowledged transactions.
-        if (record.Voters != wanted.Voters || record.Needed != wanted.Needed)
+        if (record.SyncStandbys != wanted.Standbys || record.Needed != wanted.Needed)
         {
             return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
-                ? Write(view, wanted.Voters, wanted.Needed)
+                ? Write(view, wanted.Standbys, wanted.Needed)
                 : new SyncStep.Idle("waits for standbys to catch up");
         }
 
-        var connected = view.Standbys.Count(standby => standby.IsStreaming && wanted.Voters.Contains(standby.Node));
+        var connected = view.Standbys.Count(standby => standby.IsStreaming && wanted.Standbys.Contains(standby.Node));
         return new SyncStep.Idle(
             wanted.Needed < view.Rule.Needed
                 ? $"ACKNOWLEDGES WITH {Copies(wanted.Needed)} INSTEAD OF {view.Rule.Needed}: too few standbys are connected"
                 : connected < wanted.Needed
-                    ? $"commits wait: {wanted.Needed} of {string.Join(", ", wanted.Voters)} must have them, {connected} connected"
+                    ? $"commits wait: {wanted.Needed} of {string.Join(", ", wanted.Standbys)} must have them, {connected} connected"
                     : "");
     }
 
@@ -147,8 +147,9 @@ public static class SyncListMachine
     /// is acknowledged with fewer copies than before, whichever standby reconnects first.</summary>
     public static SyncList AtPromotion(string self, SyncRecord record, SyncRule rule, ValueList<string> nodes)
     {
-        var others = SyncRecord.Sorted(nodes.Concat(record.Voters).Append(record.Primary).Where(node => node != self));
-        var needed = rule.GoesOnAlone ? record.Needed : Math.Max(record.Needed, rule.Needed);
+        var others = SyncRecord.Sorted(
+            nodes.Concat(record.SyncStandbys).Append(record.Primary).Where(node => node != self));
+        var needed = rule.ContinuesWithoutStandbys ? record.Needed : Math.Max(record.Needed, rule.Needed);
         return needed == 0 || others.IsEmpty ? SyncList.None : new SyncList(others, Math.Min(needed, others.Count));
     }
 
@@ -160,7 +161,7 @@ public static class SyncListMachine
     {
         Serial = record.Serial + 1,
         Primary = self,
-        Voters = SyncRecord.Sorted(record.Voters.Concat(list.Voters)),
+        SyncStandbys = SyncRecord.Sorted(record.SyncStandbys.Concat(list.Standbys)),
         Needed = Math.Min(record.Needed, list.Needed),
         Reached = at,
     };
@@ -168,7 +169,7 @@ public static class SyncListMachine
     private static SyncStep.Commit Write(SyncView view, ValueList<string> voters, int needed) => new(view.Record with
     {
         Serial = view.Record.Serial + 1,
-        Voters = voters,
+        SyncStandbys = voters,
         Needed = needed,
         Reached = view.Record.Reached with { Lsn = Math.Max(view.Record.Reached.Lsn, view.At) },
     });
@@ -176,7 +177,7 @@ public static class SyncListMachine
     // Returns the desired list: the streaming standbys that have caught up to the LSN at which the current list took
     // effect. If there are too few and the rule requires commits to wait, the currently listed standbys are included
     // too.
-    private static SyncList Wanted(SyncView view)
+    private static SyncList DesiredList(SyncView view)
     {
         var present = SyncRecord.Sorted(view.Standbys
             .Where(standby => standby.IsStreaming && standby.Node != view.Self && IsCaughtUp(view, standby))
@@ -191,19 +192,19 @@ public static class SyncListMachine
             return new SyncList(present, view.Rule.Needed);
         }
 
-        if (view.Rule.GoesOnAlone)
+        if (view.Rule.ContinuesWithoutStandbys)
         {
             return new SyncList(present, present.Count);
         }
 
-        var names = SyncRecord.Sorted(view.Applied.Voters.Concat(present).Where(node => node != view.Self));
+        var names = SyncRecord.Sorted(view.Applied.Standbys.Concat(present).Where(node => node != view.Self));
         return new SyncList(names, Math.Min(view.Rule.Needed, Math.Max(names.Count, view.Applied.Needed)));
     }
 
     private static bool IsCaughtUp(SyncView view, StandbyView standby) =>
-        standby.Flushed >= (view.AppliedFrom ?? view.At) || view.Applied.Voters.Contains(standby.Node);
+        standby.Flushed >= (view.AppliedFrom ?? view.At) || view.Applied.Standbys.Contains(standby.Node);
 
-    private static bool HaveAll(SyncView view, SyncList wanted, ulong from) => wanted.Voters.All(node =>
+    private static bool HaveAll(SyncView view, SyncList wanted, ulong from) => wanted.Standbys.All(node =>
         view.Standbys.Any(standby => standby.Node == node && standby.IsStreaming && standby.Flushed >= from));
 
     private static string Copies(int number) => number == 0 ? "NO COPY" : $"{number}";

@@ -8,7 +8,7 @@ namespace Ha.Redis;
 
 /// <summary>The <c>ha:redis</c> agent, which runs Redis or Valkey with replicas as a promotable clone. A write that was
 /// confirmed by WAIT is not lost as long as a replica that acknowledged it survives; see
-/// <see cref="RedisVoterMachine"/>.</summary>
+/// <see cref="RedisSyncStandbyMachine"/>.</summary>
 internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
     : DatabaseAgent<RedisSettings, RedisInstance>(facts, time, log, RedisSettings.Metadata.Agent.Type)
 {
@@ -18,7 +18,7 @@ internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<
         Metadata = RedisSettings.Metadata,
         Create = around => new RedisAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
         CheckFile = RedisFileChecks.Check,
-        InspectHost = RedisHostInspection.Of,
+        InspectHost = RedisHostInspection.Inspect,
         Workload = new("redis", 6379, "0", "default", RedisWorkload.Run, RedisWorkload.Clean, "REDISCLI_AUTH"),
     };
 

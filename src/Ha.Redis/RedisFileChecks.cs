@@ -10,16 +10,16 @@ internal static class RedisFileChecks
     /// <summary>Checks every <c>ha:redis</c> resource in the configuration.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        foreach (var primitive in DatabaseFileChecks.Of(configuration, RedisSettings.Metadata.Agent))
+        foreach (var primitive in DatabaseFileChecks.PrimitivesOf(configuration, RedisSettings.Metadata.Agent))
         {
-            if (primitive.Parameters.Written("when_alone") is { Value: "go-on" } alone)
+            if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
                     "HA2170", alone.Origin, $"'{primitive.Id}': without replicas writes are accepted that nobody else has, and a host that "
                     + "was frozen may accept some when it wakes up", "write when_alone = wait, or fence the hosts", diagnostics);
             }
 
-            if (primitive.Parameters.Written("accept_loss") is not { Value: "true" })
+            if (primitive.Parameters.FindFirst("accept_loss") is not { Value: "true" })
             {
                 DatabaseFileChecks.Warn(
                     "HA2171", primitive.Origin, $"'{primitive.Id}': only writes that a client waits for with WAIT 1 are surely kept; of others "

@@ -59,13 +59,13 @@ internal sealed class RedisFollower(RedisServer server)
             return;
         }
 
-        var isVoter = record.Voters.Contains(cluster.Self);
-        var isNamed = isVoter || record.Primary == cluster.Self;
+        var isSyncStandby = record.SyncStandbys.Contains(cluster.Self);
+        var isNamed = isSyncStandby || record.Primary == cluster.Self;
         await facts.Publish(JoinRequest, isNamed ? null : status.RunId, cancel);
         server.MayHaveLostWrites = server.MayHaveLostWrites && isNamed;
-        if (!isVoter || record.Primary == cluster.Self || facts.PrimaryAt(record.Primary) is null)
+        if (!isSyncStandby || record.Primary == cluster.Self || facts.PrimaryAt(record.Primary) is null)
         {
-            Error = server.IsComplete(status) ? "" : record.Primary == cluster.Self || isVoter
+            Error = server.IsComplete(status) ? "" : record.Primary == cluster.Self || isSyncStandby
                 ? $"its server ended, and lost what it had in memory: waits for a primary (last {record.Primary})"
                 : $"waits for {record.Primary} to let it in";
             return;

@@ -33,7 +33,7 @@ public static class RedisHostInspection
     /// <summary>Runs all checks and returns the problems found.</summary>
     /// <param name="parameters">The resource's parameters, with secrets resolved.</param>
     /// <param name="nodes">The names and addresses of the nodes.</param>
-    public static async Task<ValueList<HostFinding>> Of(
+    public static async Task<ValueList<HostFinding>> Inspect(
         ValueMap<string> parameters, IReadOnlyList<(string Node, string Address)> nodes, CancellationToken cancel)
     {
         var (settings, _) = RedisSettings.Read(parameters);
@@ -54,7 +54,7 @@ public static class RedisHostInspection
         }
 
         var findings = new List<HostFinding>();
-        findings.AddRange(Starters(settings));
+        findings.AddRange(CheckUnits(settings));
         var path = settings.ConfigFile;
         try
         {
@@ -112,7 +112,7 @@ public static class RedisHostInspection
         }
     }
 
-    private static IEnumerable<HostFinding> Starters(RedisSettings settings)
+    private static IEnumerable<HostFinding> CheckUnits(RedisSettings settings)
     {
         string[] units = [$"{settings.Kind}-server.service", $"{settings.Kind}.service", $"{settings.Kind}-sentinel.service"];
         return units.Where(unit => File.Exists($"/etc/systemd/system/multi-user.target.wants/{unit}")).Select(unit =>

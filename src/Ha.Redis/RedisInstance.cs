@@ -215,8 +215,8 @@ internal sealed class RedisInstance : IDatabaseInstance
     // to be promoted safely.
     private bool HasSuccessors => _server.Facts is { Record: { } record } facts && record.Primary == facts.Cluster.Self
         && facts.Cluster.Members.Count(node =>
-            node != record.Primary && record.Voters.Contains(node) && facts.ScoreOf(node) > 0) is var heirs
-        && heirs > 0 && heirs + record.Needed > record.Voters.Count;
+            node != record.Primary && record.SyncStandbys.Contains(node) && facts.ScoreOf(node) > 0) is var heirs
+        && heirs > 0 && heirs + record.Needed > record.SyncStandbys.Count;
 
     private async Task Adopt(CancellationToken cancel)
     {
@@ -307,7 +307,7 @@ internal sealed class RedisInstance : IDatabaseInstance
             await facts.PublishNote(_server.DiskWarning(), cancel);
         }
 
-        if (!_promotion.IsSettled)
+        if (!_promotion.HasOpenPoll)
         {
             await facts.PublishScore(ScoreOf(status), cancel);
         }
@@ -336,9 +336,10 @@ internal sealed class RedisInstance : IDatabaseInstance
 
         var known = ValueMap<string>.Of(facts.Reports(null).Select(report =>
             new KeyValuePair<string, string>(report.Node, report.Position.ToString())));
-        var own = record is null ? new WalPosition(0, status.HasKeys ? 1UL : 0) : _server.Marker!.At(status.Offset);
+        var own = record is null ? new WalPosition(0, status.HasKeys ? 1UL : 0) : _server.Marker!.PositionAt(
+            status.Offset);
         var state = _wanted == ServerRole.Primary ? ServerState.Primary : ServerState.Standby;
-        return PromotionScoreRules.Of(new ScoreView(facts.Cluster.Self, state, record, own, known));
+        return PromotionScoreRules.Compute(new ScoreView(facts.Cluster.Self, state, record, own, known));
     }
 
     private async Task AnswerPolls(CancellationToken cancel)

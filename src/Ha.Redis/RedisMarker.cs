@@ -26,7 +26,7 @@ public sealed record RedisMarker(ulong Identity, int Era, ulong? Offset, string 
 
     /// <summary>Returns the data's position, using the stored offset if there is one and otherwise the offset that the
     /// server reports.</summary>
-    public WalPosition At(ulong offset) => new(Era, Offset ?? offset);
+    public WalPosition PositionAt(ulong offset) => new(Era, Offset ?? offset);
 
     /// <summary>Parses the format of <see cref="Text"/>. Returns null if the text is invalid.</summary>
     public static RedisMarker? Parse(string text)

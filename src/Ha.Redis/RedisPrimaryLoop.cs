@@ -9,7 +9,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
 {
     // How long a replica must be offline before its ACL user is disabled. A replica that merely lost its connection
     // reconnects within this time.
-    private static readonly TimeSpan s_absence = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_offlineTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, ulong> _deniedAt = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _seen = new(StringComparer.Ordinal);
@@ -45,7 +45,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         var unknown = status.Replicas.Select(one => one.Address).Where(one => !addresses.ContainsValue(one)).ToList();
         var notes = (string[])
         [
-            await UpdateVoters(status, record, addresses, cancel),
+            await UpdateSyncStandbys(status, record, addresses, cancel),
             status.HasDiskError ? "the server cannot write to its disk, and refuses writes: make room" : "",
             unknown.Count > 0 ? $"{string.Join(", ", unknown)} follows too, and is no node: WAIT counts it, and nobody will ask it" : "",
         ];
@@ -61,30 +61,30 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         foreach (var node in cluster.Nodes.Where(node => node != self))
         {
             commands.AddRange(
-                record.Voters.Contains(node) ? [server.AllowReplica(node)] : RedisServer.DenyReplica(node));
+                record.SyncStandbys.Contains(node) ? [server.AllowReplica(node)] : RedisServer.DenyReplica(node));
         }
 
         _isAclInSync = (await server.Execute(cancel, commands)).Length == 0;
     }
 
-    private async Task<string> UpdateVoters(
+    private async Task<string> UpdateSyncStandbys(
         RedisStatus status, SyncRecord record, Dictionary<string, string> addresses, CancellationToken cancel)
     {
         var self = server.Facts.Cluster.Self;
-        switch (RedisVoterMachine.Next(self, record, Seen(status, record, addresses)))
+        switch (RedisSyncStandbyMachine.Next(self, record, ReplicaViews(status, record, addresses)))
         {
-            case VoterStep.Commit commit:
+            case RedisSyncStandbyStep.Commit commit:
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length > 0)
                 {
                     return $"the voters could not be committed: {error}";
                 }
 
-                var others = commit.Record.Voters.Where(node => node != self).ToList();
+                var others = commit.Record.SyncStandbys.Where(node => node != self).ToList();
                 server.Log($"what clients wait for is on one of {string.Join(", ", others)}, too");
-                var next = others.Except(record.Voters, StringComparer.Ordinal).ToList();
+                var next = others.Except(record.SyncStandbys, StringComparer.Ordinal).ToList();
                 return next.Count == 0 ? "" : await AllowReplicas(next, cancel);
-            case VoterStep.Deny shut:
+            case RedisSyncStandbyStep.Deny shut:
                 server.Log($"{string.Join(", ", shut.Nodes)} is gone: it is not counted any more once another has all that it had");
                 var commands = shut.Nodes.SelectMany(RedisServer.DenyReplica).ToList();
                 if ((await server.Execute(cancel, commands)).Length == 0
@@ -94,10 +94,10 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 }
 
                 return "";
-            case VoterStep.Allow open:
+            case RedisSyncStandbyStep.Allow open:
                 return await AllowReplicas(open.Nodes, cancel);
-            case VoterStep.Idle { HasCopy: false }:
-                return server.Settings.GoesOnAlone ? "NO REPLICA: writes have no copy" : "NO REPLICA: writes are refused (NOREPLICAS)";
+            case RedisSyncStandbyStep.Idle { HasCopy: false }:
+                return server.Settings.ContinuesWithoutReplicas ? "NO REPLICA: writes have no copy" : "NO REPLICA: writes are refused (NOREPLICAS)";
             default:
                 return "";
         }
@@ -114,7 +114,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         return await server.Execute(cancel, [.. nodes.Select(server.AllowReplica)]);
     }
 
-    private ValueList<RedisReplicaView> Seen(
+    private ValueList<RedisReplicaView> ReplicaViews(
         RedisStatus status, SyncRecord record, Dictionary<string, string> addresses)
     {
         var seen = new List<RedisReplicaView>();
@@ -129,8 +129,9 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             seen.Add(new RedisReplicaView(
                 node,
                 IsWaiting: server.Facts.Published(node, RedisFollower.JoinRequest) is not null
-                    && !record.Voters.Contains(node),
-                follower is not null, server.Time.GetElapsedTime(_seen[node]) > s_absence, follower?.Acknowledged ?? 0,
+                    && !record.SyncStandbys.Contains(node),
+                follower is not null, server.Time.GetElapsedTime(_seen[node]) > s_offlineTimeout,
+                follower?.Acknowledged ?? 0,
                 _deniedAt.TryGetValue(node, out var at) ? at : null));
         }
 

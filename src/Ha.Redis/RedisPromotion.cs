@@ -23,7 +23,7 @@ internal sealed class RedisPromotion : ICandidate
     }
 
     /// <inheritdoc cref="PromotionPoll.HasOpenPoll"/>
-    public bool IsSettled => _poll.HasOpenPoll;
+    public bool HasOpenPoll => _poll.HasOpenPoll;
 
     InstanceFacts ICandidate.Facts => _server.Facts;
 
@@ -43,11 +43,11 @@ internal sealed class RedisPromotion : ICandidate
 
     Task<DataReport?> ICandidate.GetDataReport(CancellationToken cancel) => _server.GetDataReport(cancel);
 
-    PromotionAnswer ICandidate.May(PromotionView view)
+    PromotionAnswer ICandidate.Decide(PromotionView view)
     {
         var cluster = _server.Facts.Cluster;
-        return RedisPromotionChecks.May(
-            view, [.. cluster.Nodes.Where(cluster.IsOff)], isKept: _server.LastStatus is { IsAofEnabled: true });
+        return RedisPromotionChecks.Decide(
+            view, [.. cluster.Nodes.Where(cluster.IsOff)], isAofEnabled: _server.LastStatus is { IsAofEnabled: true });
     }
 
     /// <inheritdoc cref="PromotionPoll.Prepare"/>
@@ -72,11 +72,12 @@ internal sealed class RedisPromotion : ICandidate
         _timings.Chosen();
         var (self, seen) = (facts.Cluster.Self, facts.Record);
         var identity = seen?.SystemId ?? RedisServer.IdentityOf(status);
-        var record = RedisVoterMachine.AtPromotion(self, seen, identity, status.Offset);
+        var record = RedisSyncStandbyMachine.AtPromotion(self, seen, identity, status.Offset);
         var committing = facts.CommitRecord(seen, record, cancel);
         error = await _server.Execute(
             cancel,
-            [_server.MinReplicasCommand, .. record.Voters.Where(node => node != self).Select(_server.AllowReplica)]);
+            [_server.MinReplicasCommand, .. record.SyncStandbys.Where(node => node != self).Select(
+                _server.AllowReplica)]);
         var refused = await committing;
         if (error.Length > 0 || refused.Length > 0)
         {
@@ -106,7 +107,7 @@ internal sealed class RedisPromotion : ICandidate
     // Fetches missing writes from a more advanced replica. A disconnected Redis replica does not serve replication, so
     // that server is briefly made a primary that rejects writes. The cluster does not record this role. The other
     // node's agent does not interfere, because it leaves its server alone during a promotion (see StandbyPromise).
-    async Task<string> ICandidate.Fetch(PromotionAnswer.After after, CancellationToken cancel)
+    async Task<string> ICandidate.Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
     {
         var (settings, cluster) = (_server.Settings, _server.Facts.Cluster);
         var address = cluster.AddressOf(after.Node);
@@ -137,7 +138,7 @@ internal sealed class RedisPromotion : ICandidate
     // Catches up to the offset that the other server reports now. The offset that it published earlier may not apply,
     // because a restarted server counts its offset from the start again.
     private async Task<string> CatchUp(
-        PromotionAnswer.After after, string address, ulong end, CancellationToken cancel)
+        PromotionAnswer.AfterCatchUp after, string address, ulong end, CancellationToken cancel)
     {
         var error = await _server.SetPrimary(address, cancel);
         var began = _server.Time.GetTimestamp();

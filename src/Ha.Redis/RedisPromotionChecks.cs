@@ -13,9 +13,9 @@ public static class RedisPromotionChecks
     /// <summary>Decides whether the candidate may be promoted.</summary>
     /// <param name="view">The candidate's view of the cluster.</param>
     /// <param name="off">The nodes that are fenced or were shut down cleanly.</param>
-    /// <param name="isKept">True if the candidate uses an append-only file, so that at most the last second of writes
-    /// is missing on disk.</param>
-    public static PromotionAnswer May(PromotionView view, ValueList<string> off, bool isKept)
+    /// <param name="isAofEnabled">True if the candidate uses an append-only file, so that at most the last second of
+    /// writes is missing on disk.</param>
+    public static PromotionAnswer Decide(PromotionView view, ValueList<string> off, bool isAofEnabled)
     {
         if (view.Record is not { } record)
         {
@@ -27,7 +27,7 @@ public static class RedisPromotionChecks
             report.SystemId == record.SystemId && report.IsAtRest && report.Node != view.Self).ToList();
         if (view.Own.SystemId != record.SystemId)
         {
-            return FromDisk(view, record, whole, off, isKept);
+            return FromDisk(view, record, whole, off, isAofEnabled);
         }
 
         if (record.Primary == view.Self)
@@ -35,23 +35,23 @@ public static class RedisPromotionChecks
             return new PromotionAnswer.Yes("it was the last primary, and has run since");
         }
 
-        if (!record.Voters.Contains(view.Self))
+        if (!record.SyncStandbys.Contains(view.Self))
         {
             return new PromotionAnswer.No(
-                $"it was not connected to {record.Primary}: {Names(record.Voters)} may have more", $"bring back one of them; or {Accept(view, record)}");
+                $"it was not connected to {record.Primary}: {Names(record.SyncStandbys)} may have more", $"bring back one of them; or {Accept(view, record)}");
         }
 
         whole.Add(view.Own);
-        var best = whole.Where(report => record.Voters.Contains(report.Node) || report.Node == record.Primary)
+        var best = whole.Where(report => record.SyncStandbys.Contains(report.Node) || report.Node == record.Primary)
             .OrderByDescending(report => report.Position).ThenBy(report => report.Node, StringComparer.Ordinal).First();
-        var voters = whole.Count(report => record.Voters.Contains(report.Node));
-        var isCertain = voters + record.Needed > record.Voters.Count
+        var voters = whole.Count(report => record.SyncStandbys.Contains(report.Node));
+        var isCertain = voters + record.Needed > record.SyncStandbys.Count
             || whole.Exists(report => report.Node == record.Primary && report.IsAtRest);
         return !isCertain && !isAccepted ? new PromotionAnswer.No(
                 $"a client may have waited for a write that only {record.Primary} and one of "
-                + $"{Names(record.Voters.Except(whole.Select(report => report.Node), StringComparer.Ordinal))} had",
+                + $"{Names(record.SyncStandbys.Except(whole.Select(report => report.Node), StringComparer.Ordinal))} had",
                 $"bring one of them back, if its server still runs; or {Accept(view, record)}")
-            : best.Position > view.Own.Position ? new PromotionAnswer.After(best.Node, best.Position)
+            : best.Position > view.Own.Position ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
             : view.Own.Position == default ? new PromotionAnswer.No("it has no copy yet", $"bring back {record.Primary}")
             : new PromotionAnswer.Yes(isCertain ? $"it has the most of the {whole.Count} that answered"
                 : $"a person accepted that writes may be lost (record {record.Serial})");
@@ -74,7 +74,7 @@ public static class RedisPromotionChecks
             return new PromotionAnswer.Yes($"a person accepted that writes may be lost (record {record.Serial})");
         }
 
-        var open = record.Voters.Where(node => node != view.Self && !off.Contains(node)
+        var open = record.SyncStandbys.Where(node => node != view.Self && !off.Contains(node)
             && view.Reports.All(report => report.Node != node)).ToList();
         return record.Primary != view.Self || open.Count > 0
             ? new PromotionAnswer.No(

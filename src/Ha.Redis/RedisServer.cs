@@ -34,7 +34,7 @@ internal sealed class RedisServer : IDisposable
 
     private readonly SemaphoreSlim _opening = new(1, 1);
     private RedisSession? _session;
-    private (RedisMarker? Mark, bool IsRead) _mark;
+    private (RedisMarker? Mark, bool IsRead) _marker;
     private long _polledAt;
 
     public RedisServer(
@@ -67,7 +67,7 @@ internal sealed class RedisServer : IDisposable
 
     /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
     /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
-    public bool MustStayDetached => Promise.Holds(Era);
+    public bool MustStayDetached => Promise.IsInEffect(PromotionId);
 
     /// <summary>True if the server may have lost acknowledged writes in a restart. It becomes false once the committed
     /// <see cref="SyncRecord"/> lists this node neither as the primary nor as a synchronous standby.</summary>
@@ -84,7 +84,7 @@ internal sealed class RedisServer : IDisposable
     public string LastError { get; private set; } = "the server does not answer";
 
     // Identifies the current promotion. It changes even if the same node is promoted again.
-    private string? Era => Facts.Record is { } record
+    private string? PromotionId => Facts.Record is { } record
         ? string.Create(CultureInfo.InvariantCulture, $"{record.Primary} {record.Reached.Timeline}") : null;
 
     /// <summary>The contents of the agent's marker file, or null if there is none. Setting it flushes the file to
@@ -94,13 +94,13 @@ internal sealed class RedisServer : IDisposable
         get
         {
             var path = Path.Combine(Settings.Data, RedisMarker.FileName);
-            if (!_mark.IsRead)
+            if (!_marker.IsRead)
             {
-                _mark = (Account.Impersonate(
+                _marker = (Account.Impersonate(
                     () => File.Exists(path) ? RedisMarker.Parse(File.ReadAllText(path)) : null), true);
             }
 
-            return _mark.Mark;
+            return _marker.Mark;
         }
 
         set
@@ -121,12 +121,12 @@ internal sealed class RedisServer : IDisposable
 
                 File.Move(path + ".new", path, overwrite: true);
             });
-            _mark = (value, true);
+            _marker = (value, true);
         }
     }
 
     /// <summary>True if the server's data contains every write that it ever acknowledged.</summary>
-    public bool IsComplete(RedisStatus status) => Marker is { } mark && mark.Run == status.RunId;
+    public bool IsComplete(RedisStatus status) => Marker is { } marker && marker.Run == status.RunId;
 
     /// <summary>Derives a database identifier from the run ID, for a server that has no marker file yet.</summary>
     public static ulong IdentityOf(RedisStatus status) =>
@@ -155,7 +155,7 @@ internal sealed class RedisServer : IDisposable
 
         CreateRunDirectory();
         var self = Facts.Cluster.Self;
-        string[] words =
+        string[] arguments =
         [
             Settings.ConfigFile,
             "--dir", Settings.Data,
@@ -170,7 +170,7 @@ internal sealed class RedisServer : IDisposable
             "--min-replicas-to-write", TooMany,
         ];
         var end = await Account.Run(
-            Settings.Program, words, new Dictionary<string, string>(), s_startTimeout, cancel);
+            Settings.Program, arguments, new Dictionary<string, string>(), s_startTimeout, cancel);
         return end switch
         {
             { SpawnError: not 0 } => $"{Settings.Program} could not be run: error {end.SpawnError}",
@@ -209,9 +209,9 @@ internal sealed class RedisServer : IDisposable
             return null;
         }
 
-        if (Marker is { Run: Started } mark && !status.IsLoading)
+        if (Marker is { Run: Started } marker && !status.IsLoading)
         {
-            Marker = mark with { Run = status.RunId };
+            Marker = marker with { Run = status.RunId };
         }
         else if (status.IsLoading && IsComplete(status))
         {
@@ -260,7 +260,7 @@ internal sealed class RedisServer : IDisposable
         [["acl", "setuser", UserOf(node), "reset"], ["client", "kill", "user", UserOf(node)]];
 
     /// <summary>The command that sets how many replicas a primary needs in order to accept writes.</summary>
-    public string[] MinReplicasCommand => ["config", "set", "min-replicas-to-write", Settings.GoesOnAlone ? "0" : "1"];
+    public string[] MinReplicasCommand => ["config", "set", "min-replicas-to-write", Settings.ContinuesWithoutReplicas ? "0" : "1"];
 
     /// <summary>The command that makes the server reject all writes, whatever its role.</summary>
     public static string[] BlockWritesCommand { get; } = ["config", "set", "min-replicas-to-write", TooMany];
@@ -282,7 +282,7 @@ internal sealed class RedisServer : IDisposable
         if (!Process.IsAlive())
         {
             return Marker is { Run: RedisMarker.Clean } rest && record is not null
-                ? new DataReport(self, rest.Identity, rest.At(0), IsAtRest: true)
+                ? new DataReport(self, rest.Identity, rest.PositionAt(0), IsAtRest: true)
                 : record is null ? null : new DataReport(self, 0, default, IsAtRest: true);
         }
 
@@ -300,8 +300,8 @@ internal sealed class RedisServer : IDisposable
         return record is null && status.HasKeys
                 ? new DataReport(self, IdentityOf(status), new WalPosition(0, 1), !status.IsPrimary)
             : record is null ? new DataReport(self, 0, default, !status.IsPrimary)
-            : IsComplete(status) && Marker is { } mark
-                ? new DataReport(self, mark.Identity, mark.At(status.Offset), !status.IsPrimary)
+            : IsComplete(status) && Marker is { } marker
+                ? new DataReport(self, marker.Identity, marker.PositionAt(status.Offset), !status.IsPrimary)
             : new DataReport(self, MayHaveLostWrites ? 0 : record.SystemId, default, !status.IsPrimary);
     }
 
@@ -322,7 +322,7 @@ internal sealed class RedisServer : IDisposable
             return true;
         }
 
-        Promise.Give(Era);
+        Promise.Give(PromotionId);
         return (await Execute(cancel, BlockWritesCommand, DetachCommand)).Length == 0;
     }
 
@@ -344,9 +344,9 @@ internal sealed class RedisServer : IDisposable
                 await Task.Delay(s_pollInterval, Time);
             }
 
-            if (!Process.IsAlive() && IsComplete(last) && Marker is { } mark)
+            if (!Process.IsAlive() && IsComplete(last) && Marker is { } marker)
             {
-                Marker = mark with { Offset = mark.At(last.Offset).Lsn, Run = RedisMarker.Clean };
+                Marker = marker with { Offset = marker.PositionAt(last.Offset).Lsn, Run = RedisMarker.Clean };
             }
         }
 

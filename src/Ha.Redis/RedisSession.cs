@@ -64,7 +64,7 @@ internal sealed class RedisSession : IDisposable
         TimeSpan timeout, CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
         await _mutex.WaitAsync(cancel);
-        var isWhole = false;
+        var isComplete = false;
         try
         {
             var replies = new RespReply[commands.Count];
@@ -84,14 +84,14 @@ internal sealed class RedisSession : IDisposable
                     }
                 },
                 cancel);
-            isWhole = true;
+            isComplete = true;
             return replies;
         }
         finally
         {
             // Close the connection after a failure, because a late reply would be mistaken for the reply to the next
             // command.
-            if (!isWhole)
+            if (!isComplete)
             {
                 Dispose();
             }

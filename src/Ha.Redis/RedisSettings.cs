@@ -11,26 +11,26 @@ public sealed record RedisSettings
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "redis"),
-        Meaning = "Redis or Valkey with replicas, as a promotable clone",
+        ShortDescription = "Redis or Valkey with replicas, as a promotable clone",
         Parameters =
         [
-            new AgentParameter { Name = "password", IsPrivate = true, Meaning = "That of requirepass, the same on all nodes" },
-            new AgentParameter { Name = "port", Type = "integer", Default = "6379", Meaning = "Where it listens, the same on all nodes" },
+            new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "That of requirepass, the same on all nodes" },
+            new AgentParameter { Name = "port", Type = "integer", Default = "6379", ShortDescription = "Where it listens, the same on all nodes" },
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                Meaning = "Without a replica: writes are refused, or accepted without a copy",
+                ShortDescription = "Without a replica: writes are refused, or accepted without a copy",
             },
             new AgentParameter
             {
                 Name = "accept_loss", Type = "boolean", Default = "false",
-                Meaning = "You know that writes without WAIT can be lost: ha check says it no more",
+                ShortDescription = "You know that writes without WAIT can be lost: ha check says it no more",
             },
-            new AgentParameter { Name = "program", Meaning = "The server, where it is not redis-server or valkey-server of a package" },
-            new AgentParameter { Name = "config", Meaning = "Its configuration, where it is not in /etc/redis or /etc/valkey; never written" },
-            new AgentParameter { Name = "datadir", IsUnique = true, Meaning = "Its data, where it is not in /var/lib/redis or /var/lib/valkey" },
-            new AgentParameter { Name = "user", Meaning = "Its account, where that is not redis or valkey" },
-            new AgentParameter { Name = "silence_timeout", Type = "second", Default = "5s", Meaning = "A server that has not answered for so long has failed" },
+            new AgentParameter { Name = "program", ShortDescription = "The server, where it is not redis-server or valkey-server of a package" },
+            new AgentParameter { Name = "config", ShortDescription = "Its configuration, where it is not in /etc/redis or /etc/valkey; never written" },
+            new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "Its data, where it is not in /var/lib/redis or /var/lib/valkey" },
+            new AgentParameter { Name = "user", ShortDescription = "Its account, where that is not redis or valkey" },
+            new AgentParameter { Name = "silence_timeout", Type = "second", Default = "5s", ShortDescription = "A server that has not answered for so long has failed" },
         ],
         Actions =
         [
@@ -76,7 +76,7 @@ public sealed record RedisSettings
     public string? Password { get; init; }
 
     /// <summary>True if the primary accepts writes even when no replica is connected.</summary>
-    public bool GoesOnAlone { get; init; }
+    public bool ContinuesWithoutReplicas { get; init; }
 
     /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; }
@@ -98,11 +98,11 @@ public sealed record RedisSettings
             return Value(name) ?? otherwise;
         }
 
-        int Number(string name, string otherwise, int most, string expected)
+        int Number(string name, string otherwise, int max, string expected)
         {
             var text = (Value(name) ?? otherwise).TrimEnd('s');
             if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-                || number < 1 || number > most)
+                || number < 1 || number > max)
             {
                 Refuse(name, expected);
             }
@@ -127,7 +127,7 @@ public sealed record RedisSettings
             User = Value("user") ?? kind,
             Port = Number("port", "6379", 65535, "1 to 65535"),
             Password = Value("password"),
-            GoesOnAlone = Value("when_alone") == "go-on",
+            ContinuesWithoutReplicas = Value("when_alone") == "go-on",
             SilenceTimeout = TimeSpan.FromSeconds(Number("silence_timeout", "5s", 600, "seconds, 1s to 600s")),
         };
         return error.Length > 0 ? (null, error) : (settings, "");

@@ -29,22 +29,22 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
         switch (random.Next(6))
         {
             case 0:
-                Crash();
+                CheckResourceCrash();
                 break;
             case 1 when hosts.Count > 1:
-                Lose(other, "L5: what ran on a lost node does not run elsewhere");
+                CheckNodeLoss(other, "L5: what ran on a lost node does not run elsewhere");
                 break;
             case 2 when hosts.Count > 1:
-                Lose(coordinator, "L7: after the loss of the coordinator not all runs");
+                CheckNodeLoss(coordinator, "L7: after the loss of the coordinator not all runs");
                 break;
             case 3 when hosts.Count > 1 && !IsNeededForDatabase(other):
-                Drain(other);
+                CheckDrain(other);
                 break;
             case 4 when hosts.Count > 2:
-                CatchUp(other, coordinator);
+                CheckCatchUp(other, coordinator);
                 break;
             default:
-                FillDisk(other);
+                CheckFullDisk(other);
                 break;
         }
     }
@@ -54,7 +54,7 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
     private bool IsNeededForDatabase(SimulatedHost host) => cluster.Hosts.Count() == 3 && host.Name != "n2"
         && host.View!.Cib.Configuration.Constraints.Count(constraint => constraint.Id is "not-there" or "never") == 2;
 
-    private void Crash()
+    private void CheckResourceCrash()
     {
         var running = cluster.World.Hosts.SelectMany(host => host.Running.Select(resource => (host, resource)))
             .Where(pair => s_unique.Contains(pair.resource)).ToList();
@@ -71,20 +71,20 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
 
     // If the surviving nodes have no majority, resources can run only after the lost node is back. The node comes back
     // because its fencing action, a reboot, powers it on.
-    private void Lose(SimulatedHost host, string what)
+    private void CheckNodeLoss(SimulatedHost host, string what)
     {
         cluster.PowerOff(host.Name);
         ExpectWithin(s_failover, what, isServed);
     }
 
-    private void Drain(SimulatedHost host)
+    private void CheckDrain(SimulatedHost host)
     {
         Propose(new CibChange.SetAttribute(host.Name, "standby", "on", true, ""));
         ExpectWithin(s_drain, "L8: a drained node does not become empty", () =>
             host.Truth.Running.All(resource => resource == "power") && isServed());
     }
 
-    private void FillDisk(SimulatedHost host)
+    private void CheckFullDisk(SimulatedHost host)
     {
         host.Disk.Failure = "database or disk is full";
         for (var count = 0; count < 10; count++)
@@ -98,7 +98,7 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
     }
 
     // The node's daemon is down while changes are committed, and restarts while more changes keep arriving.
-    private void CatchUp(SimulatedHost host, SimulatedHost coordinator)
+    private void CheckCatchUp(SimulatedHost host, SimulatedHost coordinator)
     {
         cluster.KillDaemon(host.Name);
         for (var count = 0; count < 300; count++)

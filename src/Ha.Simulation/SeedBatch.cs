@@ -23,19 +23,19 @@ public sealed record SeedBatch(
     public static SeedBatch None { get; } = new(0, 0, 0, 0, TimeSpan.Zero, TimeSpan.Zero, []);
 
     /// <summary>The number of seeds that ran twice so that their trace hashes could be compared.</summary>
-    public int Doubles { get; init; }
+    public int RepeatedSeeds { get; init; }
 
     /// <summary>Runs a range of consecutive seeds.</summary>
     /// <param name="first">The first seed.</param>
     /// <param name="count">The number of seeds.</param>
-    /// <param name="mostProblems">No more seeds are started after this many failures.</param>
+    /// <param name="maxProblems">No more seeds are started after this many failures.</param>
     /// <param name="onProblem">Called for each failed run.</param>
-    /// <param name="life">The simulated duration of a long run with widely spaced faults; zero for a short run with
+    /// <param name="duration">The simulated duration of a long run with widely spaced faults; zero for a short run with
     /// dense faults.</param>
     /// <param name="cancel">Stops further seeds from starting.</param>
     /// <param name="isWanted">Selects the seeds to run; null runs all.</param>
     public static SeedBatch Run(
-        int first, int count, int mostProblems = 1, Action<SeedRun>? onProblem = null, TimeSpan life = default,
+        int first, int count, int maxProblems = 1, Action<SeedRun>? onProblem = null, TimeSpan duration = default,
         CancellationToken cancel = default, Func<int, bool>? isWanted = null)
     {
         var gate = new Lock();
@@ -54,9 +54,9 @@ public sealed record SeedBatch(
                 return;
             }
 
-            using var run = new SeedRun(seed, null, life: life).Run();
+            using var run = new SeedRun(seed, null, duration: duration).Run();
             using var again = seed % DeterminismCheckInterval == 0
-                ? new SeedRun(seed, null, life: life) { IsSharing = false }.Run() : null;
+                ? new SeedRun(seed, null, duration: duration) { IsSharing = false }.Run() : null;
             if (again is not null && again.Cluster.TraceHash != run.Cluster.TraceHash)
             {
                 run.MarkNondeterministic();
@@ -68,7 +68,7 @@ public sealed record SeedBatch(
                 if (run.Problem.Length > 0)
                 {
                     onProblem?.Invoke(run);
-                    if (batch.Problems.Count >= mostProblems)
+                    if (batch.Problems.Count >= maxProblems)
                     {
                         loop.Stop();
                     }
@@ -81,7 +81,7 @@ public sealed record SeedBatch(
     /// <inheritdoc/>
     public override string ToString() =>
         $"{Seeds} seeds, {Hours:0.0} simulated hours, {Faults} faults, {Events} events, healed after {LongestHealing.TotalSeconds:0} s at most, "
-        + $"formed after {LongestForming.TotalSeconds:0} s at most, {Doubles} run twice alike, {Problems.Count} problems";
+        + $"formed after {LongestForming.TotalSeconds:0} s at most, {RepeatedSeeds} run twice alike, {Problems.Count} problems";
 
     /// <summary>Returns the combined totals of this batch and another.</summary>
     public SeedBatch Combine(SeedBatch other) => new(
@@ -90,16 +90,16 @@ public sealed record SeedBatch(
         LongestForming > other.LongestForming ? LongestForming : other.LongestForming,
         Problems.AddRange(other.Problems))
         {
-            Doubles = Doubles + other.Doubles,
+            RepeatedSeeds = RepeatedSeeds + other.RepeatedSeeds,
         };
 
     private SeedBatch With(SeedRun run, bool isDouble) => new(
-        Seeds + 1, Hours + run.Cluster.Scheduler.Now.TotalHours, Faults + run.BreakCount,
+        Seeds + 1, Hours + run.Cluster.Scheduler.Now.TotalHours, Faults + run.NonRepairFaultCount,
         Events + run.Cluster.Scheduler.Steps,
         run.HealedAfter > LongestHealing ? run.HealedAfter : LongestHealing,
         run.FormedAfter > LongestForming ? run.FormedAfter : LongestForming,
         run.Problem.Length == 0 ? Problems : Problems.Add((run.Seed, run.Problem)))
         {
-            Doubles = Doubles + (isDouble ? 1 : 0),
+            RepeatedSeeds = RepeatedSeeds + (isDouble ? 1 : 0),
         };
 }

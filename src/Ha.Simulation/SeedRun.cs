@@ -62,40 +62,40 @@ public sealed class SeedRun : IDisposable
     /// <param name="faults">The fault schedule; null for the seed's own.</param>
     /// <param name="configuration">Generates a configuration from a random stream and the node count; null for the
     /// standard scenario.</param>
-    /// <param name="life">The simulated duration of a long run with widely spaced faults; zero for a short run with
+    /// <param name="duration">The simulated duration of a long run with widely spaced faults; zero for a short run with
     /// dense faults.</param>
     /// <param name="isEmbedded">True for the embedded engine, false for corosync, null to let the seed choose.</param>
     public SeedRun(
         int seed, ValueList<Fault>? faults, Func<Random, int, Configuration>? configuration = null,
-        TimeSpan life = default, bool? isEmbedded = null)
+        TimeSpan duration = default, bool? isEmbedded = null)
     {
         Seed = seed;
-        var isLong = life > TimeSpan.Zero;
+        var isLong = duration > TimeSpan.Zero;
         _isBrief = seed >= FaultSchedule.FirstBriefSeed && !isLong;
         var streams = new SeedStreams(seed);
-        configuration ??= Scenario.Of(streams.Of("scenario"), isQuiet: life > TimeSpan.Zero);
+        configuration ??= Scenario.Of(streams.Of("scenario"), isQuiet: duration > TimeSpan.Zero);
         var shape = streams.Of("shape");
-        Count = _isBrief ? SizeOfBrief(shape) : shape.Next(10) == 0 ? 6 + shape.Next(2) : 1 + shape.Next(5);
-        _configuration = configuration(streams.Of("configuration"), Count);
-        _maxSteps = MaxSteps + (MaxStepsPerHour * (long)life.TotalHours);
+        NodeCount = _isBrief ? SizeOfBrief(shape) : shape.Next(10) == 0 ? 6 + shape.Next(2) : 1 + shape.Next(5);
+        _configuration = configuration(streams.Of("configuration"), NodeCount);
+        _maxSteps = MaxSteps + (MaxStepsPerHour * (long)duration.TotalHours);
         _hasStore = _configuration.Resources.Any(resource => resource.Id == "store-clone");
         _first = isLong ? Scenario.WithRareMonitors(_configuration) : _configuration;
         var knobs = Knobs.Of(streams.Of("knobs"));
         knobs = knobs with { IsEmbedded = isEmbedded ?? knobs.IsEmbedded };
-        Cluster = new SimulatedCluster(seed, Scenario.Hosts(Count), isLong ? knobs.ForLongRun() : knobs);
+        Cluster = new SimulatedCluster(seed, Scenario.Hosts(NodeCount), isLong ? knobs.ForLongRun() : knobs);
         Faults = faults ?? (isLong
-            ? LongRunSchedule.Of(streams.Of("life"), Count, life) : FaultSchedule.Of(seed, streams, Count, _hasStore));
+            ? LongRunSchedule.Of(streams.Of("life"), NodeCount, duration) : FaultSchedule.Of(seed, streams, NodeCount, _hasStore));
         _injector = new FaultInjector(Cluster, random => isLong
-            ? Scenario.WithRareMonitors(configuration(random, Count)) : configuration(random, Count));
-        Cluster.EpochBegan = _injector.Ambushes.OnEpoch;
-        Cluster.AddWitness(_injector.Ambushes);
+            ? Scenario.WithRareMonitors(configuration(random, NodeCount)) : configuration(random, NodeCount));
+        Cluster.EpochBegan = _injector.Triggered.OnEpoch;
+        Cluster.AddWitness(_injector.Triggered);
     }
 
     /// <summary>The seed that determines this run.</summary>
     public int Seed { get; }
 
     /// <summary>The number of nodes.</summary>
-    public int Count { get; }
+    public int NodeCount { get; }
 
     /// <summary>The simulated cluster.</summary>
     public SimulatedCluster Cluster { get; }
@@ -112,7 +112,7 @@ public sealed class SeedRun : IDisposable
     public int FaultCount => _injector.Injected;
 
     /// <summary>The number of injected faults, not counting repairs (see <see cref="Fault.IsRepair"/>).</summary>
-    public int BreakCount => Faults.Take(FaultCount).Count(fault => !fault.IsRepair);
+    public int NonRepairFaultCount => Faults.Take(FaultCount).Count(fault => !fault.IsRepair);
 
     /// <summary>The first invariant violation; empty if there was none.</summary>
     public string Problem { get; private set; } = "";
@@ -196,11 +196,11 @@ public sealed class SeedRun : IDisposable
                 break;
             }
 
-            Until(began + fault.At);
+            RunUntil(began + fault.At);
             _injector.Inject(fault);
         }
 
-        Until(Cluster.Scheduler.Now + TimeSpan.FromSeconds(3));
+        RunUntil(Cluster.Scheduler.Now + TimeSpan.FromSeconds(3));
         if (!IsBroken)
         {
             Heal();
@@ -225,7 +225,7 @@ public sealed class SeedRun : IDisposable
     /// <summary>Returns a failure report: the seed, the violation, the injected faults and the last lines of the
     /// timeline.</summary>
     public string Explain(int lines = 80) =>
-        $"seed {Seed}, {Count} nodes on {(Cluster.Knobs.IsEmbedded ? "the embedded engine" : "corosync")}, {Faults.Count} faults: "
+        $"seed {Seed}, {NodeCount} nodes on {(Cluster.Knobs.IsEmbedded ? "the embedded engine" : "corosync")}, {Faults.Count} faults: "
         + $"{Problem}\n  faults:\n    "
         + string.Join("\n    ", Faults.Take(FaultCount)) + "\n"
         + Cluster.Timeline.Render([.. Cluster.Hosts.Select(host => host.Name)], lines);
@@ -233,7 +233,7 @@ public sealed class SeedRun : IDisposable
     /// <summary>Marks the run as failed because a second run of the same seed produced a different trace.</summary>
     internal void MarkNondeterministic() => Problem = Problem.Length == 0 ? "the same seed gave another run" : Problem;
 
-    private void Until(TimeSpan at) => Cluster.Scheduler.RunUntil(() => IsBroken, at - Cluster.Scheduler.Now);
+    private void RunUntil(TimeSpan at) => Cluster.Scheduler.RunUntil(() => IsBroken, at - Cluster.Scheduler.Now);
 
     private void Heal()
     {
@@ -241,8 +241,8 @@ public sealed class SeedRun : IDisposable
         var began = Cluster.Scheduler.Now;
         Wait("L2: no epoch of all nodes", FormationBound, IsFormed);
         FormedAfter = Cluster.Scheduler.Now - began;
-        Until(Cluster.Scheduler.Now + s_lastAnswers);
-        Normalize();
+        RunUntil(Cluster.Scheduler.Now + s_lastAnswers);
+        RestoreConfiguration();
         Wait("L1: not well", HealingBound, IsHealthy);
         HealedAfter = Cluster.Scheduler.Now - began;
         if (IsBroken)
@@ -264,10 +264,10 @@ public sealed class SeedRun : IDisposable
     }
 
     /// <summary>Restores the original configuration and undoes maintenance mode, drains and target roles.</summary>
-    private void Normalize()
+    private void RestoreConfiguration()
     {
         var wanted = _injector.UndoChanges()
-            .Where(change => change is not CibChange.SetMeta set || Has(set.ResourceId))
+            .Where(change => change is not CibChange.SetMeta set || HasResource(set.ResourceId))
             .Prepend(new CibChange.SetConfiguration(_configuration, "", null, ""));
         foreach (var (index, change) in wanted.Index())
         {
@@ -275,12 +275,12 @@ public sealed class SeedRun : IDisposable
         }
     }
 
-    private bool Has(string id) => _configuration.Resources.Any(resource =>
+    private bool HasResource(string id) => _configuration.Resources.Any(resource =>
         resource.Id == id || (resource is Group group && group.Members.Any(member => member.Id == id)));
 
     private void ProposeWithRetry(string id, CibChange change, int tries)
     {
-        var isAsked = Cluster.Propose($"n{1 + (tries % Count)}", $"{id}-{tries}", change, outcome =>
+        var isAsked = Cluster.Propose($"n{1 + (tries % NodeCount)}", $"{id}-{tries}", change, outcome =>
         {
             if (outcome is not ChangeOutcome.Ok && tries < 20)
             {
@@ -305,7 +305,7 @@ public sealed class SeedRun : IDisposable
     {
         foreach (var host in Cluster.Hosts)
         {
-            if (host.View is not { Epoch: EpochState.Active active } || active.Members.Count != Count)
+            if (host.View is not { Epoch: EpochState.Active active } || active.Members.Count != NodeCount)
             {
                 return false;
             }
@@ -331,7 +331,7 @@ public sealed class SeedRun : IDisposable
 
             if (primitive.Agent?.Type == "virtual-router"
                 ? Cluster.HoldersOf(primitive.Id).Count != 1
-                : Cluster.World.CountOf(primitive.Id) != Scenario.CountOf(clone, Count))
+                : Cluster.World.CountOf(primitive.Id) != Scenario.CountOf(clone, NodeCount))
             {
                 return false;
             }
@@ -357,7 +357,7 @@ public sealed class SeedRun : IDisposable
     private void StaySettled()
     {
         Wait("L1: the plan is not empty", HealingBound, IsSettled);
-        Until(Cluster.Scheduler.Now + s_expiry);
+        RunUntil(Cluster.Scheduler.Now + s_expiry);
         Wait("L1: the plan is not empty", HealingBound, IsSettled);
         if (IsBroken || !ChecksStability)
         {
@@ -366,7 +366,7 @@ public sealed class SeedRun : IDisposable
 
         var index = Cluster["n1"].View!.CommitIndex;
         var places = Describe();
-        Until(Cluster.Scheduler.Now + s_quiet);
+        RunUntil(Cluster.Scheduler.Now + s_quiet);
         if (!IsBroken && Describe() != places)
         {
             Cluster.Violate($"L6: settled at {index}, and moved: {places} to {Describe()}");

@@ -19,7 +19,7 @@ namespace Ha.Simulation;
 public sealed partial class SimulatedCluster : IDisposable
 {
     private readonly SortedDictionary<string, SimulatedHost> _hosts = new(StringComparer.Ordinal);
-    private readonly List<SimulatedDaemon> _programs = [];
+    private readonly List<SimulatedDaemon> _daemons = [];
     private readonly TraceHash _trace = new();
     private readonly Random _power;
     private readonly int _seed;
@@ -47,7 +47,7 @@ public sealed partial class SimulatedCluster : IDisposable
             : new SimulatedNetwork(Scheduler, Streams.Of("network"), hosts, knobs.Engine, votes);
         _power = Streams.Of("power");
         Routers = new SimulatedRouters(this);
-        News = new SimulatedExitNotifier(this);
+        ExitNotifier = new SimulatedExitNotifier(this);
         foreach (var (index, name) in hosts.Index())
         {
             var disk = new SimulatedDisk(Scheduler, Streams.Of($"disk {name}"), name) { LongestSync = knobs.LongestSync };
@@ -89,7 +89,7 @@ public sealed partial class SimulatedCluster : IDisposable
 
     internal SimulatedRouters Routers { get; }
 
-    internal SimulatedExitNotifier News { get; }
+    internal SimulatedExitNotifier ExitNotifier { get; }
 
     /// <summary>Returns the hosts that currently hold a virtual router's address.</summary>
     public IReadOnlyList<string> HoldersOf(string router) => Routers.Holders(router);
@@ -109,7 +109,7 @@ public sealed partial class SimulatedCluster : IDisposable
 
     /// <summary>True once a log entry has been corrupted on purpose. Replicas may then log divergence errors without
     /// failing the run.</summary>
-    public bool IsAltered { get; set; }
+    public bool HasCorruptedEntry { get; set; }
 
     /// <summary>The shortest and longest time that a fenced host takes to reboot and start its daemon.</summary>
     public (TimeSpan Shortest, TimeSpan Longest) BootTime { get; init; } =
@@ -137,8 +137,8 @@ public sealed partial class SimulatedCluster : IDisposable
     /// readable.</summary>
     public void Dispose()
     {
-        _programs.ForEach(program => program.Dispose());
-        _programs.Clear();
+        _daemons.ForEach(program => program.Dispose());
+        _daemons.Clear();
     }
 
     /// <summary>Powers a host on and starts its engine and its daemon.</summary>
@@ -198,7 +198,7 @@ public sealed partial class SimulatedCluster : IDisposable
         var incarnation = $"{name}-{host.Incarnation}";
         var running = new SimulatedDaemon(Scheduler) { WallClockJump = host.WallClockJump };
         host.Daemon = running;
-        _programs.Add(running);
+        _daemons.Add(running);
         host.Link = Network.Connect(
             host.Number, name, Network.Faults.IsSameProcessId ? 1000 + host.Number : _process++);
         var config = new ReplicaConfig(
@@ -275,7 +275,7 @@ public sealed partial class SimulatedCluster : IDisposable
         if (host.Daemon is { IsPaused: true } running)
         {
             Record(name, "goes on");
-            host.ChangedAt = Scheduler.Now;
+            host.InterruptedAt = Scheduler.Now;
             running.Resume();
             Network.PauseDaemon(host.Number, isPaused: false);
         }
@@ -352,27 +352,27 @@ public sealed partial class SimulatedCluster : IDisposable
     /// <summary>Adds an observer that receives the same events as the invariant checkers.</summary>
     internal void AddWitness(Witness witness) => Witnesses = [.. Witnesses, witness];
 
-    internal void NotifyWitnesses(Action<Witness> tell)
+    internal void NotifyWitnesses(Action<Witness> notify)
     {
         foreach (var witness in Witnesses)
         {
-            tell(witness);
+            notify(witness);
         }
     }
 
-    private void OnReplicaEvent(SimulatedHost host, int program, ReplicaEvent happened)
+    private void OnReplicaEvent(SimulatedHost host, int incarnation, ReplicaEvent happened)
     {
-        if (happened is not ReplicaEvent.StateChanged moved || host.Incarnation != program || host.Daemon is null)
+        if (happened is not ReplicaEvent.StateChanged moved || host.Incarnation != incarnation || host.Daemon is null)
         {
             return;
         }
 
         var before = host.View;
         host.View = moved.View;
-        host.MovedAt = Scheduler.Now;
+        host.ViewUpdatedAt = Scheduler.Now;
         if (before is { IsActive: true } && !moved.View.IsActive)
         {
-            host.ChangedAt = Scheduler.Now;
+            host.InterruptedAt = Scheduler.Now;
         }
 
         NotifyWitnesses(witness => witness.ViewChanged(host, before, moved));
@@ -385,14 +385,14 @@ public sealed partial class SimulatedCluster : IDisposable
 
     // Simulates systemd restarting the daemon after it exits. A daemon with a watchdog does not exit while fencing of
     // its own node is pending.
-    private void RestartSoon(SimulatedHost host, int program) => Scheduler.After(TimeSpan.Zero, () =>
+    private void RestartSoon(SimulatedHost host, int incarnation) => Scheduler.After(TimeSpan.Zero, () =>
     {
-        if (host.Incarnation == program && host.Daemon is not null)
+        if (host.Incarnation == incarnation && host.Daemon is not null)
         {
             if (host.Watchdog is not null && host.View!.Cib.Status.Fencing.Any(record =>
                 record.Target == host.Name && record is { State: FencingState.Pending, Action: not "on" }))
             {
-                Scheduler.After(TimeSpan.FromSeconds(1), () => RestartSoon(host, program));
+                Scheduler.After(TimeSpan.FromSeconds(1), () => RestartSoon(host, incarnation));
                 return;
             }
 

@@ -37,11 +37,11 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     public ReplicaView? View { get; internal set; }
 
     /// <summary>When the replica last left an active epoch or the daemon last resumed from a pause.</summary>
-    public TimeSpan ChangedAt { get; internal set; }
+    public TimeSpan InterruptedAt { get; internal set; }
 
     /// <summary>When <see cref="View"/> was last updated. At that instant, the daemon's other actors may not have
     /// received the update yet.</summary>
-    public TimeSpan MovedAt { get; internal set; }
+    public TimeSpan ViewUpdatedAt { get; internal set; }
 
     /// <summary>The faults that currently affect this host's resource agents.</summary>
     public AgentFaults AgentFaults { get; set; } = AgentFaults.None;

@@ -66,7 +66,7 @@ public sealed partial class SimulatedCluster
             Record(name, text);
         }
 
-        if (line.LogLevel() == LogLevel.ErrorLevel && !(IsAltered && IsAboutAltered(text)))
+        if (line.LogLevel() == LogLevel.ErrorLevel && !(HasCorruptedEntry && IsAboutAltered(text)))
         {
             Violate($"an error was logged: {name}: {text}");
         }
@@ -103,7 +103,7 @@ public sealed partial class SimulatedCluster
             cluster.NotifyWitnesses(witness => witness.ResourceStarted(cluster[host], resource));
     }
 
-    private sealed class PowerPort(SimulatedCluster cluster, int program) : IPowerSwitch
+    private sealed class PowerPort(SimulatedCluster cluster, int incarnation) : IPowerSwitch
     {
         public void FencingBegins(string by, FenceRequest request)
         {
@@ -118,7 +118,7 @@ public sealed partial class SimulatedCluster
         public void FencingEnds(string by, FenceRequest request, FenceResult result)
         {
             cluster.Record(by, $"fence agent of {request.Target} ends: {(result.Succeeded ? "done" : result.Text)}");
-            cluster.NotifyWitnesses(witness => witness.FencingEnds(cluster[by], program, request, result));
+            cluster.NotifyWitnesses(witness => witness.FencingEnds(cluster[by], incarnation, request, result));
         }
     }
 }

@@ -79,7 +79,7 @@ public sealed class SimulatedScheduler
     public void RunUntilIdle() => Run(() => Step(Now));
 
     /// <summary>Queues one run of an actor's mailbox for a daemon.</summary>
-    internal void Post(SimulatedDaemon program, IRunnable turn)
+    internal void Post(SimulatedDaemon daemon, IRunnable turn)
     {
         if (_thread is { } thread && thread != Thread.CurrentThread)
         {
@@ -89,14 +89,14 @@ public sealed class SimulatedScheduler
             return;
         }
 
-        _ready.Add((program, turn));
+        _ready.Add((daemon, turn));
     }
 
     /// <summary>Removes a daemon's queued mailbox runs from the ready list and returns them.</summary>
-    internal List<IRunnable> Withdraw(SimulatedDaemon program)
+    internal List<IRunnable> Withdraw(SimulatedDaemon daemon)
     {
-        var turns = _ready.Where(one => one.Program == program).Select(one => one.Turn).ToList();
-        _ready.RemoveAll(one => one.Program == program);
+        var turns = _ready.Where(one => one.Program == daemon).Select(one => one.Turn).ToList();
+        _ready.RemoveAll(one => one.Program == daemon);
         return turns;
     }
 

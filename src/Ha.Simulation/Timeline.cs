@@ -26,10 +26,10 @@ public sealed class Timeline
     /// <param name="width">The column width in characters.</param>
     public string Render(IReadOnlyCollection<string> hosts, int lines, int width = 44)
     {
-        var told = new List<(TimeSpan At, string Host, string Text)>();
+        var shown = new List<(TimeSpan At, string Host, string Text)>();
         foreach (var line in _lines)
         {
-            told.Add(line);
+            shown.Add(line);
             if (line.Text.StartsWith("VIOLATION", StringComparison.Ordinal))
             {
                 break;
@@ -38,7 +38,7 @@ public sealed class Timeline
 
         var text = new StringBuilder();
         text.Append("         s  ").AppendJoin("  ", hosts.Select(host => host.PadRight(width))).AppendLine();
-        foreach (var (at, host, what) in told.TakeLast(lines))
+        foreach (var (at, host, what) in shown.TakeLast(lines))
         {
             text.Append(CultureInfo.InvariantCulture, $"{at.TotalSeconds,10:0.000}  ");
             var column = hosts.TakeWhile(name => name != host).Count();

@@ -55,7 +55,7 @@ internal static class PlantedBugTable
         PlantedBugs.Active = bug;
         try
         {
-            return SeedBatch.Run(first, count, mostProblems: count).Problems;
+            return SeedBatch.Run(first, count, maxProblems: count).Problems;
         }
         finally
         {

@@ -52,7 +52,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
         {
             using var run = new SeedRun(seed, null, Scenario.WithWatchdogs);
             run.Cluster.WatchdogTimeout = TimeSpan.FromSeconds(5);
-            return run.Count >= 3 && run.Run().Problem is ['S', '1' or '5', ':', ..];
+            return run.NodeCount >= 3 && run.Run().Problem is ['S', '1' or '5', ':', ..];
         });
     }
 

@@ -57,7 +57,7 @@ public sealed class PinnedSeedTests
     [InlineData(1194, 100)]
     public void What_was_found_in_a_long_life_is_gone(int seed, int hours)
     {
-        var run = new SeedRun(seed, null, life: TimeSpan.FromHours(hours)).Run();
+        var run = new SeedRun(seed, null, duration: TimeSpan.FromHours(hours)).Run();
         Assert.True(run.Problem.Length == 0, run.Explain());
     }
 }

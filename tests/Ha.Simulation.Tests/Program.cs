@@ -19,7 +19,7 @@ internal static class Program
             var length = TimeSpan.FromHours(more is [_, ..] && int.TryParse(more[0], null, out var hours) ? hours : 0);
             bool? isEmbedded = more.Contains("embedded") ? true : more.Contains("corosync") ? false : null;
             var run = new SeedRun(
-                int.Parse(told, null), null, more.Contains("routers") ? Scenario.WithRouters : null, life: length,
+                int.Parse(told, null), null, more.Contains("routers") ? Scenario.WithRouters : null, duration: length,
                 isEmbedded: isEmbedded).Run();
             Console.WriteLine(run.Explain(int.Parse(lines, null)));
             return 0;
@@ -74,7 +74,7 @@ internal static class Program
         {
             var (seeds, used) = (all.Seeds, Environment.CpuUsage.TotalTime);
             all = all.Combine(SeedBatch.Run(
-                first, Math.Min(step, from + count - first), mostProblems: 1000,
+                first, Math.Min(step, from + count - first), maxProblems: 1000,
                 onProblem: run => Console.WriteLine($"seed {run.Seed}: {run.Problem}"), life, default, isWanted));
             var each = (Environment.CpuUsage.TotalTime - used).TotalMilliseconds / Math.Max(1, all.Seeds - seeds);
             Console.WriteLine(

@@ -20,7 +20,7 @@ public sealed class WatchdogSeedTests(ITestOutputHelper output)
         for (var seed = First; seed < First + Seeds && problems.Count < 3; seed++)
         {
             using var run = RunOf(seed);
-            if (run.Count < 3)
+            if (run.NodeCount < 3)
             {
                 continue;
             }
@@ -46,7 +46,7 @@ public sealed class WatchdogSeedTests(ITestOutputHelper output)
         for (var seed = first; seed < first + count; seed++)
         {
             using var run = RunOf(seed);
-            if (run.Count < 3)
+            if (run.NodeCount < 3)
             {
                 continue;
             }

@@ -77,16 +77,16 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     {
         switch (message)
         {
-            case ReplicaEvent.StateChanged moved:
-                _isDirty |= moved.View.Epoch != _view?.Epoch || moved.Changes.IsEmpty
-                    || moved.Changes.Any(committed =>
+            case ReplicaEvent.StateChanged changed:
+                _isDirty |= changed.View.Epoch != _view?.Epoch || changed.Changes.IsEmpty
+                    || changed.Changes.Any(committed =>
                         (committed.Epoch, committed.Index) != _plannedAhead && NeedsReplan(
-                            committed.Change, moved.View.Cib));
-                _view = moved.View;
+                            committed.Change, changed.View.Cib));
+                _view = changed.View;
                 break;
-            case ReplicaEvent.UncommittedEntry foreseen:
-                _isWaitedFor = foreseen.IsWaitedFor;
-                PlanAhead(foreseen);
+            case ReplicaEvent.UncommittedEntry uncommitted:
+                _isWaitedFor = uncommitted.IsWaitedFor;
+                PlanAhead(uncommitted);
                 ReleaseHeldEntries();
                 return;
             case ChangeAnswer answered:
@@ -125,7 +125,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     private bool NeedsReplan(CibChange change, Cib cib) => change switch
     {
         CibChange.RecordIntent => !_awaitsResults,
-        CibChange.SetAttribute { Name: CibChange.AlertsTold } => false,
+        CibChange.SetAttribute { Name: CibChange.AlertCursorAttribute } => false,
         CibChange.RecordResult result => _planned is not { Plan.Graph.HasLimits: false }
             || !CoordinatorRules.AwaitsOtherProbes(result, cib),
         _ => true,
@@ -160,52 +160,53 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         }
 
         _isDirty = false;
-        var (plan, notices) = (PlanOf(view.Cib, Now), _notifications);
-        ProposeChanges(view, plan, ChangesOf(view, plan, ref notices), notices, onlyIn: 0);
+        var (plan, notifications) = (PlanOf(view.Cib, Now), _notifications);
+        ProposeChanges(view, plan, ChangesOf(view, plan, ref notifications), notifications, onlyInEpoch: 0);
     }
 
     // Plans for an operation result, fencing result or administrator request before its log entry is committed. The
     // resulting changes are either appended after that entry in the same epoch or dropped. Any log that holds them
     // therefore also holds that entry.
-    private void PlanAhead(ReplicaEvent.UncommittedEntry foreseen)
+    private void PlanAhead(ReplicaEvent.UncommittedEntry uncommitted)
     {
         // Plan ahead only if the entry is the sole difference from the state that was last planned.
         if (_isDirty || _inFlight > 0 || Context.Now < _nextPlanAt
-            || !CoordinatorRules.IsPlannedAhead(foreseen.Change)
+            || !CoordinatorRules.IsPlannedAhead(uncommitted.Change)
             || _view is not { IsCoordinator: true, Epoch: EpochState.Active epoch } view
-            || view.CommitIndex != foreseen.Index - 1)
+            || view.CommitIndex != uncommitted.Index - 1)
         {
             return;
         }
 
-        var applied = CibChanges.Apply(view.Cib, foreseen.Change);
-        if (applied.IsRefused || !NeedsReplan(foreseen.Change, applied.Cib))
+        var applied = CibChanges.Apply(view.Cib, uncommitted.Change);
+        if (applied.IsRefused || !NeedsReplan(uncommitted.Change, applied.Cib))
         {
             return;
         }
 
-        var next = view with { Cib = applied.Cib, CommitIndex = foreseen.Index };
-        var (plan, notices) = (PlanOf(next.Cib, Now), _notifications);
-        var changes = ChangesOf(next, plan, ref notices);
+        var next = view with { Cib = applied.Cib, CommitIndex = uncommitted.Index };
+        var (plan, notifications) = (PlanOf(next.Cib, Now), _notifications);
+        var changes = ChangesOf(next, plan, ref notifications);
         if (CoordinatorRules.MayFollowUncommitted(changes))
         {
-            _plannedAhead = (epoch.Number, foreseen.Index);
-            ProposeChanges(next, plan, changes, notices, epoch.Number);
+            _plannedAhead = (epoch.Number, uncommitted.Index);
+            ProposeChanges(next, plan, changes, notifications, epoch.Number);
         }
     }
 
-    private ValueList<CibChange> ChangesOf(ReplicaView view, Plan plan, ref NotifyTracker notices) => TransitionMachine
-        .Next(plan, view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self, Now, ref notices)
+    private ValueList<CibChange> ChangesOf(ReplicaView view, Plan plan, ref NotifyTracker notifications) =>
+        TransitionMachine
+        .Next(plan, view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self, Now, ref notifications)
         .Concat(Reassignments(view))
         .Concat(CoordinatorRules.EndedMoves(plan, view.Cib, Now))
         .ToValueList();
 
     private void ProposeChanges(
-        ReplicaView view, Plan plan, ValueList<CibChange> changes, NotifyTracker notices, long onlyIn)
+        ReplicaView view, Plan plan, ValueList<CibChange> changes, NotifyTracker notifications, long onlyInEpoch)
     {
         Must.Hold(_inFlight == 0 && view.IsCoordinator);
-        Must.Hold(onlyIn == 0 || CoordinatorRules.MayFollowUncommitted(changes));
-        _notifications = notices;
+        Must.Hold(onlyInEpoch == 0 || CoordinatorRules.MayFollowUncommitted(changes));
+        _notifications = notifications;
         _nextPlanAt = Context.Now + s_minPlanInterval;
         _recheckAt = Earliest(plan.Graph.RecheckAt, plan.Graph.Actions
             .Where(action => action.Kind == ActionKind.Fence)
@@ -220,7 +221,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
             replica.Tell(new ReplicaMessage.Propose(
                 $"{incarnation}-c{_requests++}", view.Self, change, s_changeDeadline)
             {
-                OnlyInEpoch = onlyIn,
+                OnlyInEpoch = onlyInEpoch,
             });
         }
 
@@ -254,7 +255,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     private Plan PlanOf(Cib cib, long now)
     {
         var plan = _planned is { } known && CoordinatorRules.IsStillValid(known.Plan, known.At, now)
-            && PolicyEngine.IsAlike(known.Cib, cib)
+            && PolicyEngine.YieldsSamePlan(known.Cib, cib)
                 ? known.Plan
                 : PolicyEngine.Plan(cib, now, withReasons: false);
         _planned = (cib, now, plan);

@@ -41,7 +41,8 @@ public static class CoordinatorRules
                 resource.Id == move.ResourceId && resource is Clone { IsPromotable: true });
             var arrived = resources.Count > 0 && resources.All(resource =>
                 HasArrived(move, resource, isByRole ? resource.PromotedOn : resource.ActiveOn));
-            var isHeld = arrived && isByRole && now < move.At + ScoresGraceSeconds && !Stays(cib, move, parts, now);
+            var isHeld = arrived && isByRole && now < move.At + ScoresGraceSeconds && !StaysPromotedWithoutMove(
+                cib, move, parts, now);
             if (!isHeld && (arrived || isQuiet))
             {
                 yield return new CibChange.EndMove(move.ResourceId, arrived ? "it has moved" : "it cannot move");
@@ -54,7 +55,7 @@ public static class CoordinatorRules
         .Select(move => move.At + ScoresGraceSeconds).Where(at => at > now).Select(at => (long?)at);
 
     /// <summary>Returns true if the promoted role would stay where it is after the move has ended.</summary>
-    private static bool Stays(Cib cib, MoveRequest move, HashSet<string> parts, long now) =>
+    private static bool StaysPromotedWithoutMove(Cib cib, MoveRequest move, HashSet<string> parts, long now) =>
         !PolicyEngine.Plan(CibChanges.Apply(cib, new CibChange.EndMove(move.ResourceId, "")).Cib, now, withReasons: false)
             .Graph.Actions.Any(action => action.Task == OperationName.Demote && parts.Contains(
                 InstanceId.ResourceOf(action.ResourceId)));

@@ -108,8 +108,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case ReplicaEvent.StateChanged moved:
-                OnCommitted(moved);
+            case ReplicaEvent.StateChanged changed:
+                OnCommitted(changed);
                 break;
             case ExecutorMessage.StopEverything stop:
                 _stopReason = stop.Reason;
@@ -123,10 +123,10 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 Finish(ended.OperationId, ended.Result);
                 break;
             case ExecutorMessage.Due due:
-                Repeat(due.Key);
+                EnqueueRecurring(due.Key);
                 break;
-            case ExecutorMessage.MonitorNow look:
-                MonitorNow(look.ResourceId);
+            case ExecutorMessage.MonitorNow monitorNow:
+                MonitorNow(monitorNow.ResourceId);
                 break;
             case ChangeAnswer answer:
                 OnAnswer(answer);
@@ -134,7 +134,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case ExecutorMessage.Tick:
                 _isTicking = false;
                 StopLocally();
-                Report();
+                ProposeNodeReport();
                 break;
             case ExecutorMessage.Leave or ReplicaEvent.NeedsFencing:
                 break;
@@ -149,13 +149,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private void OnAnswer(ChangeAnswer answer)
     {
-        switch (answer.Asked.Change)
+        switch (answer.Request.Change)
         {
             case CibChange.RecordResult result:
                 OnResultAnswer(result.Entry.TransitionKey, answer.Outcome);
                 break;
             case CibChange.ReportNode:
-                if (answer.Outcome is not ChangeOutcome.Ok && answer.Asked.RequestId == _reportId)
+                if (answer.Outcome is not ChangeOutcome.Ok && answer.Request.RequestId == _reportId)
                 {
                     _reportedEpoch = 0;
                 }
@@ -185,10 +185,10 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    private void OnCommitted(ReplicaEvent.StateChanged moved)
+    private void OnCommitted(ReplicaEvent.StateChanged changed)
     {
-        _view = moved.View;
-        if (moved.View.Epoch is not EpochState.Active active)
+        _view = changed.View;
+        if (changed.View.Epoch is not EpochState.Active active)
         {
             StopLocally();
             return;
@@ -213,13 +213,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
 
         DropStaleQueued(active.Number);
-        foreach (var committed in moved.Changes.Where(committed => committed.Refusal.Length == 0))
+        foreach (var committed in changed.Changes.Where(committed => committed.Refusal.Length == 0))
         {
             ApplyCommitted(committed, active.Number);
         }
 
-        DropUnmanaged(moved.View.Cib);
-        Report();
+        DropUnmanaged(changed.View.Cib);
+        ProposeNodeReport();
     }
 
     private void ApplyCommitted(CommittedChange committed, long epoch)
@@ -238,7 +238,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 _recurring.Cancel(recurring => recurring.Intent.ResourceId == forget.ResourceId
                     && (forget.OperationKey is null || recurring.Intent.Entry.OperationKey == forget.OperationKey));
                 break;
-            case CibChange.TakeRole take when CibChanges.Concerns(_view!.Cib, _self, take):
+            case CibChange.TakeRole take when CibChanges.AffectsHistory(_view!.Cib, _self, take):
                 // The role has changed, so cancel the monitors that expect the old role.
                 _recurring.Cancel(recurring => recurring.Intent.ResourceId == take.ResourceId);
                 break;
@@ -277,7 +277,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     // Proposes this node's ReportNode change, normally once per epoch. It lists the running, queued and recurring
     // operations and the uncommitted results. The CIB drops this node's pending entries that are not listed.
-    private void Report()
+    private void ProposeNodeReport()
     {
         if (_view is not { Epoch: EpochState.Active active } || _reportedEpoch == active.Number
             || _leave is { IsClosed: true })
@@ -303,7 +303,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Begin(OperationIntent intent, bool isBesideAwaited)
+    private void Begin(OperationIntent intent, bool yieldsToOthers)
     {
         if (_running.ContainsKey(intent.Id) || _results.ContainsKey(intent.Id))
         {
@@ -312,7 +312,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         if (intent.Entry.Interval > TimeSpan.Zero)
         {
-            _recurring.Replace(intent, isBesideAwaited);
+            _recurring.Replace(intent, yieldsToOthers);
             return;
         }
 
@@ -438,7 +438,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Repeat(string key)
+    private void EnqueueRecurring(string key)
     {
         if (_recurring.Find(key) is { } recurring && !_running.ContainsKey(recurring.Intent.Id)
             && !(_queued.GetValueOrDefault(recurring.Intent.ResourceId)?.Any(queued =>
@@ -465,7 +465,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     // Records the result of a recurring monitor if it differs from the previous one, and schedules the next run.
     private void OnRecurringResult(OperationIntent intent, CibChange.RecordResult change)
     {
-        if (_recurring.Of(intent) is not { } recurring)
+        if (_recurring.FindByIntent(intent) is not { } recurring)
         {
             // The monitor was canceled while it ran, possibly because the cluster is already recovering from this
             // failure. Record the failure anyway, so that it is counted.

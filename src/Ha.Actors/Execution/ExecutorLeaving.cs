@@ -23,7 +23,7 @@ public sealed partial class ExecutorActor
         switch (_leave.Next(new LeaveInputs(view, _localCib, isBusy, default, Context.Now, Now)))
         {
             case LeaveStep.RequestShutdown:
-                Ask(new CibChange.SetAttribute(
+                Propose(new CibChange.SetAttribute(
                     _self, LeaveMachine.Attribute, Now.ToString(CultureInfo.InvariantCulture), IsPermanent: false,
                     "the node is stopping"));
                 break;
@@ -35,14 +35,14 @@ public sealed partial class ExecutorActor
                 Must.Hold(_leave.IsClosed);
                 _recurring.Cancel(_ => true);
                 _queued.Clear();
-                Ask(new CibChange.LeaveNode(_self, Now));
+                Propose(new CibChange.LeaveNode(_self, Now));
                 break;
             case LeaveStep.End end:
                 Context.System.EventStream.Publish(new NodeEnding(end.IsClean, end.Text));
                 break;
         }
 
-        void Ask(CibChange change) => _replica.Tell(new ReplicaMessage.Propose(
+        void Propose(CibChange change) => _replica.Tell(new ReplicaMessage.Propose(
             $"{Incarnation}-leave-{++_serial}", _self, change, s_leaveDeadline));
     }
 

@@ -13,14 +13,14 @@ public sealed record LeaveRequest(bool KeepsResources, TimeSpan Timeout, TimeSpa
 
 /// <summary>The inputs from which the next shutdown step is chosen.</summary>
 /// <param name="View">The committed state on this node.</param>
-/// <param name="Alone">The private CIB of a node that is stopping resources on its own; otherwise null.</param>
+/// <param name="LocalCib">The private CIB of a node that is stopping resources on its own; otherwise null.</param>
 /// <param name="IsBusy">True if an operation other than a monitor is running, a result is not committed yet, or alerts
 /// are being sent.</param>
 /// <param name="BusyAt">The last time at which any operation was in progress, on the monotonic clock.</param>
 /// <param name="Now">The current time on the monotonic clock.</param>
 /// <param name="Seconds">The cluster time in Unix seconds.</param>
 public sealed record LeaveInputs(
-    ReplicaView View, Cib? Alone, bool IsBusy, TimeSpan BusyAt, TimeSpan Now, long Seconds);
+    ReplicaView View, Cib? LocalCib, bool IsBusy, TimeSpan BusyAt, TimeSpan Now, long Seconds);
 
 /// <summary>The next step of a shutdown.</summary>
 public abstract record LeaveStep
@@ -76,20 +76,20 @@ public static class LeaveMachine
     private static readonly TimeSpan s_epochGrace = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the next step of the shutdown.</summary>
-    public static LeaveStep Next(LeaveRequest order, LeaveInputs situation)
+    public static LeaveStep Next(LeaveRequest request, LeaveInputs inputs)
     {
-        var view = situation.View;
-        if (order.KeepsResources)
+        var view = inputs.View;
+        if (request.KeepsResources)
         {
-            return situation.IsBusy && situation.Now - order.At < s_restartGrace
+            return inputs.IsBusy && inputs.Now - request.At < s_restartGrace
                 ? new LeaveStep.Wait()
                 : new LeaveStep.End(IsClean: true, "");
         }
 
-        var cib = situation.Alone ?? view.Cib;
+        var cib = inputs.LocalCib ?? view.Cib;
         var remaining = Remaining(cib, view.Self);
         var managed = remaining.Where(id => !MaintenanceRules.IsUnmanaged(cib, id, view.Self)).ToList();
-        if (situation.IsBusy)
+        if (inputs.IsBusy)
         {
             return new LeaveStep.Wait();
         }
@@ -100,7 +100,7 @@ public static class LeaveMachine
             return new LeaveStep.End(IsClean: true, $"hands are off {Names(remaining)}: it goes on here");
         }
 
-        if (situation.Now - Latest(order.At, situation.BusyAt) >= order.Timeout)
+        if (inputs.Now - Latest(request.At, inputs.BusyAt) >= request.Timeout)
         {
             return new LeaveStep.End(
                 IsClean: false,
@@ -108,31 +108,31 @@ public static class LeaveMachine
                 + "; nothing of it starts elsewhere before this host is fenced or its program is back");
         }
 
-        if (situation.Alone is not null && managed.Count == 0)
+        if (inputs.LocalCib is not null && managed.Count == 0)
         {
             return view.IsActive ? new LeaveStep.ProposeLeave() : new LeaveStep.End(IsClean: true, "");
         }
 
         return view.Epoch switch
         {
-            EpochState.Inactive inactive when situation.Alone is null
-                && situation.Now - Latest(order.At, inactive.Since) >= s_epochGrace => new LeaveStep.StopLocally(),
+            EpochState.Inactive inactive when inputs.LocalCib is null
+                && inputs.Now - Latest(request.At, inactive.Since) >= s_epochGrace => new LeaveStep.StopLocally(),
             EpochState.Inactive => new LeaveStep.Wait(),
-            _ when situation.Alone is not null => new LeaveStep.Wait(),
+            _ when inputs.LocalCib is not null => new LeaveStep.Wait(),
             _ when !IsShutdownRequested(view) => new LeaveStep.RequestShutdown(),
-            _ when managed.Count > 0 || HasMoreToDo(view.Cib, view.Self, situation.Seconds) => new LeaveStep.Wait(),
+            _ when managed.Count > 0 || HasMoreToDo(view.Cib, view.Self, inputs.Seconds) => new LeaveStep.Wait(),
             _ => new LeaveStep.ProposeLeave(),
         };
     }
 
     /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>
     public static IReadOnlyList<string> Remaining(Cib cib, string node) =>
-        cib.Status.Find(node) is { } state ? [.. ActivityChecks.MayRun(state)] : [];
+        cib.Status.Find(node) is { } state ? [.. ActivityChecks.PossiblyRunning(state)] : [];
 
     /// <summary>Returns true if a node that is stopping on its own is certain to run nothing: every resource has been
     /// probed and is stopped.</summary>
-    public static bool IsKnownEmpty(Cib alone, string node, long seconds) =>
-        Remaining(alone, node).Count == 0 && !HasMoreToDo(alone, node, seconds);
+    public static bool IsKnownEmpty(Cib localCib, string node, long seconds) =>
+        Remaining(localCib, node).Count == 0 && !HasMoreToDo(localCib, node, seconds);
 
     // Returns true if this node's shutdown attribute is set in the committed CIB. Joining as a new incarnation clears
     // the attribute, so the daemon must set it after it has joined.

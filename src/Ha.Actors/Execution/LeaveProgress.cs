@@ -5,22 +5,22 @@ namespace Ha.Actors.Execution;
 
 /// <summary>Tracks a node's shutdown: the request, the proposal that is in flight, and whether the node may still start
 /// operations.</summary>
-internal sealed class LeaveProgress(LeaveRequest order)
+internal sealed class LeaveProgress(LeaveRequest request)
 {
-    private TimeSpan _busyAt = order.At;
+    private TimeSpan _busyAt = request.At;
     private bool _isProposing;
 
     /// <summary>True if the node must not start any operation, even a committed one. Either the daemon is restarting,
     /// or the node has proposed <c>LeaveNode</c>, which declares that it runs no resources.</summary>
-    public bool IsClosed { get; private set; } = order.KeepsResources;
+    public bool IsClosed { get; private set; } = request.KeepsResources;
 
     /// <summary>True once the shutdown has finished and the daemon may exit.</summary>
     public bool IsOver { get; private set; }
 
     /// <summary>Returns the next step, or null if a proposal is in flight or the shutdown has finished.</summary>
-    public LeaveStep? Next(LeaveInputs situation)
+    public LeaveStep? Next(LeaveInputs inputs)
     {
-        if (!IsOver && IsClosed && !order.KeepsResources && !situation.View.IsActive)
+        if (!IsOver && IsClosed && !request.KeepsResources && !inputs.View.IsActive)
         {
             // The LeaveNode change may have been committed, and the other nodes may be continuing without this node's
             // vote. Exit, so that this daemon cannot form another epoch.
@@ -33,16 +33,16 @@ internal sealed class LeaveProgress(LeaveRequest order)
             return null;
         }
 
-        if (situation.IsBusy || IsSomethingUnderWay(situation.View.Cib))
+        if (inputs.IsBusy || IsSomethingUnderWay(inputs.View.Cib))
         {
-            _busyAt = situation.Now;
+            _busyAt = inputs.Now;
         }
 
         // Once the node has proposed LeaveNode, it repeats the proposal until the change is committed or definitely
         // fails.
-        var step = IsClosed && !order.KeepsResources
+        var step = IsClosed && !request.KeepsResources
             ? new LeaveStep.ProposeLeave()
-            : LeaveMachine.Next(order, situation with { BusyAt = _busyAt });
+            : LeaveMachine.Next(request, inputs with { BusyAt = _busyAt });
         IsClosed |= step is LeaveStep.ProposeLeave;
         IsOver = step is LeaveStep.End;
         _isProposing = step is LeaveStep.ProposeLeave or LeaveStep.RequestShutdown;
@@ -51,10 +51,10 @@ internal sealed class LeaveProgress(LeaveRequest order)
 
     /// <summary>Records the outcome of a shutdown proposal.</summary>
     /// <returns>True if the node's <c>LeaveNode</c> change was committed, which finishes the shutdown.</returns>
-    public bool OnAnswer(bool wasGone, ChangeOutcome outcome)
+    public bool OnAnswer(bool isLeaveNode, ChangeOutcome outcome)
     {
         _isProposing = false;
-        if (!wasGone)
+        if (!isLeaveNode)
         {
             return false;
         }

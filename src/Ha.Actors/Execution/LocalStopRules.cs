@@ -62,10 +62,10 @@ public static class LocalStopRules
 
     /// <summary>Returns intents for the stop and demote operations that are ready on this node, and never for any other
     /// operation.</summary>
-    public static ValueList<OperationIntent> Stops(Cib alone, string self, long serial, long now) =>
-        PolicyEngine.Plan(alone, now, withReasons: false).Graph.Ready()
+    public static ValueList<OperationIntent> Stops(Cib localCib, string self, long serial, long now) =>
+        PolicyEngine.Plan(localCib, now, withReasons: false).Graph.Ready()
             .Where(action => action is { Kind: ActionKind.Operation, Task: OperationName.Stop or OperationName.Demote }
-                && action.Node == self && !RunsWithoutQuorum(alone, action.Agent, action.Parameters))
+                && action.Node == self && !RunsWithoutQuorum(localCib, action.Agent, action.Parameters))
             .Select(action => new OperationIntent
             {
                 Node = self,
@@ -88,19 +88,19 @@ public static class LocalStopRules
     /// <summary>Returns true for a resource that keeps running without quorum, because running it twice loses no data.
     /// That is a virtual router of class <c>free</c> whose <c>without_quorum</c> parameter is <c>keep</c> (the
     /// default). Even such a resource is stopped when all resources must stop.</summary>
-    private static bool RunsWithoutQuorum(Cib alone, AgentName? agent, ValueMap<string> parameters) =>
+    private static bool RunsWithoutQuorum(Cib localCib, AgentName? agent, ValueMap<string> parameters) =>
         agent is { Class: "ha", Type: "virtual-router" }
         && (parameters.GetValueOrDefault("class") ?? "free") is "free" or ""
         && (parameters.GetValueOrDefault("without_quorum") ?? "keep") is "keep" or ""
-        && !BooleanText.IsTrue(alone.Configuration.Property("stop-all-resources"));
+        && !BooleanText.IsTrue(localCib.Configuration.Property("stop-all-resources"));
 
     /// <summary>Returns true if other nodes may start this node's resources without fencing it: fencing is disabled and
     /// a host is unreachable. If all hosts are reachable, only a daemon is missing, as during an upgrade, and there is
     /// no second partition.</summary>
     /// <param name="cib">The committed state.</param>
-    /// <param name="seen">The names of the hosts that the engine can reach.</param>
-    public static bool MayOthersTakeOver(Cib cib, ValueList<string> seen) =>
-        !cib.Configuration.IsFencingEnabled && cib.Configuration.Nodes.Any(node => !seen.Contains(node.Name));
+    /// <param name="reachableHosts">The names of the hosts that the engine can reach.</param>
+    public static bool MayOthersTakeOver(Cib cib, ValueList<string> reachableHosts) =>
+        !cib.Configuration.IsFencingEnabled && cib.Configuration.Nodes.Any(node => !reachableHosts.Contains(node.Name));
 
     /// <summary>Returns true unless no-quorum-policy is ignore or freeze.</summary>
     public static bool MustStop(Cib cib) =>

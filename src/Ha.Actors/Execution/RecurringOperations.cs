@@ -13,28 +13,28 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
     // this time, that operation's agent has its process and cgroup.
     private static readonly TimeSpan s_headStart = TimeSpan.FromMilliseconds(10);
 
-    private readonly Dictionary<string, Recurring> _byKey = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, RecurringMonitor> _byKey = new(StringComparer.Ordinal);
 
     // The IDs of monitors that were running when their resource was cleaned up. Their results are discarded.
     private readonly HashSet<string> _discarded = new(StringComparer.Ordinal);
 
-    public IReadOnlyCollection<Recurring> All => _byKey.Values;
+    public IReadOnlyCollection<RecurringMonitor> All => _byKey.Values;
 
     /// <summary>Returns the monitor with the given operation key, or null.</summary>
-    public Recurring? Find(string key) => _byKey.GetValueOrDefault(key);
+    public RecurringMonitor? Find(string key) => _byKey.GetValueOrDefault(key);
 
     /// <summary>Returns the monitor that the intent created, or null if it has been canceled or replaced.</summary>
-    public Recurring? Of(OperationIntent intent) =>
+    public RecurringMonitor? FindByIntent(OperationIntent intent) =>
         Find(intent.Entry.OperationKey) is { } known && known.Intent.Id == intent.Id ? known : null;
 
     /// <summary>Adds a monitor, replacing any with the same key, and schedules its first run.</summary>
     /// <param name="intent">The intent that requests the monitor.</param>
-    /// <param name="givesWay">True if a more urgent operation, such as a start, begins on this node at the same time
-    /// and should go first.</param>
-    public void Replace(OperationIntent intent, bool givesWay)
+    /// <param name="yieldsToOthers">True if a more urgent operation, such as a start, begins on this node at the same
+    /// time and should go first.</param>
+    public void Replace(OperationIntent intent, bool yieldsToOthers)
     {
-        _byKey[intent.Entry.OperationKey] = new Recurring(intent);
-        RunAfter(intent, givesWay && intent.StartDelay < s_headStart ? s_headStart : intent.StartDelay);
+        _byKey[intent.Entry.OperationKey] = new RecurringMonitor(intent);
+        RunAfter(intent, yieldsToOthers && intent.StartDelay < s_headStart ? s_headStart : intent.StartDelay);
     }
 
     /// <summary>Schedules the monitor's next run, replacing any earlier schedule.</summary>
@@ -44,7 +44,7 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
         timers.After(due, due, delay);
     }
 
-    public void Cancel(Func<Recurring, bool> which)
+    public void Cancel(Func<RecurringMonitor, bool> which)
     {
         foreach (var key in _byKey.Where(pair => which(pair.Value)).Select(pair => pair.Key).ToList())
         {
@@ -59,7 +59,7 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
     /// <param name="isRunning">Returns true if the operation with the given ID is running.</param>
     public void CancelForgotten(ValueList<ResourceHistory> known, Func<string, bool> isRunning)
     {
-        bool IsForgotten(Recurring recurring) => !known.Any(history =>
+        bool IsForgotten(RecurringMonitor recurring) => !known.Any(history =>
             history.ResourceId == recurring.Intent.ResourceId
             && history.Entries.Any(entry => entry.OperationKey == recurring.Intent.Entry.OperationKey));
         _discarded.UnionWith(_byKey.Values
@@ -74,7 +74,7 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
 
 /// <summary>The state of one recurring monitor.</summary>
 /// <param name="intent">The intent that requested it.</param>
-internal sealed class Recurring(OperationIntent intent)
+internal sealed class RecurringMonitor(OperationIntent intent)
 {
     public OperationIntent Intent => intent;
 

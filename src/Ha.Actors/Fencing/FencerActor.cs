@@ -51,7 +51,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
     private readonly string _self = ports.Config.Self;
     private readonly string _incarnation = ports.Config.Incarnation;
     /// <summary>The fencing in progress, by target node. Invariant: there is at most one job per target.</summary>
-    private readonly Dictionary<string, Work> _work = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, FencingJob> _jobs = new(StringComparer.Ordinal);
 
     // The targets for which a fence agent is running, including agents of canceled requests. Invariant: at most one
     // agent runs per target.
@@ -59,7 +59,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
 
     // The requests that were canceled or reassigned while their fence agent was running, by target. If the agent
     // succeeds and the request is later assigned to this node again, that success is used.
-    private readonly Dictionary<string, Work> _dropped = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, FencingJob> _dropped = new(StringComparer.Ordinal);
 
     // The results that are not in the log yet, by request ID. Invariant: a request listed here is not executed again.
     private readonly Dictionary<string, CibChange.RecordFencing> _finished = new(StringComparer.Ordinal);
@@ -85,24 +85,24 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
     {
         switch (message)
         {
-            case ReplicaEvent.StateChanged moved:
-                OnCommitted(moved);
+            case ReplicaEvent.StateChanged changed:
+                OnCommitted(changed);
                 break;
             case ReplicaEvent.NeedsFencing needs:
                 _view = needs.View;
                 _needed = needs.Nodes;
-                BeginNeeded();
+                BeginFormationFencing();
                 break;
-            case StartJob again when _work.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
+            case StartJob again when _jobs.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
                 Advance(repeated, FencingMachine.Begin(repeated.Progress));
                 break;
-            case DelayOver over when _work.TryGetValue(over.Target, out var delayed) && delayed.Id == over.Id:
+            case DelayOver over when _jobs.TryGetValue(over.Target, out var delayed) && delayed.Id == over.Id:
                 RunDevice(delayed);
                 break;
             case Ended ended:
                 _busy.Remove(ended.Target);
                 KeepLateResult(ended);
-                if (_work.TryGetValue(ended.Target, out var work) && work.Id == ended.Id)
+                if (_jobs.TryGetValue(ended.Target, out var work) && work.Id == ended.Id)
                 {
                     Advance(work, FencingMachine.After(
                         work.Progress, ended.Result.Succeeded,
@@ -110,9 +110,9 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
                 }
 
                 BeginPending();
-                BeginNeeded();
+                BeginFormationFencing();
                 break;
-            case ChangeAnswer { Asked.Change: CibChange.RecordFencing done } answered:
+            case ChangeAnswer { Request.Change: CibChange.RecordFencing done } answered:
                 _proposed.Remove(done.RequestId);
                 if (answered.Outcome is ChangeOutcome.Ok
                     || (answered.Outcome is ChangeOutcome.Fail { IsLate: false } && _view is { IsActive: true }))
@@ -146,35 +146,35 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         }
     }
 
-    private void OnCommitted(ReplicaEvent.StateChanged moved)
+    private void OnCommitted(ReplicaEvent.StateChanged changed)
     {
-        _view = moved.View;
-        _absences = _absences.After(moved, Context.Now);
-        if (moved.View.IsActive)
+        _view = changed.View;
+        _absences = _absences.After(changed, Context.Now);
+        if (changed.View.IsActive)
         {
             _needed = [];
-            foreach (var (target, work) in _work.Where(pair => pair.Value.IsForEpoch).ToList())
+            foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch).ToList())
             {
                 _log.Info($"fencing of {target} is no longer needed for an epoch");
-                _work.Remove(target);
+                _jobs.Remove(target);
             }
         }
 
-        if (moved.View.Epoch is EpochState.Inactive { IsQuorate: false })
+        if (changed.View.Epoch is EpochState.Inactive { IsQuorate: false })
         {
             // Without quorum, no epoch can form here, and the other nodes may be the working cluster. Do not fence
             // them.
             _needed = [];
-            _work.Where(pair => pair.Value.IsForEpoch).Select(pair => pair.Key).ToList()
-                .ForEach(target => _work.Remove(target));
+            _jobs.Where(pair => pair.Value.IsForEpoch).Select(pair => pair.Key).ToList()
+                .ForEach(target => _jobs.Remove(target));
         }
 
-        DropCanceled(moved.View.Cib);
+        DropCanceled(changed.View.Cib);
         BeginPending();
 
-        if (moved.View.Epoch is EpochState.Active active && (moved.Changes.Any(committed =>
-            committed.Epoch == active.Number && committed.Refusal.Length == 0 && TargetsSelf(moved.View.Cib,
-                committed.Change)) || MustFenceSelf(moved.View.Cib)))
+        if (changed.View.Epoch is EpochState.Active active && (changed.Changes.Any(committed =>
+            committed.Epoch == active.Number && committed.Refusal.Length == 0 && TargetsSelf(changed.View.Cib,
+                committed.Change)) || MustFenceSelf(changed.View.Cib)))
         {
             executor.Tell(new ExecutorMessage.StopEverything(FencedReason));
         }
@@ -183,13 +183,13 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
     // Drops the jobs whose request is no longer pending or is assigned to another node.
     private void DropCanceled(Cib cib)
     {
-        foreach (var (target, work) in _work.Where(pair => !pair.Value.IsForEpoch).ToList())
+        foreach (var (target, work) in _jobs.Where(pair => !pair.Value.IsForEpoch).ToList())
         {
             if (!cib.Status.Fencing.Any(record =>
                 record.Id == work.Id && record.State == FencingState.Pending && record.Executor == _self))
             {
                 _log.Info($"fencing of {target} is called off");
-                _work.Remove(target);
+                _jobs.Remove(target);
                 if (_busy.Contains(target))
                 {
                     _dropped[target] = work;
@@ -212,7 +212,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         }
 
         foreach (var record in view.Cib.Status.Fencing.Where(record => record.State == FencingState.Pending
-            && record.Executor == _self && record.Target != _self && !_work.ContainsKey(record.Target)
+            && record.Executor == _self && record.Target != _self && !_jobs.ContainsKey(record.Target)
             && !_busy.Contains(record.Target)).ToList())
         {
             // The target has rejoined since the request. Wait for its ReportNode change, which cancels the request if
@@ -231,7 +231,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
 
             _log.Warning($"fencing {record.Target} ({record.Action}): {record.Reason}");
             Start(
-                new Work(record.Id, record.Target, IsForEpoch: false, Plan(view.Cib, record.Target, record.Action)),
+                new FencingJob(
+                    record.Id, record.Target, IsForEpoch: false, Plan(view.Cib, record.Target, record.Action)),
                 TimeSpan.Zero);
         }
     }
@@ -259,7 +260,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         _ => false,
     };
 
-    private void BeginNeeded()
+    private void BeginFormationFencing()
     {
         foreach (var node in _needed)
         {
@@ -269,7 +270,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
 
     private void BeginForEpoch(string target)
     {
-        if (_work.ContainsKey(target) || _busy.Contains(target) || _view is null)
+        if (_jobs.ContainsKey(target) || _busy.Contains(target) || _view is null)
         {
             return;
         }
@@ -278,7 +279,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         var progress = PlanForEpoch(_view.Cib, target);
         _log.Warning($"fencing {target}: no epoch can form without its vote, and it is gone");
         Start(
-            new Work($"epoch-{_requests++}", target, IsForEpoch: true, progress),
+            new FencingJob($"epoch-{_requests++}", target, IsForEpoch: true, progress),
             DelayFor(_view, target));
     }
 
@@ -296,12 +297,13 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
     // devices' own delays already differ, the node with fewer resources waits. Device delays are added later.
     private TimeSpan DelayFor(ReplicaView view, string target) =>
         FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now)
-            ?? (!FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) && Yields(view.Cib, target)
+            ?? (!FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) && ShouldLoseFenceRace(
+                view.Cib, target)
                 ? s_yieldDelay : TimeSpan.Zero);
 
     // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and
     // its name sorts later.
-    private bool Yields(Cib cib, string target)
+    private bool ShouldLoseFenceRace(Cib cib, string target)
     {
         int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
             .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending)
@@ -311,11 +313,11 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         return own != other ? own < other : string.CompareOrdinal(_self, target) > 0;
     }
 
-    private void Start(Work work, TimeSpan delay)
+    private void Start(FencingJob work, TimeSpan delay)
     {
-        Must.Hold(!_work.ContainsKey(work.Target) && !_busy.Contains(work.Target));
+        Must.Hold(!_jobs.ContainsKey(work.Target) && !_busy.Contains(work.Target));
         Must.Hold(work.IsForEpoch || (_view is { IsActive: true } && work.Target != _self));
-        _work[work.Target] = work;
+        _jobs[work.Target] = work;
         if (delay == TimeSpan.Zero || work.Progress.Steps.IsEmpty)
         {
             Advance(work, FencingMachine.Begin(work.Progress));
@@ -326,13 +328,13 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         After(delay, new StartJob(work.Target, work.Id));
     }
 
-    private void Advance(Work work, FencingNext next)
+    private void Advance(FencingJob work, FencingNext next)
     {
         switch (next)
         {
             case FencingNext.Do step:
                 var going = work with { Progress = step.Progress };
-                _work[work.Target] = going;
+                _jobs[work.Target] = going;
                 var delay = step.Progress.Tries == 0
                     ? FencingDevices.DelayOf(
                         FencingDevices.ParametersOf(step.Step.Device), work.Target, ports.Random.NextDouble())
@@ -358,7 +360,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         }
     }
 
-    private void RunDevice(Work work)
+    private void RunDevice(FencingJob work)
     {
         var step = work.Progress.Steps[work.Progress.At];
         if (FencingDevices.IsWatchdog(step.Device))
@@ -372,7 +374,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         {
             var whole = FencingDevices.TimeoutOf(step.Action, parameters, _view!.Cib.Configuration);
             work = work with { Until = Context.Now + whole };
-            _work[work.Target] = work;
+            _jobs[work.Target] = work;
         }
 
         var request = new FenceRequest
@@ -391,7 +393,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
             fault => new Ended(work.Target, work.Id, new FenceResult(false, fault.Message, "", TimeSpan.Zero)));
     }
 
-    private void AwaitWatchdog(Work work)
+    private void AwaitWatchdog(FencingJob work)
     {
         switch (WatchdogWait.Next(_view!, work.Target, _absences, Context.Now))
         {
@@ -407,9 +409,9 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         }
     }
 
-    private void End(Work work, FencingState state, string device, string error)
+    private void End(FencingJob work, FencingState state, string device, string error)
     {
-        _work.Remove(work.Target);
+        _jobs.Remove(work.Target);
         if (!work.IsForEpoch)
         {
             _finished[work.Id] = new CibChange.RecordFencing(work.Id, state, device, error, Now);
@@ -422,7 +424,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         else
         {
             var again = work with { Id = $"epoch-{_requests++}" };
-            _work[work.Target] = again with
+            _jobs[work.Target] = again with
             {
                 Progress = PlanForEpoch(_view!.Cib, work.Target),
             };
@@ -443,7 +445,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         }
     }
 
-    private sealed record Work(string Id, string Target, bool IsForEpoch, FencingProgress Progress)
+    private sealed record FencingJob(string Id, string Target, bool IsForEpoch, FencingProgress Progress)
     {
         /// <summary>The deadline for the current device, shared by all its retries.</summary>
         public TimeSpan Until { get; init; }

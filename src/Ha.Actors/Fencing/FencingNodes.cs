@@ -33,7 +33,7 @@ public static class FencingNodes
             && record.Device.Split('+').Any(devices.Contains))?.Executor;
         return EligibleExecutors(cib, target, now)
             .OrderBy(node => failures.Count(record => record.Executor == node))
-            .ThenBy(node => Watches(cib, node, devices) ? 0 : 1)
+            .ThenBy(node => MonitorsDevice(cib, node, devices) ? 0 : 1)
             .ThenBy(node => node == last ? 0 : 1)
             .ThenBy(node => node == self ? 0 : 1)
             .ThenBy(node => node, StringComparer.Ordinal)
@@ -58,7 +58,7 @@ public static class FencingNodes
             return null;
         }
 
-        if (int.TryParse(cib.Configuration.Property("fencing-max-attempts"), out var most) && most > 0 && rounds >= most)
+        if (int.TryParse(cib.Configuration.Property("fencing-max-attempts"), out var maxAttempts) && maxAttempts > 0 && rounds >= maxAttempts)
         {
             // The configured fencing-max-attempts is reached, so wait for cluster-recheck-interval. Without that
             // option, fencing is retried every minute.
@@ -107,7 +107,7 @@ public static class FencingNodes
             .ToHashSet(StringComparer.Ordinal);
 
     // Returns true if the node monitors one of the devices and its last start or monitor succeeded.
-    private static bool Watches(Cib cib, string node, HashSet<string> devices) =>
+    private static bool MonitorsDevice(Cib cib, string node, HashSet<string> devices) =>
         cib.Status.Find(node)!.History.Any(history => devices.Contains(history.ResourceId)
             && history.Entries.Where(entry => entry.Status != OperationStatus.Pending).MaxBy(entry => entry.CallId)
                 is { ExitCode: 0, Operation: OperationName.Start or OperationName.Monitor });

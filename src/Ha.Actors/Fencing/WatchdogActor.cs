@@ -8,11 +8,11 @@ using Ha.Resources.Watchdog;
 namespace Ha.Actors.Fencing;
 
 /// <summary>A node's watchdog and the services that <see cref="WatchdogActor"/> needs to operate it.</summary>
-/// <param name="Keeper">Feeds the watchdog.</param>
+/// <param name="Feeder">Feeds the watchdog.</param>
 /// <param name="Record">Stores the watchdog promise, the time within which this host resets after losing quorum
 /// contact, for the next incarnation of the daemon.</param>
-/// <param name="RunsSomething">Returns true if any cluster resource may be running on this host.</param>
-public sealed record NodeWatchdog(WatchdogFeeder Keeper, IWatchdogRecord Record, Func<Cib, bool> RunsSomething)
+/// <param name="MayRunResources">Returns true if any cluster resource may be running on this host.</param>
+public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record, Func<Cib, bool> MayRunResources)
 {
     /// <summary>Opens the watchdog device, which restarts its countdown. If that would delay the reset beyond the time
     /// that the previous incarnation promised its peers, the device is opened only when it is first fed.</summary>
@@ -20,16 +20,16 @@ public sealed record NodeWatchdog(WatchdogFeeder Keeper, IWatchdogRecord Record,
     /// <param name="timeout">The timeout to assume before the device is opened.</param>
     /// <param name="record">The watchdog promise that the previous incarnation stored; see
     /// <see cref="WatchdogActor"/>.</param>
-    /// <param name="runsSomething">Returns true if any cluster resource may be running on this host.</param>
+    /// <param name="mayRunResources">Returns true if any cluster resource may be running on this host.</param>
     public static NodeWatchdog Open(
         Func<(IWatchdog Device, TimeSpan Timeout)> open, TimeSpan timeout, IWatchdogRecord record,
-        Func<Cib, bool> runsSomething)
+        Func<Cib, bool> mayRunResources)
     {
-        var (device, time) = record.Read() is { } legacy
-            && !WatchdogChecks.IsInTime(legacy.Promise, legacy.SinceHeard, timeout)
+        var (device, time) = record.Read() is { } saved
+            && !WatchdogChecks.IsInTime(saved.Promise, saved.SinceContact, timeout)
                 ? (new LazyWatchdog(() => open().Device), timeout) : open();
         return new NodeWatchdog(
-            new WatchdogFeeder(device, time > timeout ? time : timeout), record, runsSomething);
+            new WatchdogFeeder(device, time > timeout ? time : timeout), record, mayRunResources);
     }
 }
 
@@ -78,7 +78,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Interval =>
-        watchdog.Keeper.Interval < s_longestInterval ? watchdog.Keeper.Interval : s_longestInterval;
+        watchdog.Feeder.Interval < s_longestInterval ? watchdog.Feeder.Interval : s_longestInterval;
 
     // True if the CIB shows this incarnation as joined. The incarnation there is this daemon's ID with a counter
     // appended.
@@ -90,10 +90,10 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        if (watchdog.Record.Read() is { } legacy)
+        if (watchdog.Record.Read() is { } saved)
         {
-            _inherited = legacy.Promise;
-            _lastContactAt = Context.Now - legacy.SinceHeard;
+            _inherited = saved.Promise;
+            _lastContactAt = Context.Now - saved.SinceContact;
         }
 
         replica.Tell(new ReplicaMessage.Subscribe());
@@ -105,20 +105,20 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     {
         switch (message)
         {
-            case ReplicaEvent.StateChanged moved:
-                OnCommitted(moved.View);
+            case ReplicaEvent.StateChanged changed:
+                OnCommitted(changed.View);
                 break;
             case ReplicaEvent.NeedsFencing:
                 break;
-            case QuorumContact heard:
-                _lastContactAt = _lastContactAt is { } before && before > heard.At ? before : heard.At;
+            case QuorumContact contact:
+                _lastContactAt = _lastContactAt is { } before && before > contact.At ? before : contact.At;
                 SavePromise();
                 break;
             case ChangeAnswer answer:
                 _isProposing = false;
                 if (answer is
                 {
-                    Outcome: ChangeOutcome.Fail, Asked.Change: CibChange.SetAttribute { Value: { } value }
+                    Outcome: ChangeOutcome.Fail, Request.Change: CibChange.SetAttribute { Value: { } value }
                 })
                 {
                     _proposed.RemoveAll(promise => WatchdogPromise.Text(promise) == value);
@@ -137,7 +137,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     private void OnCommitted(ReplicaView view)
     {
         _activeAt = view.IsActive || _view is { IsActive: true } ? Context.Now : _activeAt;
-        if (view.IsActive && _view is not { IsActive: true } && InForce() is not null)
+        if (view.IsActive && _view is not { IsActive: true } && PromiseInForce() is not null)
         {
             replica.Tell(new ReplicaMessage.SendHeartbeat());
         }
@@ -156,21 +156,21 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     /// Runs at least once per second.</summary>
     private void Tick()
     {
-        var promise = InForce();
+        var promise = PromiseInForce();
         var sinceActive = _view is { IsActive: true } ? TimeSpan.Zero : Context.Now - _activeAt;
         var isForming = _view?.Epoch is EpochState.Inactive { IsQuorate: true }
-            && sinceActive < watchdog.Keeper.Timeout;
+            && sinceActive < watchdog.Feeder.Timeout;
         var view = new WatchdogView(
-            _view is { IsActive: true } || isForming, MayRun(promise),
+            _view is { IsActive: true } || isForming, MayRunResources(promise),
             _view?.Cib.Configuration.Property("no-quorum-policy"), sinceActive)
         {
             Promise = promise,
-            SinceHeard = _lastContactAt is { } at ? Context.Now - at : TimeSpan.MaxValue / 2,
+            SinceContact = _lastContactAt is { } at ? Context.Now - at : TimeSpan.MaxValue / 2,
             IsBeingFenced = _view?.Cib.Status.Fencing.Any(record =>
                 record.Target == _self && record is { State: FencingState.Pending, Action: not "on" }) ?? false,
         };
         Feed(view);
-        var wanted = _view is null ? null : Wanted(_view.Cib);
+        var wanted = _view is null ? null : DesiredPromise(_view.Cib);
         if (wanted is not null || promise is not null)
         {
             replica.Tell(new ReplicaMessage.SendHeartbeat());
@@ -182,18 +182,18 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
 
     // Returns true if resources may be running on this host. While a watchdog promise is in force, that includes
     // resources that could start at any moment, because the executor may still be processing an intent.
-    private bool MayRun(TimeSpan? promise) => _view is not { } view
+    private bool MayRunResources(TimeSpan? promise) => _view is not { } view
         ? promise is not null
-        : (watchdog.RunsSomething(view.Cib)
+        : (watchdog.MayRunResources(view.Cib)
         || (promise is not null && (view.IsActive || (view.Cib.Status.Find(_self) is { } state && IsOwn(state)
             && state.History.Any(history => history.Entries.Any(entry => entry.Status == OperationStatus.Pending))))));
 
     private bool IsOwn(NodeState state) =>
         state.Incarnation.StartsWith(ports.Config.Incarnation, StringComparison.Ordinal);
 
-    private TimeSpan? Wanted(Cib cib)
+    private TimeSpan? DesiredPromise(Cib cib)
     {
-        var wanted = WatchdogPromise.Wanted(cib, watchdog.Keeper.Timeout, out var whyNot);
+        var wanted = WatchdogPromise.Desired(cib, watchdog.Feeder.Timeout, out var whyNot);
         if (whyNot.Length > 0 && whyNot != _whyNot)
         {
             _log.Warning($"the others cannot count on this host's watchdog: {whyNot}");
@@ -207,10 +207,10 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     {
         try
         {
-            var isLost = !watchdog.Keeper.TryFeed(view);
+            var isLost = !watchdog.Feeder.TryFeed(view);
             if (isLost && !_isStarving)
             {
-                _log.Warning($"this host restarts in {watchdog.Keeper.Timeout.TotalSeconds:0} s at the latest: " + (
+                _log.Warning($"this host restarts in {watchdog.Feeder.Timeout.TotalSeconds:0} s at the latest: " + (
                     view is { Promise: not null, IsBeingFenced: true } ? "it is being fenced"
                     : "it has lost the others, and something still runs here"));
             }
@@ -229,7 +229,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
 
     // Returns the shortest time to reset that this host has promised and that other nodes may rely on, or null if there
     // is none.
-    private TimeSpan? InForce()
+    private TimeSpan? PromiseInForce()
     {
         var known = ((TimeSpan?[])[_inherited, Promised]).OfType<TimeSpan>().Concat(_proposed).ToList();
         return known.Count == 0 ? null : known.Min();
@@ -244,9 +244,9 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             return;
         }
 
-        var isHeard = _lastContactAt is { } at && WatchdogChecks.IsInTime(
-            wanted ?? TimeSpan.MaxValue, Context.Now - at, watchdog.Keeper.Timeout);
-        var next = isHeard ? wanted : null;
+        var hasRecentContact = _lastContactAt is { } at && WatchdogChecks.IsInTime(
+            wanted ?? TimeSpan.MaxValue, Context.Now - at, watchdog.Feeder.Timeout);
+        var next = hasRecentContact ? wanted : null;
         if (next == Promised)
         {
             return;
@@ -273,7 +273,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
 
     // Stores the watchdog promise and the last quorum contact time for the next incarnation. This must succeed before a
     // watchdog promise is proposed.
-    private bool SavePromise() => watchdog.Record.Write(InForce() is { } promise && _lastContactAt is { } at
+    private bool SavePromise() => watchdog.Record.Write(PromiseInForce() is { } promise && _lastContactAt is { } at
         ? new SavedWatchdogState(promise, Context.Now - at) : null);
 
     private sealed record TickDue;

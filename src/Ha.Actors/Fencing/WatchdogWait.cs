@@ -16,27 +16,27 @@ public sealed record Absences(long Commit, ImmutableSortedDictionary<string, Tim
         new(-1, ImmutableSortedDictionary.Create<string, TimeSpan>(StringComparer.Ordinal));
 
     /// <summary>Returns the absences after a replica event.</summary>
-    public Absences After(ReplicaEvent.StateChanged moved, TimeSpan now)
+    public Absences After(ReplicaEvent.StateChanged changed, TimeSpan now)
     {
         // After a gap in the changes, a node may have rejoined unnoticed, so all countdowns start again.
-        var since = moved.View.CommitIndex == Commit + moved.Changes.Count ? Since : None.Since;
-        foreach (var change in moved.Changes)
+        var since = changed.View.CommitIndex == Commit + changed.Changes.Count ? Since : None.Since;
+        foreach (var change in changed.Changes)
         {
             since = change.Change is CibChange.StartEpoch start
                 ? since.RemoveRange(start.Members.Select(member => member.Node)) : since;
         }
 
-        if (moved.View.Epoch is EpochState.Active active)
+        if (changed.View.Epoch is EpochState.Active active)
         {
             since = since.RemoveRange(active.Members);
-            foreach (var node in moved.View.Cib.Status.Nodes)
+            foreach (var node in changed.View.Cib.Status.Nodes)
             {
                 since = active.Members.Contains(node.Name) || since.ContainsKey(node.Name)
                     ? since : since.Add(node.Name, now);
             }
         }
 
-        return new Absences(moved.View.CommitIndex, since);
+        return new Absences(changed.View.CommitIndex, since);
     }
 }
 

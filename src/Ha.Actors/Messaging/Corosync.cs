@@ -146,6 +146,6 @@ internal static unsafe partial class Corosync
     {
         public int Descriptor;
         public short Events;
-        public short Happened;
+        public short ReturnedEvents;
     }
 }

@@ -93,7 +93,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
     private void Loop()
     {
         var retryMs = MinRetryMs;
-        var said = "";
+        var lastReported = "";
         while (!_stopping.IsSet)
         {
             string why;
@@ -103,7 +103,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
                 if (why.Length == 0)
                 {
                     retryMs = MinRetryMs;
-                    said = "";
+                    lastReported = "";
                     why = Dispatch();
                 }
             }
@@ -119,9 +119,9 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
             }
 
             Disconnect();
-            if (why != said && !_stopping.IsSet)
+            if (why != lastReported && !_stopping.IsSet)
             {
-                said = why;
+                lastReported = why;
                 _onEvent(new LinkEvent.Lost(why));
             }
 
@@ -230,17 +230,17 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
             entries[1] = new Corosync.PollEntry { Descriptor = quorumDescriptor, Events = PollIn };
             if (Corosync.Poll(entries, 2, PollTimeoutMs) == 0 && ++_quietPolls >= MaxQuietPolls)
             {
-                ReadAgain();
+                ReloadConfiguration();
             }
 
-            if (entries[0].Happened != 0 && Corosync.CpgDispatch(_cpg,
+            if (entries[0].ReturnedEvents != 0 && Corosync.CpgDispatch(_cpg,
                 Corosync.DispatchAll) is var cpg and not Corosync.Ok
                 and not Corosync.TryAgain)
             {
                 return Explain("corosync is gone: cpg_dispatch", cpg);
             }
 
-            if (entries[1].Happened != 0
+            if (entries[1].ReturnedEvents != 0
                 && Corosync.QuorumDispatch(_quorum, Corosync.DispatchAll) is var quorum and not Corosync.Ok
                 and not Corosync.TryAgain)
             {
@@ -279,7 +279,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
 
     // Reads the configuration and reports any change. Called before a membership event, so that a new member already
     // has a name. Corosync responds in well under a millisecond.
-    private void ReadAgain()
+    private void ReloadConfiguration()
     {
         _quietPolls = 0;
         if (CorosyncConfiguration.Read(out _) is { Nodes.IsEmpty: false } read && read != _configuration)
@@ -350,7 +350,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
         nuint leftCount, Corosync.Address* joined, nuint joinedCount)
     {
         var link = OfGroup(handle);
-        link.ReadAgain();
+        link.ReloadConfiguration();
         link._onEvent(new LinkEvent.MembersChanged(
             ListOf(members, memberCount), ListOf(joined, joinedCount), ListOf(left, leftCount)));
     }

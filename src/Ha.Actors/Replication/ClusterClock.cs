@@ -31,7 +31,7 @@ internal static class ClusterClock
             return (long)(clock + step.Now).TotalSeconds;
         }
 
-        var nodes = CommitMachine.BaseState(state).Status.Nodes;
+        var nodes = CommitMachine.CibWithUncommitted(state).Status.Nodes;
         return Math.Max(
             step.Config.WallSeconds(step.Now),
             nodes.SelectMany(node => (long[])[node.MemberSince, node.ProcessSince]).DefaultIfEmpty(0).Max());

@@ -102,7 +102,7 @@ public abstract record ClusterMessage
 
     /// <summary>Acknowledges the latest heartbeat from each listed node, and confirms that the sender is still active
     /// in the epoch.</summary>
-    public sealed record HeartbeatAck(long Epoch, ValueList<AckedHeartbeat> Calls) : ClusterMessage;
+    public sealed record HeartbeatAck(long Epoch, ValueList<AckedHeartbeat> Heartbeats) : ClusterMessage;
 }
 
 /// <summary>The sequence number of the latest heartbeat received from a node.</summary>

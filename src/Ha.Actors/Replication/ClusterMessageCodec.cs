@@ -56,10 +56,10 @@ public static class ClusterMessageCodec
             ClusterMessage.Digest digest => writer.Kind(11).Text(digest.View).Number(digest.Epoch)
                 .Number(digest.Index).Text(digest.Value),
             ClusterMessage.Echo echo => writer.Kind(12).Number(echo.Number),
-            ClusterMessage.DirectMessage letter => writer.Kind(13).Text(letter.To).Bytes(letter.Content),
-            ClusterMessage.Heartbeat call => writer.Kind(14).Number(call.Epoch).Number(call.Number),
-            ClusterMessage.HeartbeatAck heard => writer.Kind(15).Number(heard.Epoch).List(
-                heard.Calls, static (to, call) => to.Number(call.Node).Number(call.Number)),
+            ClusterMessage.DirectMessage direct => writer.Kind(13).Text(direct.To).Bytes(direct.Content),
+            ClusterMessage.Heartbeat heartbeat => writer.Kind(14).Number(heartbeat.Epoch).Number(heartbeat.Number),
+            ClusterMessage.HeartbeatAck ack => writer.Kind(15).Number(ack.Epoch).List(
+                ack.Heartbeats, static (to, call) => to.Number(call.Node).Number(call.Number)),
             _ => throw new InvalidOperationException($"no bytes for {message.GetType().Name}"),
         };
         return AddHeader(writer.Written);

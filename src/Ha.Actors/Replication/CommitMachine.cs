@@ -213,7 +213,8 @@ internal static class CommitMachine
         var others = ((ReplicaPhase.Working)next.Phase).Persisted
             .Where(persisted => !Agrees(state.Log, persisted.Value))
             .Select(persisted => persisted.Key);
-        return VoteChecks.Votes(state, others) >= VoteChecks.Quorum(state) ? Diverge(step, next, working.View) : next;
+        return VoteChecks.Votes(state, others) >= VoteChecks.Quorum(state) ? DiscardDivergedLog(
+            step, next, working.View) : next;
     }
 
     /// <summary>Returns true unless this log holds a different entry at the acknowledged index.</summary>
@@ -222,7 +223,7 @@ internal static class CommitMachine
 
     // A majority holds a different log or CIB, so this node's copy is wrong. Discard the log and rejoin as a learner,
     // which votes again after it has adopted the majority's log.
-    private static ReplicaState Diverge(StepContext step, ReplicaState state, LinkView view)
+    private static ReplicaState DiscardDivergedLog(StepContext step, ReplicaState state, LinkView view)
     {
         step.Log(LogLevel.ErrorLevel, "a majority differs from this node: it acts no more until it has taken their log");
         var next = state with
@@ -252,7 +253,7 @@ internal static class CommitMachine
         var others = compared.Others.SetItem(sender, message.Value);
         var alike = others.Where(other => other.Value == message.Value).Select(other => other.Key);
         return VoteChecks.Votes(state, alike) >= VoteChecks.Quorum(state)
-            ? Diverge(step, state, working.View)
+            ? DiscardDivergedLog(step, state, working.View)
             : state with { Compared = compared with { Others = others } };
     }
 
@@ -406,12 +407,12 @@ internal static class CommitMachine
 
         next = Compact(step, next);
         return hasStarted && working.Start!.Members.All(member => member.Node != step.Config.Self)
-            ? LeftOut(step, next, working)
+            ? OnLeftOutOfEpoch(step, next, working)
             : next;
     }
 
     /// <summary>Handles a committed epoch start that does not list this node as a member.</summary>
-    private static ReplicaState LeftOut(StepContext step, ReplicaState next, ReplicaPhase.Working working)
+    private static ReplicaState OnLeftOutOfEpoch(StepContext step, ReplicaState next, ReplicaPhase.Working working)
     {
         if (working.Start!.Members.FirstOrDefault(member => member.Incarnation == step.Config.Incarnation) is { } alias)
         {
@@ -430,7 +431,7 @@ internal static class CommitMachine
     // lowest node ID.
     private static uint CoordinatorOf(ReplicaState state, ReplicaPhase.Working working)
     {
-        var status = BaseState(state).Status;
+        var status = CibWithUncommitted(state).Status;
         return working.Adopted
             .OrderBy(node => status.Find(state.NameOf(node)) is { IsMember: true, MemberSince: > 0 and var since }
                 ? since
@@ -440,7 +441,7 @@ internal static class CommitMachine
     }
 
     /// <summary>Returns the CIB with all log entries applied, including uncommitted ones.</summary>
-    public static Cib BaseState(ReplicaState state) =>
+    public static Cib CibWithUncommitted(ReplicaState state) =>
         state.Log.Entries.Skip((int)(state.Log.CommitIndex - state.Log.SnapshotIndex)).Aggregate(
             state.Log.Cib,
             static (cib, entry) => entry.TryRead(out var change, out _)

@@ -4,7 +4,7 @@ namespace Ha.Actors.Replication;
 /// Ha.History compiles this source file too.</summary>
 internal static class DatabaseFile
 {
-    private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>The file name suffixes of a database and its WAL and shared-memory files.</summary>
     public static IReadOnlyList<string> Suffixes { get; } = ["", "-wal", "-shm"];
@@ -19,13 +19,13 @@ internal static class DatabaseFile
             {
                 Mode = FileMode.CreateNew,
                 Access = FileAccess.Write,
-                UnixCreateMode = Own,
+                UnixCreateMode = OwnerOnly,
             }).Dispose();
         }
 
         foreach (var file in Suffixes.Select(suffix => path + suffix).Where(File.Exists))
         {
-            File.SetUnixFileMode(file, Own);
+            File.SetUnixFileMode(file, OwnerOnly);
         }
     }
 }

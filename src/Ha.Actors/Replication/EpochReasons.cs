@@ -11,12 +11,12 @@ internal static class EpochReasons
     {
         var missing = VoteChecks.Missing(state, state.Members.Select(member => member.NodeId), []);
         return state is { IsTwoNode: false, Nodes.Count: 2, Members.Count: > 0 } && missing.Count == 1
-            ? $"no quorum: {OneOfTwo}; or, if {missing[0]} is surely off: ha node confirm-off {missing[0]}"
+            ? $"no quorum: {TwoNodeAdvice}; or, if {missing[0]} is surely off: ha node confirm-off {missing[0]}"
             : "no quorum";
     }
 
     /// <summary>The advice for a two-node cluster whose corosync.conf lacks <c>two_node: 1</c>.</summary>
-    public static string OneOfTwo =>
+    public static string TwoNodeAdvice =>
         "corosync.conf has two nodes and no two_node: 1 in its quorum section, so one of them alone may do nothing; "
         + "write it on both hosts, and run corosync-cfgtool -R";
 
@@ -29,7 +29,7 @@ internal static class EpochReasons
         var missing = VoteChecks.Missing(state, answered, basis);
         var names = string.Join(", ", missing);
         var votes = VoteChecks.Votes(state, answered);
-        if (missing.IsEmpty || !VoteChecks.IsHalf(state, votes))
+        if (missing.IsEmpty || !VoteChecks.IsAtLeastHalf(state, votes))
         {
             // Fenced nodes still count toward the total, so name them if no other node is missing.
             var away = missing.IsEmpty ? string.Join(", ", VoteChecks.Missing(state, answered, [])) : names;

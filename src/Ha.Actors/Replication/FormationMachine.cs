@@ -52,8 +52,8 @@ internal static class FormationMachine
         {
             PendingStatuses = ImmutableSortedDictionary<uint, ClusterMessage.Status>.Empty,
             Phase = new ReplicaPhase.Gathering(
-                view, known.RemoveRange(known.Where(heard => heard.Value.View != view.Key
-                    || FormationChecks.IsFromOtherCluster(state, heard.Value)).Select(heard => heard.Key)),
+                view, known.RemoveRange(known.Where(entry => entry.Value.View != view.Key
+                    || FormationChecks.IsFromOtherCluster(state, entry.Value)).Select(heard => heard.Key)),
                 step.Now, [], null, step.Now),
         };
     }
@@ -108,7 +108,7 @@ internal static class FormationMachine
         {
             Phase = gathering with { Statuses = gathering.Statuses.SetItem(sender, message) },
         };
-        return Decide(step, next);
+        return ProposeIfReady(step, next);
     }
 
     /// <summary>Records that a node is confirmed to run no resources, and retries the formation with that node in the
@@ -268,9 +268,9 @@ internal static class FormationMachine
             return Gather(step, state, view);
         }
 
-        if (state.Phase is not ReplicaPhase.Promising heard || !FormationChecks.Matches(
-            heard, message.View, message.Epoch)
-            || sender != heard.Proposer)
+        if (state.Phase is not ReplicaPhase.Promising current || !FormationChecks.Matches(
+            current, message.View, message.Epoch)
+            || sender != current.Proposer)
         {
             return state;
         }
@@ -281,10 +281,10 @@ internal static class FormationMachine
             && promise.Incarnation == step.Config.Incarnation && promise.Log.Hash == state.Log.LastHash.Hex))
         {
             step.Log(LogLevel.InfoLevel, $"epoch {message.Epoch} was closed without this node; it wants to be in the next one");
-            return Gather(step, state, heard.View);
+            return Gather(step, state, current.View);
         }
 
-        var promising = heard with
+        var promising = current with
         {
             Promises = message.Promises.ToImmutableSortedDictionary(
                 promise => promise.Node,
@@ -311,7 +311,7 @@ internal static class FormationMachine
                     && state.Disk != DiskState.Failed
                     ? Resend(step, state, gathering)
                     : state;
-                return Decide(step, resent);
+                return ProposeIfReady(step, resent);
             case ReplicaPhase.Promising promising when step.Now - promising.Since >= step.Config.StatusTimeout:
                 if (FormationChecks.IsProposer(state, promising) && FormationChecks.MayClose(state, promising)
                     && step.Now - promising.Since < step.Config.StatusTimeout * 2)
@@ -332,7 +332,7 @@ internal static class FormationMachine
 
     // Proposes an epoch if three conditions hold: all expected statuses have arrived or the wait has timed out, the
     // votes suffice, and it is this node's turn to propose. Without enough votes, requests fencing if that would help.
-    private static ReplicaState Decide(StepContext step, ReplicaState state)
+    private static ReplicaState ProposeIfReady(StepContext step, ReplicaState state)
     {
         if (state.Phase is not ReplicaPhase.Gathering gathering || state.Disk == DiskState.Failed
             || state.Local is not { } local
@@ -370,7 +370,7 @@ internal static class FormationMachine
             return AskForFencing(step, state, gathering, answered, basis);
         }
 
-        state = Blocked(state, gathering, "");
+        state = WithObstacle(state, gathering, "");
         gathering = (ReplicaPhase.Gathering)state.Phase;
         // After a full cluster restart, wait for nodes that are still booting. An epoch without them would have them
         // fenced.
@@ -431,7 +431,7 @@ internal static class FormationMachine
                 && gathering.View.Members.Any(member => state.NameOf(member.NodeId) == name))
             || (waited < step.Config.AbsentDaemonTimeout
                 && state.Quorum?.Nodes.Any(host => state.NameOf(host) == name) is true);
-        state = Blocked(state, gathering, EpochReasons.WithoutVotes(state, answered, basis));
+        state = WithObstacle(state, gathering, EpochReasons.WithoutVotes(state, answered, basis));
         gathering = (ReplicaPhase.Gathering)state.Phase;
         var missing = VoteChecks.Missing(state, answered, basis)
             .Where(name => name != step.Config.Self && !MayBeRestarting(name))
@@ -439,7 +439,7 @@ internal static class FormationMachine
         // Never fence from a minority, or from a daemon that has not been in an epoch: the missing nodes may be the
         // working cluster.
         if (!state.WasActive || missing.IsEmpty || missing == gathering.AskedForFencing
-            || !VoteChecks.IsHalf(state, VoteChecks.Votes(state, answered)))
+            || !VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, answered)))
         {
             return state;
         }
@@ -454,7 +454,7 @@ internal static class FormationMachine
         return state with { Phase = gathering with { SentAt = step.Now } };
     }
 
-    private static ReplicaState Blocked(ReplicaState state, ReplicaPhase.Gathering gathering, string obstacle) =>
+    private static ReplicaState WithObstacle(ReplicaState state, ReplicaPhase.Gathering gathering, string obstacle) =>
         gathering.Obstacle == obstacle ? state : state with { Phase = gathering with { Obstacle = obstacle } };
 
     // Starts a new formation at a member's request, with a rate limit per member. A member that missed a message needs
@@ -479,8 +479,8 @@ internal static class FormationMachine
                 + "have the name that corosync.conf has for it?");
         }
 
-        var wishes = state.EpochRequests.SetItem(sender, new EpochRequestLimit(view.Key, count + 1, step.Now));
-        return Restart(step, state with { EpochRequests = wishes }, view, sender, message);
+        var requests = state.EpochRequests.SetItem(sender, new EpochRequestLimit(view.Key, count + 1, step.Now));
+        return Restart(step, state with { EpochRequests = requests }, view, sender, message);
     }
 
     private static ReplicaState Restart(

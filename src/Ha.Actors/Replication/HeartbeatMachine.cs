@@ -53,11 +53,11 @@ public static class HeartbeatMachine
     }
 
     /// <summary>Records the sender's acknowledgment of a heartbeat that this node sent in the current epoch.</summary>
-    public static HeartbeatState OnAck(HeartbeatState state, uint self, uint sender, ClusterMessage.HeartbeatAck heard)
+    public static HeartbeatState OnAck(HeartbeatState state, uint self, uint sender, ClusterMessage.HeartbeatAck ack)
     {
-        foreach (var call in heard.Calls)
+        foreach (var acked in ack.Heartbeats)
         {
-            if (heard.Epoch == state.Epoch && call.Node == self && state.SentAt.TryGetValue(call.Number, out var at)
+            if (ack.Epoch == state.Epoch && acked.Node == self && state.SentAt.TryGetValue(acked.Number, out var at)
                 && (!state.AckedAt.TryGetValue(sender, out var before) || before < at))
             {
                 return state with { AckedAt = state.AckedAt.SetItem(sender, at) };
@@ -84,7 +84,7 @@ public static class HeartbeatMachine
             return state.SentAt.IsEmpty ? null : state.SentAt[state.Number];
         }
 
-        foreach (var (node, at) in state.AckedAt.OrderByDescending(heard => heard.Value).ThenBy(heard => heard.Key))
+        foreach (var (node, at) in state.AckedAt.OrderByDescending(pair => pair.Value).ThenBy(pair => pair.Key))
         {
             holders.Add(node);
             if (VoteChecks.IsCommitted(replica, holders, working))

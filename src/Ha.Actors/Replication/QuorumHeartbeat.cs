@@ -21,7 +21,8 @@ internal sealed class QuorumHeartbeat
 
     /// <summary>Returns the direct message, heartbeat or acknowledgment to send for a request, or null if there is
     /// nothing to send.</summary>
-    public ClusterMessage? MessageOf(ReplicaState? replica, object asked, TimeSpan now, IActorRef asker) => asked switch
+    public ClusterMessage? MessageOf(ReplicaState? replica, object request, TimeSpan now, IActorRef asker) =>
+        request switch
     {
         ReplicaMessage.SendDirect post => replica?.Epoch is EpochState.Active
             ? new ClusterMessage.DirectMessage(post.To, post.Content) : null,
@@ -38,22 +39,22 @@ internal sealed class QuorumHeartbeat
             return null;
         }
 
-        (_contact, var call) = HeartbeatMachine.NextHeartbeat(_contact, active.Number, now);
+        (_contact, var heartbeat) = HeartbeatMachine.NextHeartbeat(_contact, active.Number, now);
         ReportContact(replica);
-        return call;
+        return heartbeat;
     }
 
     /// <summary>Records a heartbeat from another member of the active epoch.</summary>
     /// <returns>True if the caller must schedule an acknowledgment, because none is scheduled yet.</returns>
-    public bool OnHeartbeat(ReplicaState? replica, uint sender, ClusterMessage.Heartbeat call)
+    public bool OnHeartbeat(ReplicaState? replica, uint sender, ClusterMessage.Heartbeat heartbeat)
     {
-        if (replica?.Epoch is not EpochState.Active active || active.Number != call.Epoch
+        if (replica?.Epoch is not EpochState.Active active || active.Number != heartbeat.Epoch
             || replica.Local?.NodeId == sender || !active.Members.Contains(replica.NameOf(sender)))
         {
             return false;
         }
 
-        _unacknowledged[sender] = call.Number;
+        _unacknowledged[sender] = heartbeat.Number;
         return _unacknowledged.Count == 1;
     }
 
@@ -67,11 +68,11 @@ internal sealed class QuorumHeartbeat
     }
 
     /// <summary>Records an acknowledgment and reports the resulting time of the last quorum contact.</summary>
-    public void OnAck(ReplicaState? replica, uint sender, ClusterMessage.HeartbeatAck heard)
+    public void OnAck(ReplicaState? replica, uint sender, ClusterMessage.HeartbeatAck ack)
     {
         if (replica?.Local is { } local)
         {
-            _contact = HeartbeatMachine.OnAck(_contact, local.NodeId, sender, heard);
+            _contact = HeartbeatMachine.OnAck(_contact, local.NodeId, sender, ack);
             ReportContact(replica);
         }
     }

@@ -107,7 +107,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             case ReplicaMessage.FenceBasisConfirmed confirmed:
                 Step(new ReplicaInput.FenceBasisConfirmed(confirmed.Node));
                 break;
-            case ReplicaMessage.SendDirect or ReplicaMessage.SendHeartbeat or Internal.AnswerCalls:
+            case ReplicaMessage.SendDirect or ReplicaMessage.SendHeartbeat or Internal.AckHeartbeats:
                 SendBestEffort(message);
                 break;
             case LinkEvent.Delivered delivered:
@@ -130,9 +130,9 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 ReopenSoon();
                 break;
             case Internal.Tick:
-                Echo();
+                SendEchoAndCheck();
                 if (_state is { } state
-                    && (ReplicaMachine.IsUnfinished(state) || state.Log.IssuedIndex < state.Log.LastIndex))
+                    && (ReplicaMachine.HasPendingWork(state) || state.Log.IssuedIndex < state.Log.LastIndex))
                 {
                     Step(new ReplicaInput.TimePassed());
                 }
@@ -203,7 +203,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     private void TickSoon()
     {
         if (Timers.IsTimerActive("tick") && _tickAt > Context.Now + ReplicaMachine.TickInterval
-            && ReplicaMachine.IsUnfinished(_state!))
+            && ReplicaMachine.HasPendingWork(_state!))
         {
             TickAfter(ReplicaMachine.TickInterval);
         }
@@ -243,23 +243,23 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         Step(new ReplicaInput.Reopened(log, damage));
     }
 
-    private void OnEngine(LinkEvent happened)
+    private void OnEngine(LinkEvent linkEvent)
     {
-        if (happened is LinkEvent.MembersChanged changed)
+        if (linkEvent is LinkEvent.MembersChanged changed)
         {
             _parts.RetainSenders(changed.Members);
         }
 
         // Messages that were in flight during a membership change may never be delivered back, so reset the send
         // window.
-        if (happened is LinkEvent.MembersChanged or LinkEvent.RingChanged or LinkEvent.Lost or LinkEvent.Connected)
+        if (linkEvent is LinkEvent.MembersChanged or LinkEvent.RingChanged or LinkEvent.Lost or LinkEvent.Connected)
         {
             _inFlight = 0;
             _selfDeliveredAt = Context.Now;
             _echoedAt = Context.Now;
         }
 
-        Step(new ReplicaInput.Engine(happened));
+        Step(new ReplicaInput.Engine(linkEvent));
         SendUnsent();
     }
 
@@ -317,16 +317,16 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     {
         switch (message)
         {
-            case ClusterMessage.DirectMessage letter:
-                OnDirectMessage(letter, _state?.NameOf(sender.NodeId) ?? "");
+            case ClusterMessage.DirectMessage direct:
+                OnDirectMessage(direct, _state?.NameOf(sender.NodeId) ?? "");
                 break;
-            case ClusterMessage.Heartbeat call when _heartbeats.OnHeartbeat(_state, sender.NodeId, call):
-                Timers.After("answer", new Internal.AnswerCalls(), QuorumHeartbeat.AckDelay);
+            case ClusterMessage.Heartbeat heartbeat when _heartbeats.OnHeartbeat(_state, sender.NodeId, heartbeat):
+                Timers.After("answer", new Internal.AckHeartbeats(), QuorumHeartbeat.AckDelay);
                 break;
             case null or ClusterMessage.Echo or ClusterMessage.Heartbeat:
                 break;
-            case ClusterMessage.HeartbeatAck heard:
-                _heartbeats.OnAck(_state, sender.NodeId, heard);
+            case ClusterMessage.HeartbeatAck ack:
+                _heartbeats.OnAck(_state, sender.NodeId, ack);
                 break;
             default:
                 Step(new ReplicaInput.Received(sender, message, isFollowed));
@@ -334,11 +334,11 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         }
     }
 
-    private void OnDirectMessage(ClusterMessage.DirectMessage letter, string from)
+    private void OnDirectMessage(ClusterMessage.DirectMessage direct, string from)
     {
-        if (letter.To == _config.Self)
+        if (direct.To == _config.Self)
         {
-            ports.Watcher.Tell(new ReplicaEvent.DirectMessageReceived(from, letter.Content));
+            ports.Watcher.Tell(new ReplicaEvent.DirectMessageReceived(from, direct.Content));
         }
     }
 
@@ -375,11 +375,11 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 }
 
                 break;
-            case ReplicaEffect.PublishState moved:
-                Publish(moved.Changes);
+            case ReplicaEffect.PublishState publish:
+                Publish(publish.Changes);
                 break;
-            case ReplicaEffect.PlanAhead foreseen:
-                PlanAhead(foreseen);
+            case ReplicaEffect.PlanAhead planAhead:
+                PlanAhead(planAhead);
                 break;
             case ReplicaEffect.NeedsFencing needs:
                 _subscribers.ForEach(target => target.Tell(new ReplicaEvent.NeedsFencing(ViewOf(_state!),
@@ -398,8 +398,8 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
 
     private void Publish(ValueList<CommittedChange> changes)
     {
-        var moved = new ReplicaEvent.StateChanged(ViewOf(_state!), changes);
-        _subscribers.ForEach(target => target.Tell(moved));
+        var changed = new ReplicaEvent.StateChanged(ViewOf(_state!), changes);
+        _subscribers.ForEach(target => target.Tell(changed));
     }
 
     private ReplicaView ViewOf(ReplicaState state) => new(
@@ -457,6 +457,6 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
 
         public sealed record Retry : Internal;
 
-        public sealed record AnswerCalls : Internal;
+        public sealed record AckHeartbeats : Internal;
     }
 }

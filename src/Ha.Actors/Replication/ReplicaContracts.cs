@@ -139,7 +139,7 @@ public abstract record ReplicaMessage
 }
 
 /// <summary>The reply to <see cref="ReplicaMessage.Propose"/>: the request and its outcome.</summary>
-public sealed record ChangeAnswer(ReplicaMessage.Propose Asked, ChangeOutcome Outcome);
+public sealed record ChangeAnswer(ReplicaMessage.Propose Request, ChangeOutcome Outcome);
 
 /// <summary>An event that the replica publishes to its subscribers.</summary>
 public abstract record ReplicaEvent

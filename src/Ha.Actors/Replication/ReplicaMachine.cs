@@ -83,7 +83,7 @@ public static class ReplicaMachine
 
     /// <summary>Returns true if a timeout could change the state: an epoch is forming or a proposal is
     /// waiting.</summary>
-    public static bool IsUnfinished(ReplicaState state) =>
+    public static bool HasPendingWork(ReplicaState state) =>
         state.Phase is not (ReplicaPhase.Working or ReplicaPhase.Minority or ReplicaPhase.Unstable)
         || !state.Waiting.IsEmpty;
 
@@ -111,7 +111,7 @@ public static class ReplicaMachine
         || (before.Phase is ReplicaPhase.Working { Start: { } start } && next.Phase is ReplicaPhase.Working working
             && ReferenceEquals(start, working.Start));
 
-    private static ReplicaState OnEngine(StepContext step, ReplicaState state, LinkEvent happened) => happened switch
+    private static ReplicaState OnEngine(StepContext step, ReplicaState state, LinkEvent linkEvent) => linkEvent switch
     {
         LinkEvent.Connected connected => OnNodes(
             step, state with { Local = connected.Local }, connected.Nodes, connected.IsTwoNode),
@@ -147,7 +147,7 @@ public static class ReplicaMachine
 
         if (nodes.Count == 2 && !isTwoNode)
         {
-            step.Log(LogLevel.WarningLevel, EpochReasons.OneOfTwo);
+            step.Log(LogLevel.WarningLevel, EpochReasons.TwoNodeAdvice);
         }
 
         // A member that was already in the view but is new in the node list has been ignored so far. Form a new epoch

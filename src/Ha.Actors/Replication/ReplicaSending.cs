@@ -10,21 +10,21 @@ public sealed partial class ReplicaActor
 {
     private AppendBatch Batch => field ??= new AppendBatch(Enqueue);
 
-    private void PlanAhead(ReplicaEffect.PlanAhead foreseen)
+    private void PlanAhead(ReplicaEffect.PlanAhead planAhead)
     {
-        if (foreseen.IsWaitedFor)
+        if (planAhead.IsWaitedFor)
         {
             Batch.Hold();
             Timers.After("bundle", new ReplicaMessage.Planned(), AppendBatch.MaxDelay);
         }
 
-        var news = new ReplicaEvent.UncommittedEntry(foreseen.Index, foreseen.Change, foreseen.IsWaitedFor);
-        _planAheadSubscribers.ForEach(one => one.Tell(news));
+        var uncommitted = new ReplicaEvent.UncommittedEntry(planAhead.Index, planAhead.Change, planAhead.IsWaitedFor);
+        _planAheadSubscribers.ForEach(one => one.Tell(uncommitted));
     }
 
     // Sends a periodic echo and checks that this node's messages are delivered back. A hung engine reports no error, so
     // missing echoes are the only sign of it.
-    private void Echo()
+    private void SendEchoAndCheck()
     {
         if (_state is not { Local: not null, Members.IsEmpty: false } state)
         {
@@ -67,9 +67,9 @@ public sealed partial class ReplicaActor
 
     // Sends a heartbeat, acknowledgment or direct message. It is dropped if other messages are queued, because it would
     // be stale by the time it was sent.
-    private void SendBestEffort(object asked)
+    private void SendBestEffort(object request)
     {
-        if (_heartbeats.MessageOf(_state, asked, Context.Now, Sender) is { } message && _unsent.Count == 0)
+        if (_heartbeats.MessageOf(_state, request, Context.Now, Sender) is { } message && _unsent.Count == 0)
         {
             Enqueue(message);
         }

@@ -8,7 +8,7 @@ namespace Ha.Actors.Replication;
 /// <param name="Index">The request's log index.</param>
 /// <param name="RequestId">The client's unique ID for the request.</param>
 /// <param name="Refusal">The reason why the change was rejected; empty if it took effect.</param>
-public sealed record RequestMark(long Index, string RequestId, string Refusal);
+public sealed record RecentRequest(long Index, string RequestId, string Refusal);
 
 /// <summary>Encodes and decodes snapshots. The format is a 4-byte length, the recent requests as JSON of that length,
 /// and the encoded CIB.</summary>
@@ -19,14 +19,14 @@ public static class SnapshotCodec
     /// <summary>Encodes the CIB and the recent requests at the log's snapshot index.</summary>
     public static byte[] Encode(ReplicaLog log)
     {
-        var marks = log.Requests
+        var requests = log.Requests
             .Where(request => request.Value <= log.SnapshotIndex
                 && request.Value > log.SnapshotIndex - ReplicaLog.RequestWindow)
-            .Select(request => new RequestMark(
+            .Select(request => new RecentRequest(
                 request.Value, request.Key, log.Refusals.GetValueOrDefault(request.Value, "")))
             .OrderBy(mark => mark.Index)
             .ToArray();
-        var head = JsonSerializer.SerializeToUtf8Bytes(marks);
+        var head = JsonSerializer.SerializeToUtf8Bytes(requests);
         var state = CibCodec.Encode(log.SnapshotCib);
         var bytes = new byte[HeaderBytes + head.Length + state.Length];
         BinaryPrimitives.WriteInt32BigEndian(bytes, head.Length);
@@ -48,10 +48,10 @@ public static class SnapshotCodec
             return false;
         }
 
-        RequestMark[]? marks;
+        RecentRequest[]? requests;
         try
         {
-            marks = JsonSerializer.Deserialize<RequestMark[]>(bytes.Slice(HeaderBytes, length));
+            requests = JsonSerializer.Deserialize<RecentRequest[]>(bytes.Slice(HeaderBytes, length));
         }
         catch (JsonException e)
         {
@@ -59,7 +59,7 @@ public static class SnapshotCodec
             return false;
         }
 
-        if (marks is null || marks.Any(static mark => mark?.RequestId is null))
+        if (requests is null || requests.Any(static mark => mark?.RequestId is null))
         {
             error = "a mark is empty";
             return false;
@@ -80,8 +80,9 @@ public static class SnapshotCodec
             IssuedIndex = snapshot.Index,
             CommitIndex = snapshot.Index,
             Cib = cib!,
-            Requests = empty.Requests.SetItems(marks.Select(mark => KeyValuePair.Create(mark.RequestId, mark.Index))),
-            Refusals = empty.Refusals.SetItems(marks.Where(mark => !string.IsNullOrEmpty(mark.Refusal))
+            Requests = empty.Requests.SetItems(
+                requests.Select(mark => KeyValuePair.Create(mark.RequestId, mark.Index))),
+            Refusals = empty.Refusals.SetItems(requests.Where(mark => !string.IsNullOrEmpty(mark.Refusal))
                 .Select(mark => KeyValuePair.Create(mark.Index, mark.Refusal))),
         };
         return true;

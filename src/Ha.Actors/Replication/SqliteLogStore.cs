@@ -31,10 +31,10 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
             DeleteReserve();
         }
 
-        return Task.FromResult(Opening());
+        return Task.FromResult(OpenAndVerify());
     }
 
-    private LogOpening Opening()
+    private LogOpening OpenAndVerify()
     {
         try
         {

@@ -86,7 +86,7 @@ internal static class VoteChecks
     public static bool MayForm(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis)
     {
         var own = Votes(state, nodes);
-        return own >= Quorum(state) || (IsHalf(state, own) && Missing(state, nodes, fenceBasis).IsEmpty);
+        return own >= Quorum(state) || (IsAtLeastHalf(state, own) && Missing(state, nodes, fenceBasis).IsEmpty);
     }
 
     /// <summary>Returns true if there is a fence basis and the members can form an epoch with it. A formation is then
@@ -96,7 +96,7 @@ internal static class VoteChecks
         && MayForm(state, [.. members.Select(member => member.NodeId)], state.Log.Meta.FenceBasis);
 
     /// <summary>Returns true if <paramref name="votes"/> is positive and at least half of the total.</summary>
-    public static bool IsHalf(ReplicaState state, int votes) => votes > 0 && votes * 2 >= Total(state);
+    public static bool IsAtLeastHalf(ReplicaState state, int votes) => votes > 0 && votes * 2 >= Total(state);
 
     /// <summary>Returns the nodes that can take part in an epoch, and the learners among them, whose promises do not
     /// count. A learner is a node that has lost its log, or that has never been in an epoch although others have. The
@@ -163,7 +163,7 @@ internal static class VoteChecks
     /// <summary>Returns the nodes that shut down cleanly and have not returned, according to the whole log including
     /// uncommitted entries. They run no resources. A node that is in the middle of joining is excluded.</summary>
     public static IEnumerable<string> CleanlyLeft(ReplicaState state) =>
-        CommitMachine.BaseState(state).Status.Nodes
+        CommitMachine.CibWithUncommitted(state).Status.Nodes
             .Where(node => node is { Expected: "down", IsProcessUp: false, Join: "down" })
             .Select(node => node.Name);
 
@@ -175,10 +175,10 @@ internal static class VoteChecks
         statuses
             .Where(status => status.Value.Disk == DiskState.Failed
                 && status.Value.FenceBasis.Contains(state.NameOf(status.Key))
-                && voters.Any(voter => HasAllOf(statuses[voter].Log, status.Value.Log)))
+                && voters.Any(voter => IsAtLeastAsUpToDate(statuses[voter].Log, status.Value.Log)))
             .Select(status => state.NameOf(status.Key));
 
-    private static bool HasAllOf(LogPosition own, LogPosition other) =>
+    private static bool IsAtLeastAsUpToDate(LogPosition own, LogPosition other) =>
         own.Epoch > other.Epoch || (own.Epoch == other.Epoch && own.Index >= other.Index);
 
     /// <summary>Returns the voters that are neither among these nodes nor in the fence basis.</summary>

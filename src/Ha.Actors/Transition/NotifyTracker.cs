@@ -41,39 +41,39 @@ public sealed record NotifyTracker
     /// finished.</summary>
     public NotifyTracker Update(Plan plan, Cib cib)
     {
-        var notices = plan.Graph.Actions
+        var notifications = plan.Graph.Actions
             .Where(action => action is { Kind: ActionKind.Operation, Task: Notify })
             .ToList();
-        if (notices.Count == 0 && IsEmpty)
+        if (notifications.Count == 0 && IsEmpty)
         {
             return Sent.IsEmpty && Begun.IsEmpty ? this : Empty;
         }
 
         var planned = plan.Graph.Actions
-            .Where(IsStep)
+            .Where(IsRealAction)
             .Select(KeyOf)
             .ToHashSet(StringComparer.Ordinal);
         var ended = Begun.Where(place => !planned.Contains(place)).ToImmutableHashSet();
-        var owed = Pending.ToBuilder();
-        foreach (var notice in notices.Where(notice => !IsPreNotification(notice)))
+        var pending = Pending.ToBuilder();
+        foreach (var notice in notifications.Where(notice => !IsPreNotification(notice)))
         {
-            var steps = Steps(plan.Graph, notice);
+            var steps = AwaitedActions(plan.Graph, notice);
             var place = KeyOf(notice);
-            owed[place] = owed.TryGetValue(place, out var known)
+            pending[place] = pending.TryGetValue(place, out var known)
                 ? known with { Steps = known.Steps.Union(steps) }
                 : new PendingNotification(notice with { Inputs = [] }, steps, false);
         }
 
         var due = Due.RemoveAll(call => IsUnmanaged(cib, call));
-        foreach (var (place, notice) in owed.ToList())
+        foreach (var (place, notice) in pending.ToList())
         {
             var next = new PendingNotification(
                 notice.Call, notice.Steps.Where(planned.Contains).ToImmutableHashSet(),
                 notice.HasHappened || notice.Steps.Overlaps(ended));
-            owed[place] = next;
+            pending[place] = next;
             if (next.Steps.IsEmpty)
             {
-                owed.Remove(place);
+                pending.Remove(place);
                 due = next.HasHappened && IsJoined(cib, next.Call.Node) && !IsUnmanaged(cib, next.Call)
                     ? due.Add(next.Call) : due;
             }
@@ -81,14 +81,15 @@ public sealed record NotifyTracker
 
         // When an action on a resource finishes, forget that resource's pre-notifications, so that they are sent again
         // before its next action.
-        var over = ended.Select(NameIn).ToHashSet(StringComparer.Ordinal);
+        var over = ended.Select(ResourceOfKey).ToHashSet(StringComparer.Ordinal);
         return this with
         {
-            Sent = over.Count == 0 ? Sent : Sent.Where(said => !over.Contains(NameIn(said))).ToImmutableHashSet(),
+            Sent = over.Count == 0 ? Sent : Sent.Where(signature => !over.Contains(ResourceOfKey(signature)))
+                .ToImmutableHashSet(),
             Begun = Begun.Except(ended),
-            Pending = owed.ToImmutable(),
+            Pending = pending.ToImmutable(),
             Due = due,
-            FirstVariables = FirstOf(notices),
+            FirstVariables = FirstOf(notifications),
         };
     }
 
@@ -97,20 +98,20 @@ public sealed record NotifyTracker
     /// switchover. Other actions are returned unchanged.</summary>
     public GraphAction WithOriginalVariables(GraphAction action) =>
         action.Task == Notify && action.Meta.GetValueOrDefault("notify_operation") == "promote"
-        && FirstVariables.TryGetValue(Bare(action.ResourceId), out var words)
+        && FirstVariables.TryGetValue(WithoutInstance(action.ResourceId), out var variables)
             ? action with
             {
-                Meta = words.Where(pair => IsInstanceList(pair.Key))
+                Meta = variables.Where(pair => IsInstanceList(pair.Key))
                     .Aggregate(action.Meta, (meta, pair) => meta.SetItem(pair.Key, pair.Value)),
             }
             : action;
 
-    private ImmutableSortedDictionary<string, ValueMap<string>> FirstOf(List<GraphAction> notices)
+    private ImmutableSortedDictionary<string, ValueMap<string>> FirstOf(List<GraphAction> notifications)
     {
         var first = FirstVariables;
-        foreach (var notice in notices)
+        foreach (var notice in notifications)
         {
-            var resource = Bare(notice.ResourceId);
+            var resource = WithoutInstance(notice.ResourceId);
             if (!first.TryGetValue(resource, out var known)
                 || known.GetValueOrDefault(Promoted) != notice.Meta.GetValueOrDefault(Promoted))
             {
@@ -126,7 +127,7 @@ public sealed record NotifyTracker
 
     /// <summary>Returns true for a pre-notification that was sent and has finished, so the actions that depend on it
     /// may proceed.</summary>
-    public bool IsPassed(GraphAction action) =>
+    public bool IsFinishedPreNotification(GraphAction action) =>
         action is { Kind: ActionKind.Operation, Task: Notify, Hold: "" } && IsPreNotification(action)
         && Sent.Contains(SignatureOf(action));
 
@@ -136,15 +137,16 @@ public sealed record NotifyTracker
     public static bool IsLeftOut(GraphAction action, Plan plan) =>
         action is { Kind: ActionKind.Operation, Task: Notify }
         && (!IsPreNotification(action)
-            || !plan.Graph.Actions.Any(step => step.Kind == ActionKind.Operation && IsStep(step)
-            && step.Interval == TimeSpan.Zero && Bare(step.ResourceId) == Bare(action.ResourceId)));
+            || !plan.Graph.Actions.Any(step => step.Kind == ActionKind.Operation && IsRealAction(step)
+            && step.Interval == TimeSpan.Zero && WithoutInstance(step.ResourceId) == WithoutInstance(
+                action.ResourceId)));
 
     /// <summary>Returns true if an operation must wait because notifications for its resource are due or still
     /// running.</summary>
     public bool IsHeld(GraphAction action, Cib cib) =>
         action is { Kind: ActionKind.Operation, Task: not Notify }
-        && (Due.Any(call => Bare(call.ResourceId) == Bare(action.ResourceId))
-            || IsNotifying(cib, Bare(action.ResourceId)));
+        && (Due.Any(call => WithoutInstance(call.ResourceId) == WithoutInstance(action.ResourceId))
+            || IsNotifying(cib, WithoutInstance(action.ResourceId)));
 
     /// <summary>Records that these actions have been started.</summary>
     public NotifyTracker Begin(IReadOnlyCollection<GraphAction> actions)
@@ -159,17 +161,17 @@ public sealed record NotifyTracker
         {
             Sent = Sent.Union(calls.Where(IsPreNotification).Select(SignatureOf)),
             Due = Due.RemoveAll(call => calls.Exists(begun => KeyOf(begun) == KeyOf(call))),
-            Begun = Begun.Union(actions.Where(action => IsStep(action) && action.Interval == TimeSpan.Zero)
+            Begun = Begun.Union(actions.Where(action => IsRealAction(action) && action.Interval == TimeSpan.Zero)
                 .Select(KeyOf)),
         };
     }
 
     // Returns the real actions that a notification depends on, following inputs through pseudo-actions.
-    private static ImmutableHashSet<string> Steps(TransitionGraph graph, GraphAction notice)
+    private static ImmutableHashSet<string> AwaitedActions(TransitionGraph graph, GraphAction notification)
     {
         var steps = ImmutableHashSet.CreateBuilder<string>(StringComparer.Ordinal);
         var seen = new HashSet<int>();
-        var open = new Stack<int>(notice.Inputs);
+        var open = new Stack<int>(notification.Inputs);
         while (open.TryPop(out var number))
         {
             if (!seen.Add(number))
@@ -178,7 +180,7 @@ public sealed record NotifyTracker
             }
 
             var action = graph.Actions[number];
-            if (IsStep(action))
+            if (IsRealAction(action))
             {
                 steps.Add(KeyOf(action));
             }
@@ -194,11 +196,11 @@ public sealed record NotifyTracker
         return steps.ToImmutable();
     }
 
-    private static bool IsStep(GraphAction action) =>
+    private static bool IsRealAction(GraphAction action) =>
         action.Kind == ActionKind.Fence || action is { Kind: ActionKind.Operation, Task: not Notify };
 
     private static bool IsNotifying(Cib cib, string resource) => cib.Status.Nodes.Any(node => IsJoined(cib, node.Name)
-        && node.History.Any(history => Bare(history.ResourceId) == resource
+        && node.History.Any(history => WithoutInstance(history.ResourceId) == resource
             && history.Entries.Any(entry => entry is { Status: OperationStatus.Pending, Operation: Notify })));
 
     private static bool IsJoined(Cib cib, string node) =>
@@ -208,17 +210,17 @@ public sealed record NotifyTracker
     private static bool IsUnmanaged(Cib cib, GraphAction call) =>
         MaintenanceRules.IsUnmanaged(cib, call.ResourceId, call.Node);
 
-    private static bool IsPreNotification(GraphAction notice) => notice.Meta.GetValueOrDefault("notify_type") == "pre";
+    private static bool IsPreNotification(GraphAction notification) => notification.Meta.GetValueOrDefault("notify_type") == "pre";
 
-    private static string KeyOf(GraphAction action) => $"{Bare(action.ResourceId)} {action.Key} {action.Node}";
+    private static string KeyOf(GraphAction action) => $"{WithoutInstance(action.ResourceId)} {action.Key} {action.Node}";
 
-    private static string NameIn(string place) => place[..place.IndexOf(' ', StringComparison.Ordinal)];
+    private static string ResourceOfKey(string place) => place[..place.IndexOf(' ', StringComparison.Ordinal)];
 
     private static string SignatureOf(GraphAction action) => KeyOf(action) + string.Concat(action.Meta
         .Where(pair => pair.Key.StartsWith("notify_", StringComparison.Ordinal))
         .Select(pair => $" {pair.Key}={pair.Value}"));
 
-    private static string Bare(string resource)
+    private static string WithoutInstance(string resource)
     {
         var colon = resource.IndexOf(':', StringComparison.Ordinal);
         return colon < 0 ? resource : resource[..colon];

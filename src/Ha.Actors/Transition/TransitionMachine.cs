@@ -32,11 +32,11 @@ public static class TransitionMachine
     /// <param name="index">The index of the last committed entry, which makes the keys unique.</param>
     /// <param name="self">The name of the coordinator.</param>
     /// <param name="now">The cluster time in Unix seconds.</param>
-    /// <param name="memory">The state of clone notifications, which this method updates.</param>
+    /// <param name="tracker">The state of clone notifications, which this method updates.</param>
     public static ValueList<CibChange> Next(
-        Plan plan, Cib cib, string transition, long index, string self, long now, ref NotifyTracker memory)
+        Plan plan, Cib cib, string transition, long index, string self, long now, ref NotifyTracker tracker)
     {
-        var notifications = memory.Update(plan, cib);
+        var notifications = tracker.Update(plan, cib);
         var ready = Ready(plan, notifications)
             .Where(action => !notifications.IsHeld(action, cib)
                 && !NotifyTracker.IsLeftOut(action, plan))
@@ -56,7 +56,7 @@ public static class TransitionMachine
             .DistinctBy(action => action.Interval > TimeSpan.Zero
                 ? (action.Key, action.Node) : (action.ResourceId, action.Node));
         var begun = LimitStage.Within(operations, plan.Graph, cib);
-        memory = notifications.Begin([.. begun, .. ready.Where(action => action.Kind == ActionKind.Fence)]);
+        tracker = notifications.Begin([.. begun, .. ready.Where(action => action.Kind == ActionKind.Fence)]);
         var intents = Numbered(begun)
             .Select(pair => IntentOf(notifications.WithOriginalVariables(pair.Action), pair.Number, transition, index))
             .ToValueList();
@@ -90,10 +90,11 @@ public static class TransitionMachine
     // appended to the log before the intents of the same batch, so these actions need not wait for another plan.
     private static IEnumerable<GraphAction> Ready(Plan plan, NotifyTracker notifications)
     {
-        var first = plan.Graph.Ready(notifications.IsPassed).ToList();
+        var first = plan.Graph.Ready(notifications.IsFinishedPreNotification).ToList();
         var cancelled = first.Where(action => action.Task == "cancel").Select(action => action.Id).ToHashSet();
         return cancelled.Count == 0 ? first : first
-            .Concat(plan.Graph.Ready(action => notifications.IsPassed(action) || cancelled.Contains(action.Id)))
+            .Concat(plan.Graph.Ready(
+                action => notifications.IsFinishedPreNotification(action) || cancelled.Contains(action.Id)))
             .DistinctBy(action => action.Id);
     }
 

@@ -135,7 +135,7 @@ internal sealed record WhyReply
 
     /// <summary>The next time at which one of the resource's time-based rules becomes true or false; omitted if there
     /// is none.</summary>
-    public RuleTurnReply? NextRule { get; init; }
+    public RuleChangeReply? NextRule { get; init; }
 
     /// <summary>Recent events, oldest first.</summary>
     public required IReadOnlyList<string> History { get; init; }
@@ -149,7 +149,7 @@ internal sealed record WhyReply
 /// <param name="Id">The ID of the constraint or configuration block that contains the rule.</param>
 /// <param name="Holds">True if the rule is true from then on.</param>
 /// <param name="Source">The rule's location in the configuration.</param>
-internal sealed record RuleTurnReply(string At, string Id, bool Holds, string Source);
+internal sealed record RuleChangeReply(string At, string Id, bool Holds, string Source);
 
 /// <summary>One cause in an explanation, with its source location in the configuration.</summary>
 internal sealed record CauseReply(string Code, string Node, string Text, string Source);

@@ -18,21 +18,21 @@ internal sealed record AgentNotes(string ResourceId, string Node, string Text)
         return
         [
             .. cib.Status.Nodes.Where(state => state.IsMember == true).SelectMany(state => Of(state, types))
-                .DistinctBy(words => (words.ResourceId, words.Node, words.Text))
-                .OrderBy(words => words.ResourceId, StringComparer.Ordinal)
-                .ThenBy(words => words.Node, StringComparer.Ordinal),
+                .DistinctBy(note => (note.ResourceId, note.Node, note.Text))
+                .OrderBy(note => note.ResourceId, StringComparer.Ordinal)
+                .ThenBy(note => note.Node, StringComparer.Ordinal),
         ];
     }
 
     /// <summary>Appends the agent messages for a resource to a <c>ha why</c> reply, as additional causes.</summary>
-    public static WhyReply With(WhyReply reply, Cib cib, string id, string? on)
+    public static WhyReply AppendTo(WhyReply reply, Cib cib, string id, string? on)
     {
-        var words = Of(cib).Where(one => one.ResourceId == InstanceId.ResourceOf(id) && (on is null || one.Node == on))
+        var notes = Of(cib).Where(one => one.ResourceId == InstanceId.ResourceOf(id) && (on is null || one.Node == on))
             .ToList();
-        return words.Count == 0 ? reply : reply with
+        return notes.Count == 0 ? reply : reply with
         {
-            Answer = $"{reply.Answer} Its agent says: {string.Join("; ", words.Select(one => $"on {one.Node}: {one.Text}"))}.",
-            Causes = [.. reply.Causes, .. words.Select(one => new CauseReply("degraded", one.Node, one.Text, ""))],
+            Answer = $"{reply.Answer} Its agent says: {string.Join("; ", notes.Select(one => $"on {one.Node}: {one.Text}"))}.",
+            Causes = [.. reply.Causes, .. notes.Select(one => new CauseReply("degraded", one.Node, one.Text, ""))],
         };
     }
 

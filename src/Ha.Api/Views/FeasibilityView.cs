@@ -31,7 +31,7 @@ internal static class FeasibilityView
             .Select(resource => plan.Resources.FirstOrDefault(found => found.Id == resource.Id))
             .OfType<ResourcePlan>()
             .FirstOrDefault();
-        if (member is null || (node is null ? member.AssignedTo is not null : Arrives(after, id, member, node)))
+        if (member is null || (node is null ? member.AssignedTo is not null : IsPlacedOn(after, id, member, node)))
         {
             return null;
         }
@@ -49,7 +49,7 @@ internal static class FeasibilityView
 
     // True if the plan places the resource on the node. For a promotable clone, a move applies to the promoted role, so
     // the instance on that node must be promoted.
-    private static bool Arrives(Cib cib, string id, ResourcePlan member, string node) =>
+    private static bool IsPlacedOn(Cib cib, string id, ResourcePlan member, string node) =>
         cib.Configuration.Resources.Any(resource => resource.Id == id && resource is Clone { IsPromotable: true })
             ? member.Instances.Any(instance => instance.AssignedTo == node && instance.NextRole == "Promoted")
             : member.Targets.Contains(node);

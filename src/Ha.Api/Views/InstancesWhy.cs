@@ -41,9 +41,9 @@ internal static class InstancesWhy
     {
         var here = on is null ? parts
             : [.. parts.Where(part => part.AssignedTo == on || part.ActiveOn.Contains(on))];
-        var telling = (here.Count > 0 ? here : parts).FirstOrDefault(part => part.Code.Length > 0 && part.IsWanted)
+        var explained = (here.Count > 0 ? here : parts).FirstOrDefault(part => part.Code.Length > 0 && part.IsWanted)
             ?? (here.Count > 0 ? here : parts)[0];
-        var reply = WhyView.OfResource(view, telling, on, events);
+        var reply = WhyView.OfResource(view, explained, on, events);
         var running = parts.Count(part => !part.ActiveOn.IsEmpty);
         var where = parts.SelectMany(part => part.ActiveOn).Distinct(StringComparer.Ordinal)
             .Order(StringComparer.Ordinal).ToList();
@@ -56,7 +56,7 @@ internal static class InstancesWhy
             Causes =
             [
                 .. reply.Causes,
-                .. parts.Where(part => part != telling && part.Code.Length > 0).Select(part => new CauseReply(
+                .. parts.Where(part => part != explained && part.Code.Length > 0).Select(part => new CauseReply(
                     part.Code, "", $"{part.Id}: {part.Text}", SourceText.Of(part.Origin))),
             ],
             Steps = [.. parts.SelectMany(part => part.Steps.Select(step => StepView.Of(step, part.Id)))],

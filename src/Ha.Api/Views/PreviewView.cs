@@ -53,12 +53,12 @@ internal static class PreviewView
                 Revision = applied.Cib.Revision,
             },
             applied.Refusal,
-            WithGroups(touched, change, cib));
+            WithoutNamedParent(touched, change, cib));
     }
 
     // Removes from the list the group or clone that contains the resource named in the change. A command that names a
     // member is allowed to disrupt its parent.
-    private static IReadOnlyList<string> WithGroups(List<string> touched, CibChange change, Cib cib)
+    private static IReadOnlyList<string> WithoutNamedParent(List<string> touched, CibChange change, Cib cib)
     {
         var named = change switch
         {

@@ -34,7 +34,7 @@ internal static class SimulationView
                     resource.Code, resource.Text, SourceText.Of(resource.Origin))),
             ],
             AttentionAfter = result.ReportAfter is { } last
-                ? [.. AttentionOf(last).Concat(LackingOf(last)).Except(AttentionOf(report).Concat(LackingOf(report)))]
+                ? [.. AttentionOf(last).Concat(ProblemsOf(last)).Except(AttentionOf(report).Concat(ProblemsOf(report)))]
                 : [],
             After = result.ReportAfter is { } later ? [.. PlacesOf(later)] : [],
             Summary = result.Summary,
@@ -119,7 +119,7 @@ internal static class SimulationView
             };
             var shown = first.Number == number || first.Number == 0 ? "" : $"{first.Number}";
             number = first.Number;
-            var because = first.Task is OperationName.Monitor && first.Number > 0 ? "" : StepView.Because(first);
+            var because = first.Task is OperationName.Monitor && first.Number > 0 ? "" : StepView.ReasonText(first);
             var moved = first.Task == OperationName.Start && was[first.Resource].Any() && !was[first.Resource].Contains(
                 first.Node)
                     ? $"was on {string.Join(" and ", was[first.Resource])}"
@@ -161,16 +161,16 @@ internal static class SimulationView
             .GroupBy(resource => InstanceId.ResourceOf(resource.Id), StringComparer.Ordinal)
             .Any(alike => alike.All(resource => resource.ActiveOn.IsEmpty));
         return isDown ? "DOWN"
-            : AttentionOf(report).Any() || report.Resources.Any(IsLacking) ? "DEGRADED"
+            : AttentionOf(report).Any() || report.Resources.Any(HasProblem) ? "DEGRADED"
             : "HEALTHY";
     }
 
-    private static IEnumerable<string> LackingOf(PolicyReport report) => report.Resources
-        .Where(IsLacking)
+    private static IEnumerable<string> ProblemsOf(PolicyReport report) => report.Resources
+        .Where(HasProblem)
         .Select(resource => StepView.WithSource(
             $"{resource.Id}: {resource.Code}: {resource.Text}", SourceText.Of(resource.Origin)));
 
-    private static bool IsLacking(ResourcePlan resource) => resource.IsWanted && resource.Code.Length > 0;
+    private static bool HasProblem(ResourcePlan resource) => resource.IsWanted && resource.Code.Length > 0;
 
     private static IEnumerable<string> AttentionOf(PolicyReport report)
     {

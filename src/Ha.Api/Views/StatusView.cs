@@ -50,7 +50,7 @@ internal static class StatusView
     };
 
     /// <summary>Filters a status to the named nodes and resources. An empty list keeps everything.</summary>
-    public static StatusReply Only(StatusReply status, IReadOnlyList<string> names) => names.Count == 0
+    public static StatusReply Filter(StatusReply status, IReadOnlyList<string> names) => names.Count == 0
         ? status
         : status with
         {
@@ -84,7 +84,7 @@ internal static class StatusView
             .Concat(status.Resources.SelectMany(WithMembers).Select(resource => resource.Id))
             .ToList();
         return names.FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal)) is { } unknown
-            ? NameLookup.Missing("resource or node", unknown, known)
+            ? NameLookup.NotFoundMessage("resource or node", unknown, known)
             : null;
     }
 
@@ -122,7 +122,7 @@ internal static class StatusView
             || (node.IsMaintenance && !isPaused)))
         {
             yield return new AttentionReply(
-                $"{node.Name} is {(node.IsMaintenance ? "in maintenance" : NodeState(node))}{Because(node)}", Help(node));
+                $"{node.Name} is {(node.IsMaintenance ? "in maintenance" : NodeState(node))}{ReasonSuffix(node)}", SuggestedCommand(node));
         }
 
         foreach (var name in plan.Nodes.Where(node => node is { IsOnline: true, IsUnclean: false })
@@ -152,10 +152,10 @@ internal static class StatusView
             yield return new AttentionReply($"{resource.Id}: {resource.Text}", $"ha why {resource.Id}");
         }
 
-        foreach (var words in AgentNotes.Of(cib))
+        foreach (var note in AgentNotes.Of(cib))
         {
             yield return new AttentionReply(
-                $"{words.ResourceId} on {words.Node}: {words.Text}", $"ha why {words.ResourceId}");
+                $"{note.ResourceId} on {note.Node}: {note.Text}", $"ha why {note.ResourceId}");
         }
     }
 
@@ -165,12 +165,12 @@ internal static class StatusView
         && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
         && !FencingDevices.Attempts(cib.Configuration, node).Any(devices => !devices.Any(FencingDevices.IsWatchdog));
 
-    private static string Because(NodePlan node) =>
+    private static string ReasonSuffix(NodePlan node) =>
         node.Reason.Length == 0 || node.IsMaintenance || node.IsStandby || node.Reason == $"it is {NodeState(node)}"
             ? ""
             : $": {node.Reason}";
 
-    private static string Help(NodePlan node) =>
+    private static string SuggestedCommand(NodePlan node) =>
         node.IsStandby ? $"ha node undrain {node.Name}"
         : node.IsMaintenance ? $"ha node maintenance {node.Name} --off"
         : node.IsUnclean ? $"ha why {node.Name}"
@@ -195,7 +195,7 @@ internal static class StatusView
         ]
         :
         [
-            .. plan.Nodes.Select(node => WithBuild(NodeOf(node, plan, coordinator), view)).Select(node =>
+            .. plan.Nodes.Select(node => WithVersion(NodeOf(node, plan, coordinator), view)).Select(node =>
                 view.IsActive || view.LinkMembers.Contains(node.Name)
                     ? node
                     : node with { State = "unseen", Note = "the engine does not see it" }),
@@ -203,7 +203,7 @@ internal static class StatusView
 
     // Adds the node's ha version. The version also appears in the note column while the nodes run different versions,
     // as during a rolling upgrade.
-    private static NodeReply WithBuild(NodeReply node, ReplicaView view)
+    private static NodeReply WithVersion(NodeReply node, ReplicaView view)
     {
         var build = NodeBuild.Of(view.Cib.Status.Find(node.Name));
         var isOther = build.Length > 0 && view.Cib.Status.Nodes.Select(NodeBuild.Of)

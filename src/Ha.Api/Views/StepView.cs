@@ -47,7 +47,7 @@ internal static class StepView
 
     /// <summary>Describes an action's cause and dependencies, with their source locations. Empty if there is nothing
     /// notable.</summary>
-    public static string Because(StepReply step)
+    public static string ReasonText(StepReply step)
     {
         var parts = new List<string>();
         if (step is { Number: > 0, Code.Length: > 0 })

@@ -32,17 +32,17 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             resource switch
             {
                 { ActiveOn.IsEmpty: false, AssignedTo: { } node } when resource.ActiveOn.Contains(node) =>
-                    $"{Where(resource)}, as wanted.",
-                { AssignedTo: { } node } => $"{Where(resource)}, and goes to {node}.",
-                _ => $"{Where(resource)}.",
+                    $"{PlacementText(resource)}, as wanted.",
+                { AssignedTo: { } node } => $"{PlacementText(resource)}, and goes to {node}.",
+                _ => $"{PlacementText(resource)}.",
             },
             null);
     }
 
     /// <summary>Explains why a resource does or does not run on one node.</summary>
-    public static WhyAnswer On(ReplicaView view, ResourcePlan resource, string node)
+    public static WhyAnswer OfNode(ReplicaView view, ResourcePlan resource, string node)
     {
-        if (!view.IsActive || resource.ActiveOn.Contains(node) || IsAboutAll(resource.Code))
+        if (!view.IsActive || resource.ActiveOn.Contains(node) || AppliesToAllNodes(resource.Code))
         {
             return Of(view, resource);
         }
@@ -53,22 +53,22 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             .Where(reason => reason.Node == node && reason.Score.IsBan)
             .OrderBy(reason => IsAboutNode(reason.Code) ? 0 : reason.Code == resource.Code ? 1 : 2)
             .FirstOrDefault();
-        var cause = own is not null ? CauseOf(own, Words(own))
+        var cause = own is not null ? CauseOf(own, TextOf(own))
             : resource.AssignedTo is null || resource.AssignedTo == node ? Of(view, resource).Main
-            : Compared(resource, resource.AssignedTo, node);
+            : CompareNodes(resource, resource.AssignedTo, node);
         return cause is null
-            ? new WhyAnswer($"{Where(resource)}; it goes to {node}.", null)
+            ? new WhyAnswer($"{PlacementText(resource)}; it goes to {node}.", null)
             : With(resource, $"; not on {node}", cause);
     }
 
-    private static bool IsAboutAll(string code) => code is Cause.TargetStopped or Cause.StopAll or Cause.Removed
+    private static bool AppliesToAllNodes(string code) => code is Cause.TargetStopped or Cause.StopAll or Cause.Removed
         or Cause.Unmanaged or Cause.MaintenanceCluster or Cause.MaintenanceResource;
 
     private static bool IsAboutNode(string code) => code is Cause.NodeDrained or Cause.NodeOffline or Cause.NodeUnclean
         or Cause.NodePending or Cause.NodeShuttingDown or Cause.MaintenanceNode or Cause.OnFailStandby;
 
     // Explains why the chosen node won: the largest score component, or the tie-break if the scores are equal.
-    private static CauseReply Compared(ResourcePlan resource, string chosen, string node)
+    private static CauseReply CompareNodes(ResourcePlan resource, string chosen, string node)
     {
         var part = resource.Reasons
             .Where(reason => (reason.Node == chosen && reason.Score > Score.Zero)
@@ -80,7 +80,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             ? new CauseReply(
                 Cause.TieBroken, node, $"{scores}: equal scores, so fewer resources, then where it is, then the name decide",
                 "")
-            : CauseOf(part, $"{Words(part)} gives {part.Node} {Signed(part.Score)}; {scores}");
+            : CauseOf(part, $"{TextOf(part)} gives {part.Node} {Signed(part.Score)}; {scores}");
     }
 
     // Without an active epoch the cluster's current state is unknown, so explain what this node does.
@@ -114,7 +114,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
     private static WhyAnswer With(ResourcePlan resource, string more, CauseReply cause)
     {
         var text = StepView.WithSource($"{cause.Code}: {cause.Text}", cause.Source);
-        return new WhyAnswer($"{Where(resource)}{more}: {text}{(text.EndsWith('?') ? "" : ".")}", cause);
+        return new WhyAnswer($"{PlacementText(resource)}{more}: {text}{(text.EndsWith('?') ? "" : ".")}", cause);
     }
 
     // Expands the scheduler's reason text with details from the CIB.
@@ -131,7 +131,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
 
         if (resource.Code == Cause.Running)
         {
-            return resource.Text + Running(view, resource);
+            return resource.Text + DescribePending(view, resource);
         }
 
         return resource.Code switch
@@ -168,7 +168,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
 
     // Describes the resource's pending operation: when it started and why the previous attempt failed. An operation
     // that keeps failing is pending nearly all the time, so its error would otherwise not be shown.
-    private static string Running(ReplicaView view, ResourcePlan resource)
+    private static string DescribePending(ReplicaView view, ResourcePlan resource)
     {
         var history = view.Cib.Status.Nodes
             .Where(node => resource.Text.EndsWith($" on {node.Name}", StringComparison.Ordinal))
@@ -187,10 +187,10 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             + (failure is null ? "" : $"; the last one failed: {failure.ExitReason}");
     }
 
-    private static string Words(Reason reason) =>
+    private static string TextOf(Reason reason) =>
         reason.Code == Cause.Location ? $"constraint {reason.Text}" : reason.Text;
 
-    private static string Where(ResourcePlan resource) => resource.ActiveOn.IsEmpty
+    private static string PlacementText(ResourcePlan resource) => resource.ActiveOn.IsEmpty
         ? $"{resource.Id} is stopped"
         : $"{resource.Id} is started on {string.Join(" and ", resource.ActiveOn)}";
 

@@ -15,14 +15,14 @@ internal static class WhyNext
     {
         if (view.Epoch is EpochState.Inactive { IsQuorate: false })
         {
-            return OfLost(view);
+            return OfNoQuorum(view);
         }
 
         return resource.Code switch
         {
             Cause.None => resource.ActiveOn.IsEmpty ? [] : [$"ha move {resource.Id} --to NODE     moves it once"],
             Cause.TargetStopped => [$"ha start {resource.Id}"],
-            Cause.StopAll => Change(resource),
+            Cause.StopAll => EditConfiguration(resource),
             Cause.StartFailed or Cause.ThresholdReached or Cause.OperationTimeout or Cause.BinaryMissing
                 or Cause.AgentMissing or Cause.HostUnfit or Cause.BadConfiguration or Cause.NotPermitted
                 or Cause.ActionMissing or Cause.StopFailedBlocked or Cause.OnFailBlock or Cause.OnFailStop
@@ -32,10 +32,11 @@ internal static class WhyNext
             Cause.MaintenanceNode => resource.ActiveOn.Select(node => $"ha node maintenance {node} --off"),
             Cause.NodeDrained => Drained(view, resource),
             Cause.WaitsForFencing or Cause.NodeUnclean => Unclean(view),
-            Cause.AntiColocation => [.. Other(view, resource), .. Drained(view, resource)],
-            Cause.ColocationWith or Cause.PartnerCannotStart or Cause.GroupPredecessor => Other(view, resource),
+            Cause.AntiColocation => [.. ExplainPartner(view, resource), .. Drained(view, resource)],
+            Cause.ColocationWith or Cause.PartnerCannotStart or Cause.GroupPredecessor => ExplainPartner(
+                view, resource),
             Cause.Location or Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
-                Change(resource),
+                EditConfiguration(resource),
             Cause.NoFencingDevice => ["ha apply     after a device for each node is in the cluster file"],
             _ => [],
         };
@@ -43,7 +44,7 @@ internal static class WhyNext
 
     // This node has no quorum. Suggest confirm-off for each unreachable node, with a warning that the node must really
     // be powered off.
-    private static IEnumerable<string> OfLost(ReplicaView view) => view.Cib.Configuration.Nodes
+    private static IEnumerable<string> OfNoQuorum(ReplicaView view) => view.Cib.Configuration.Nodes
         .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name))
         .Select(node => $"ha node confirm-off {node.Name}     only if it is switched off and stays so");
 
@@ -57,15 +58,15 @@ internal static class WhyNext
     private static IEnumerable<string> Drained(ReplicaView view, ResourcePlan resource) =>
         OnlyDrained(view, resource).Select(node => $"ha node undrain {node}");
 
-    private static IEnumerable<string> Other(ReplicaView view, ResourcePlan resource) =>
-        Partner(view, resource) is { } partner ? [$"ha why {partner}"] : Change(resource);
+    private static IEnumerable<string> ExplainPartner(ReplicaView view, ResourcePlan resource) =>
+        Partner(view, resource) is { } partner ? [$"ha why {partner}"] : EditConfiguration(resource);
 
     private static IEnumerable<string> Unclean(ReplicaView view) => view.Cib.Status.Fencing
         .GroupBy(record => record.Target, StringComparer.Ordinal)
         .Where(records => records.Last().State == FencingState.Failed)
         .Select(records => $"ha node confirm-off {records.Key}     only after it was switched off by hand");
 
-    private static IEnumerable<string> Change(ResourcePlan resource) =>
+    private static IEnumerable<string> EditConfiguration(ResourcePlan resource) =>
         SourceText.Of(resource.Origin) is { Length: > 0 } place ? [$"ha apply     after a change of {place}"] : [];
 
     // Returns the other resource of the responsible constraint, or the preceding group member.

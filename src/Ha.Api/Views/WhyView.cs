@@ -52,7 +52,7 @@ internal static class WhyView
         NextRuleChange.Next(cib, InstanceId.ResourceOf(why.Resource), now) is { } turn
             ? why with
             {
-                NextRule = new RuleTurnReply(
+                NextRule = new RuleChangeReply(
                     ReplyTime.Of(DateTimeOffset.FromUnixTimeSeconds(turn.At)), turn.Id, turn.Holds,
                     SourceText.Of(turn.Origin)),
             }
@@ -104,8 +104,8 @@ internal static class WhyView
 
         // Explain the first member that has a problem. If none has, explain the first member, because the others are
         // colocated with it.
-        var telling = members.FirstOrDefault(member => member.Code.Length > 0) ?? members[0];
-        var reply = OfResource(view, telling, on, events);
+        var explained = members.FirstOrDefault(member => member.Code.Length > 0) ?? members[0];
+        var reply = OfResource(view, explained, on, events);
         return reply with { Resource = collective.Id, Answer = $"{collective.Id}: {reply.Answer}" };
     }
 
@@ -118,7 +118,7 @@ internal static class WhyView
             .Where(reason => on is null || reason.Node == on || reason.Node.Length == 0)
             .Where(reason => resource.Code != Cause.MaintenanceCluster || reason.Code != Cause.MaintenanceNode)
             .ToList();
-        var answer = on is null ? WhyAnswer.Of(view, resource) : WhyAnswer.On(view, resource, on);
+        var answer = on is null ? WhyAnswer.Of(view, resource) : WhyAnswer.OfNode(view, resource, on);
         var causes = new List<CauseReply>();
         if (answer.Main is { } cause)
         {

@@ -62,7 +62,8 @@ public static class CibChanges
 
     /// <summary>Returns true if a <see cref="CibChange.TakeRole"/> change, a virtual router's promotion of itself,
     /// changed the resource's history on the given node.</summary>
-    public static bool Concerns(Cib cib, string node, CibChange.TakeRole take) => RoleApply.Concerns(cib, node, take);
+    public static bool AffectsHistory(Cib cib, string node, CibChange.TakeRole take) =>
+        RoleApply.AffectsHistory(cib, node, take);
 
     internal static ApplyResult Refuse(Cib cib, string why) => new(cib, why);
 

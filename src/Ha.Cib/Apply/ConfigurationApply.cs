@@ -19,9 +19,9 @@ internal static class ConfigurationApply
                 cib with
                 {
                     Revision = cib.Revision + 1,
-                    Configuration = WithLive(cib.Configuration, set.Configuration),
+                    Configuration = WithOverrides(cib.Configuration, set.Configuration),
                     SourceText = set.SourceText,
-                    Status = WithFormer(WithoutMoves(cib.Status, set.Configuration), cib.Configuration,
+                    Status = WithFormerDefinitions(WithoutMoves(cib.Status, set.Configuration), cib.Configuration,
                         set.Configuration),
                 },
                 "");
@@ -144,7 +144,7 @@ internal static class ConfigurationApply
 
     // Carries runtime overrides (pause, stop, drain) over to the new configuration. They stay until a command removes
     // them.
-    private static Configuration WithLive(Configuration before, Configuration after)
+    private static Configuration WithOverrides(Configuration before, Configuration after)
     {
         var resources = before.Resources.SelectMany(ResourceTree.Of)
             .ToDictionary(item => item.Id, StringComparer.Ordinal);
@@ -185,7 +185,7 @@ internal static class ConfigurationApply
 
     /// <summary>Records the old definitions of removed or changed primitives that still have history, so that they can
     /// be stopped with their old parameters.</summary>
-    private static Status WithFormer(Status status, Configuration before, Configuration after)
+    private static Status WithFormerDefinitions(Status status, Configuration before, Configuration after)
     {
         var known = status.Nodes.SelectMany(node => node.History).Select(history =>
             OperationApply.BaseId(history.ResourceId))

@@ -43,19 +43,20 @@ internal static class MembershipApply
             return CibChanges.Refuse(cib, $"{report.Node} is no member of the epoch");
         }
 
-        var isSameProgram = state.Incarnation == report.Incarnation;
+        var isSameIncarnation = state.Incarnation == report.Incarnation;
         var next = state with
         {
             Incarnation = report.Incarnation,
             IsProcessUp = true,
-            ProcessSince = state.IsProcessUp == true && isSameProgram ? state.ProcessSince : report.At,
+            ProcessSince = state.IsProcessUp == true && isSameIncarnation ? state.ProcessSince : report.At,
             Join = Member,
             Expected = Member,
-            Attributes = isSameProgram ? state.Attributes : [],
-            History = isSameProgram ? WithoutAbandoned(state.History, report) : OnlyLater(state.History, report),
+            Attributes = isSameIncarnation ? state.Attributes : [],
+            History = isSameIncarnation ? WithoutAbandoned(state.History, report) : OnlyLaterIntents(
+                state.History, report),
         };
         var status = cib.Status.With(next);
-        return CibChanges.Done(cib, isSameProgram ? status : WithoutFencing(status, report));
+        return CibChanges.Done(cib, isSameIncarnation ? status : WithoutFencing(status, report));
     }
 
     // Cancels pending fencing of a node that has rejoined with a new incarnation. Its resources are probed again, so
@@ -132,7 +133,7 @@ internal static class MembershipApply
 
     // Discards the operation history of a node that has joined with a new incarnation. Intents that were committed
     // after the node prepared its ReportNode change are kept, because the node will still run them.
-    private static ValueList<ResourceHistory> OnlyLater(
+    private static ValueList<ResourceHistory> OnlyLaterIntents(
         ValueList<ResourceHistory> history, CibChange.ReportNode report) =>
         history
             .Select(resource => resource with

@@ -29,7 +29,7 @@ internal static class OperationApply
                 return CibChanges.Refuse(cib, $"{operation.Entry.TransitionKey} was intended already");
             }
 
-            if (operation.Entry.Interval == TimeSpan.Zero && Busy(state, operation.ResourceId) is { } busy)
+            if (operation.Entry.Interval == TimeSpan.Zero && PendingOperation(state, operation.ResourceId) is { } busy)
             {
                 return CibChanges.Refuse(
                     cib, $"{busy.Operation} of {operation.ResourceId} is under way on {operation.Node} already");
@@ -220,7 +220,7 @@ internal static class OperationApply
     private static int NextCallId(NodeState state) =>
         1 + state.History.SelectMany(history => history.Entries).Select(entry => entry.CallId).DefaultIfEmpty(0).Max();
 
-    private static HistoryEntry? Busy(NodeState state, string resourceId) =>
+    private static HistoryEntry? PendingOperation(NodeState state, string resourceId) =>
         Find(state, resourceId)?.Entries.FirstOrDefault(entry =>
             entry.Status == OperationStatus.Pending && entry.Interval == TimeSpan.Zero);
 

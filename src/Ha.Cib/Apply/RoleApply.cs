@@ -32,13 +32,13 @@ internal static class RoleApply
             return CibChanges.Refuse(cib, $"{busy.Operation} of {take.ResourceId} is under way on {take.Node} already");
         }
 
-        var status = cib.Status.With(Become(state, history, last, "promote", take));
+        var status = cib.Status.With(WithRoleChange(state, history, last, "promote", take));
         foreach (var other in cib.Status.Nodes.Where(other => other.Name != take.Node))
         {
             if (other.History.FirstOrDefault(item => item.ResourceId == take.ResourceId) is { } theirs
                 && Last(theirs) is { } was && IsPromoted(was))
             {
-                status = status.With(Become(other, theirs, was, "demote", take));
+                status = status.With(WithRoleChange(other, theirs, was, "demote", take));
             }
         }
 
@@ -47,7 +47,7 @@ internal static class RoleApply
 
     /// <summary>Returns true if the <see cref="CibChange.TakeRole"/> change promoted or demoted the resource in the
     /// history of the given node.</summary>
-    public static bool Concerns(Cib cib, string node, CibChange.TakeRole take) =>
+    public static bool AffectsHistory(Cib cib, string node, CibChange.TakeRole take) =>
         cib.Status.Find(node)?.History.FirstOrDefault(item => item.ResourceId == take.ResourceId)?.Entries
             .Any(entry => entry.TransitionKey == Taken + take.Id) ?? false;
 
@@ -60,7 +60,7 @@ internal static class RoleApply
             && !OperationApply.IsFailureRecord(entry))
         .MaxBy(entry => entry.CallId);
 
-    private static NodeState Become(
+    private static NodeState WithRoleChange(
         NodeState state, ResourceHistory history, HistoryEntry last, string operation, CibChange.TakeRole take)
     {
         var entry = last with

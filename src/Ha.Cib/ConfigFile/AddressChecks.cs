@@ -24,7 +24,7 @@ public static class AddressChecks
     /// address.</summary>
     /// <param name="agent">The agent whose resources are checked.</param>
     /// <param name="parameter">The agent's parameter that holds a comma-separated list of addresses.</param>
-    public static ConfigurationCheck Of(AgentName agent, string parameter)
+    public static ConfigurationCheck ForAgent(AgentName agent, string parameter)
     {
         var parameters = new Dictionary<string, string>(StringComparer.Ordinal) { [agent.ToString()] = parameter };
         return (configuration, diagnostics) => Check(configuration, parameters, diagnostics);

@@ -28,7 +28,7 @@ internal static class AlertReader
             Events = body.Texts("events"),
             Timeout = body.Duration("timeout") ?? TimeSpan.FromSeconds(30),
             Attributes = body.Texts("attributes"),
-            TimestampFormat = body.Text("timestamp-format") ?? Alert.UsualTimestamp,
+            TimestampFormat = body.Text("timestamp-format") ?? Alert.DefaultTimestampFormat,
             RetryFor = body.Duration("retry-for") ?? TimeSpan.FromHours(1),
             Parameters = (parameters?.Fields.Select(field => field.Name) ?? [])
                 .Select(name => (Name: name, Value: parameters!.Text(name))).Where(pair => pair.Value is not null)
@@ -56,7 +56,7 @@ internal static class AlertReader
             CheckBuiltIn(body, parameters, alert);
         }
 
-        body.RejectOthers(SchemaCatalog.Alert);
+        body.RejectUnknownKeys(SchemaCatalog.Alert);
         return alert;
     }
 
@@ -86,7 +86,7 @@ internal static class AlertReader
             return;
         }
 
-        parameters?.RejectOthers(known.Parameters);
+        parameters?.RejectUnknownKeys(known.Parameters);
         if (known.Recipients is { } recipients && alert.Recipients.IsEmpty)
         {
             body.Diagnostics.Error("HA2003", body.Place, $"{body.Path} has no recipients", $"write {recipients}");

@@ -89,7 +89,7 @@ public static class ClusterFileReader
         var cluster = scope.Object("cluster");
         var name = cluster?.Text("name") ?? "";
         var properties = cluster?.Sets("properties", "cluster-options", PropertyCatalog.Cluster) ?? [];
-        cluster?.RejectOthers(SchemaCatalog.Cluster);
+        cluster?.RejectUnknownKeys(SchemaCatalog.Cluster);
         if (name.Length > 0)
         {
             NameChecks.Check(name, cluster!.PlaceOf("name"), context.Diagnostics);
@@ -123,7 +123,7 @@ public static class ClusterFileReader
             Tags = TagsOf(scope).ToValueList(),
             Alerts = scope.Objects("alerts").Select(item => AlertReader.Read(item.Id, item.Body)).ToValueList(),
         };
-        RejectOthers(scope);
+        RejectUnknownKeys(scope);
         return configuration;
     }
 
@@ -140,7 +140,7 @@ public static class ClusterFileReader
         }
     }
 
-    private static void RejectOthers(FileScope scope)
+    private static void RejectUnknownKeys(FileScope scope)
     {
         string[] names = [.. SchemaCatalog.Root.Keys.Select(key => key.Name)];
         foreach (var item in scope.Fields.Where(item =>
@@ -166,7 +166,7 @@ public static class ClusterFileReader
             Utilization = body.Sets("utilization", $"nodes-{name}-utilization", null),
             Origin = body.At,
         };
-        body.RejectOthers(SchemaCatalog.Node);
+        body.RejectUnknownKeys(SchemaCatalog.Node);
         return node;
     }
 

@@ -120,28 +120,28 @@ internal static class ConfigurationChecks
     }
 
     private static List<OrderConstraint>? FindCycle(
-        string at, ILookup<string, OrderConstraint> orders, List<OrderConstraint> way, HashSet<string> done)
+        string at, ILookup<string, OrderConstraint> orders, List<OrderConstraint> path, HashSet<string> done)
     {
-        var begin = way.FindIndex(order => order.First == at);
+        var begin = path.FindIndex(order => order.First == at);
         if (begin >= 0)
         {
-            return way[begin..];
+            return path[begin..];
         }
 
-        if (!done.Add(at) || way.Count >= MaxChain)
+        if (!done.Add(at) || path.Count >= MaxChain)
         {
             return null;
         }
 
         foreach (var order in orders[at])
         {
-            way.Add(order);
-            if (FindCycle(order.Then!, orders, way, done) is { } found)
+            path.Add(order);
+            if (FindCycle(order.Then!, orders, path, done) is { } found)
             {
                 return found;
             }
 
-            way.RemoveAt(way.Count - 1);
+            path.RemoveAt(path.Count - 1);
         }
 
         return null;

@@ -45,7 +45,7 @@ public static class ConfigurationTree
                 .Names("attributes", alert.Attributes)
                 .Text("timeout", HoconUnits.Show(alert.Timeout))
                 .Text("retry-for", alert.RetryFor == TimeSpan.FromHours(1) ? null : HoconUnits.Show(alert.RetryFor))
-                .Text("timestamp-format", alert.TimestampFormat == Alert.UsualTimestamp ? null : alert.TimestampFormat)
+                .Text("timestamp-format", alert.TimestampFormat == Alert.DefaultTimestampFormat ? null : alert.TimestampFormat)
                 .Object("params", alert.Parameters.Aggregate(
                     new TreeFields(), (fields, pair) => fields.Text(pair.Key, pair.Value))))
             .Object("tags", TagsOf(configuration.Tags))
@@ -161,11 +161,11 @@ internal sealed class TreeFields
     /// <summary>Adds attribute sets to the object. The default set (no rule, no score) goes under the key NAME, and all
     /// others under NAME-sets. Sets that hold runtime overrides made by commands such as <c>ha stop</c> are
     /// omitted.</summary>
-    public TreeFields Sets(string name, string plainId, ValueList<AttributeSet> sets)
+    public TreeFields Sets(string name, string defaultSetId, ValueList<AttributeSet> sets)
     {
         var written = sets.Where(set => !set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).ToList();
         var plain = written.Find(
-            set => set.Rule is null && set.Score == Score.Zero && (set.Id == plainId || set.Id.Length == 0));
+            set => set.Rule is null && set.Score == Score.Zero && (set.Id == defaultSetId || set.Id.Length == 0));
         if (plain is not null)
         {
             Object(name, ValuesOf(plain));

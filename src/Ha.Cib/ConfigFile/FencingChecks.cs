@@ -40,7 +40,7 @@ internal static class FencingChecks
         foreach (var sets in configuration.Resources.SelectMany(ResourceTree.Of).Select(resource => resource.Meta)
             .Append(configuration.ResourceDefaults))
         {
-            if (sets.Written("requires") is { Value: "unfencing" } requires)
+            if (sets.FindFirst("requires") is { Value: "unfencing" } requires)
             {
                 Warn(
                     "HA2139", requires.Origin, "requires = unfencing is taken as requires = fencing: nothing is unfenced here",
@@ -53,7 +53,7 @@ internal static class FencingChecks
     /// it.</summary>
     public static bool NeedsUnfencing(Primitive device) => device.IsFencingDevice
         && (s_unfencing.Contains(device.Agent?.Type)
-            || (device.Parameters.Written("provides") ?? device.Meta.Written("provides")) is { Value: "unfencing" });
+            || (device.Parameters.FindFirst("provides") ?? device.Meta.FindFirst("provides")) is { Value: "unfencing" });
 
     /// <summary>Returns the error message for a fence device that needs unfencing. HaCluster does not support
     /// unfencing.</summary>
@@ -76,7 +76,7 @@ internal static class FencingChecks
     {
         foreach (var action in (string[])["off", "reboot"])
         {
-            if (device.Parameters.Written($"pcmk_{action}_action") is { Value: { } done } pair && !s_powerActions.Contains(done))
+            if (device.Parameters.FindFirst($"pcmk_{action}_action") is { Value: { } done } pair && !s_powerActions.Contains(done))
             {
                 Warn(
                     "HA2135", pair.Origin, $"'{device.Id}': {pair.Name}={done} switches nothing off, and counts as fencing",
@@ -86,7 +86,7 @@ internal static class FencingChecks
 
         // method=cycle is safe for fence_sbd: the sender of the poison pill waits until the target must have reset
         // itself.
-        if (device.Agent?.Type != "fence_sbd" && device.Parameters.Written("method") is { Value: "cycle" } method)
+        if (device.Agent?.Type != "fence_sbd" && device.Parameters.FindFirst("method") is { Value: "cycle" } method)
         {
             Warn(
                 "HA2130", method.Origin, $"'{device.Id}': method=cycle is reported as done also where the host stays "
@@ -97,7 +97,7 @@ internal static class FencingChecks
     // Warns if two nodes map to the same plug, because fencing one node would also fence the other.
     private static void CheckSharedPlugs(Primitive device, DiagnosticList diagnostics)
     {
-        if (device.Parameters.Written("pcmk_host_map") is not { Value: { } text } map)
+        if (device.Parameters.FindFirst("pcmk_host_map") is not { Value: { } text } map)
         {
             return;
         }
@@ -115,10 +115,10 @@ internal static class FencingChecks
     private static void CheckSharedAddresses(List<Primitive> devices, DiagnosticList diagnostics)
     {
         var alike = devices
-            .Where(device => device.Parameters.Written("pcmk_host_map") is null
-                && device.Parameters.Written("ip") is { Value.Length: > 0 })
+            .Where(device => device.Parameters.FindFirst("pcmk_host_map") is null
+                && device.Parameters.FindFirst("ip") is { Value.Length: > 0 })
             .Select(device => (Device: device, Place: string.Join(' ', ((string[])["ip", "ipport", "port", "plug"])
-                .Select(name => device.Parameters.Written(name)?.Value ?? "-").Prepend(device.Agent?.Type ?? ""))))
+                .Select(name => device.Parameters.FindFirst(name)?.Value ?? "-").Prepend(device.Agent?.Type ?? ""))))
             .GroupBy(one => one.Place, one => one.Device, StringComparer.Ordinal);
         foreach (var (first, others) in alike.Select(group => (group.First(), group.Skip(1))))
         {
@@ -137,12 +137,12 @@ internal static class FencingChecks
     private static bool LacksRealDevice(Configuration configuration, Primitive device)
     {
         var levels = configuration.FencingLevels.Where(level => level.Devices.Contains(device.Id)).ToList();
-        bool Pretends(string id) => configuration.Resources.OfType<Primitive>().Any(one =>
+        bool IsNoOpDevice(string id) => configuration.Resources.OfType<Primitive>().Any(one =>
             one.Id == id && s_noOpAgents.Contains(one.Agent?.Type));
-        return levels.Count == 0 || levels.Any(level => level.Devices.All(Pretends));
+        return levels.Count == 0 || levels.Any(level => level.Devices.All(IsNoOpDevice));
     }
 
-    private static string[] Targets(Primitive device) => (device.Parameters.Written("pcmk_host_list")?.Value ?? "")
+    private static string[] Targets(Primitive device) => (device.Parameters.FindFirst("pcmk_host_list")?.Value ?? "")
         .Split([' ', ',', ';', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
     private static void Warn(string code, Origin at, string text, string fix, DiagnosticList diagnostics) =>

@@ -27,7 +27,7 @@ internal static class FencingReader
             Operations = ResourceReader.OperationsOf(id, body).ToValueList(),
             Origin = body.At,
         };
-        body.RejectOthers(SchemaCatalog.Device);
+        body.RejectUnknownKeys(SchemaCatalog.Device);
         return device;
     }
 

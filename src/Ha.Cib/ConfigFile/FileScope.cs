@@ -155,7 +155,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
     /// <summary>Returns a field that must be one of the given keywords, ignoring case; null if it is missing or
     /// invalid.</summary>
-    public string? Word(string name, params string[] words)
+    public string? Keyword(string name, params string[] words)
     {
         var text = Text(name);
         if (text is null || words.Contains(text, StringComparer.OrdinalIgnoreCase))
@@ -169,17 +169,18 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return null;
     }
 
-    public bool? Boolean(string name) => Checked(name, ValueKind.Boolean) is { } text ? HoconUnits.Boolean(text) : null;
+    public bool? Boolean(string name) =>
+        ValidatedText(name, ValueKind.Boolean) is { } text ? HoconUnits.Boolean(text) : null;
 
     public int? Integer(string name) =>
-        Checked(name, ValueKind.Integer) is { } text
+        ValidatedText(name, ValueKind.Integer) is { } text
             ? int.Parse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture) : null;
 
-    public string? ScoreText(string name) => Checked(name, ValueKind.Score);
+    public string? ScoreText(string name) => ValidatedText(name, ValueKind.Score);
 
     public TimeSpan? Duration(string name)
     {
-        if (Checked(name, ValueKind.Duration) is not { } text)
+        if (ValidatedText(name, ValueKind.Duration) is not { } text)
         {
             return null;
         }
@@ -230,16 +231,16 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
     /// <summary>Reports an error for every field that the schema section does not define. The caller must already have
     /// read all keys of the section.</summary>
-    public void RejectOthers(SchemaSection section)
+    public void RejectUnknownKeys(SchemaSection section)
     {
         string[] names = [.. section.Keys.Select(key => key.Name)];
         _known.Remove("override");
         Must.Hold(_known.SetEquals(names));
-        RejectOthers([.. names, "override"]);
+        RejectUnknownKeys([.. names, "override"]);
     }
 
     /// <summary>Reports an error for every field that is not in <paramref name="names"/>.</summary>
-    public void RejectOthers(IReadOnlyCollection<string> names)
+    public void RejectUnknownKeys(IReadOnlyCollection<string> names)
     {
         foreach (var unknown in body.Fields.Where(item => !names.Contains(item.Name, StringComparer.Ordinal)))
         {
@@ -280,7 +281,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
                 Values = set.Object("values")?.Attributes(setId, catalog)?.Values ?? [],
                 Origin = set.At,
             });
-            set.RejectOthers(SchemaCatalog.AttributeBlock);
+            set.RejectUnknownKeys(SchemaCatalog.AttributeBlock);
         }
 
         return sets.ToValueList();
@@ -378,7 +379,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
     }
 
     // Returns the field's text if it is valid for the given kind; otherwise null.
-    private string? Checked(string name, ValueKind kind) =>
+    private string? ValidatedText(string name, ValueKind kind) =>
         Text(name) is { } text && body.Get(name) is HoconScalar scalar
         && ValueChecks.Check(Join(name), new PropertyDefinition(name, kind, "", ""), scalar, Diagnostics)
             ? text

@@ -26,28 +26,28 @@ internal sealed class ParameterParser(ValueMap<string> parameters)
     public ValueList<string> Items(string name) => Text(name)
         .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).ToValueList();
 
-    /// <summary>Returns an integer in the inclusive range, or <paramref name="otherwise"/> if the parameter is unset or
+    /// <summary>Returns an integer in the inclusive range, or <paramref name="fallback"/> if the parameter is unset or
     /// invalid.</summary>
-    public int Number(string name, int least, int most, int otherwise)
+    public int Number(string name, int min, int max, int fallback)
     {
         var text = Text(name);
         if (text.Length == 0)
         {
-            return otherwise;
+            return fallback;
         }
 
-        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least
-            && number <= most)
+        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= min
+            && number <= max)
         {
             return number;
         }
 
-        AddError(name, "", $"write a number from {least} to {most}");
-        return otherwise;
+        AddError(name, "", $"write a number from {min} to {max}");
+        return fallback;
     }
 
-    /// <summary>Returns a boolean, or <paramref name="otherwise"/> if the parameter is unset or invalid.</summary>
-    public bool Flag(string name, bool otherwise)
+    /// <summary>Returns a boolean, or <paramref name="fallback"/> if the parameter is unset or invalid.</summary>
+    public bool Flag(string name, bool fallback)
     {
         var text = Text(name);
         if (text.Length > 0 && HoconUnits.Boolean(text) is null)
@@ -55,40 +55,40 @@ internal sealed class ParameterParser(ValueMap<string> parameters)
             AddError(name, "", "write true or false");
         }
 
-        return HoconUnits.Boolean(text) ?? otherwise;
+        return HoconUnits.Boolean(text) ?? fallback;
     }
 
-    /// <summary>Returns one of the given keywords, or <paramref name="otherwise"/> if the parameter is unset or
+    /// <summary>Returns one of the given keywords, or <paramref name="fallback"/> if the parameter is unset or
     /// invalid.</summary>
-    public string Word(string name, string otherwise, params string[] words)
+    public string Keyword(string name, string fallback, params string[] words)
     {
         var text = Text(name);
         if (text.Length == 0 || words.Contains(text, StringComparer.Ordinal))
         {
-            return text.Length == 0 ? otherwise : text;
+            return text.Length == 0 ? fallback : text;
         }
 
         AddError(name, "", $"write {string.Join(", ", words[..^1])} or {words[^1]}");
-        return otherwise;
+        return fallback;
     }
 
-    /// <summary>Returns a duration in the inclusive range, or <paramref name="otherwise"/> if the parameter is unset or
+    /// <summary>Returns a duration in the inclusive range, or <paramref name="fallback"/> if the parameter is unset or
     /// invalid. A number without a unit means seconds.</summary>
-    public TimeSpan Duration(string name, TimeSpan otherwise, TimeSpan least, TimeSpan most)
+    public TimeSpan Duration(string name, TimeSpan fallback, TimeSpan min, TimeSpan max)
     {
         var text = Text(name);
         if (text.Length == 0)
         {
-            return otherwise;
+            return fallback;
         }
 
-        if (HoconUnits.TryDuration(text, "s", out var length).Length == 0 && length >= least && length <= most)
+        if (HoconUnits.TryDuration(text, "s", out var length).Length == 0 && length >= min && length <= max)
         {
             return length;
         }
 
-        AddError(name, "", $"write a length from {HoconUnits.Show(least)} to {HoconUnits.Show(most)}");
-        return otherwise;
+        AddError(name, "", $"write a length from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
+        return fallback;
     }
 
     /// <summary>Records an error, unless the parameter already has one.</summary>
@@ -97,10 +97,10 @@ internal sealed class ParameterParser(ValueMap<string> parameters)
     /// <param name="fix">The suggested fix.</param>
     public void AddError(string name, string text, string fix)
     {
-        if (!Errors.Exists(mistake => mistake.Name == name))
+        if (!Errors.Exists(error => error.Name == name))
         {
-            var says = SecretChecks.IsSecret(name) || Text(name).Length == 0 ? name : $"{name} is '{Text(name)}'";
-            Errors.Add(new ParameterError(name, text.Length == 0 ? says : $"{says}: {text}", fix));
+            var subject = SecretChecks.IsSecret(name) || Text(name).Length == 0 ? name : $"{name} is '{Text(name)}'";
+            Errors.Add(new ParameterError(name, text.Length == 0 ? subject : $"{subject}: {text}", fix));
         }
     }
 }

@@ -55,7 +55,7 @@ public static class ReferenceText
     public static string Agent(AgentMetadata agent)
     {
         var text = new StringBuilder();
-        text.Append("# params of agent = \"").Append(agent.Agent).Append("\": ").Append(agent.Meaning).Append('\n');
+        text.Append("# params of agent = \"").Append(agent.Agent).Append("\": ").Append(agent.ShortDescription).Append('\n');
         Keys(text, [.. agent.Parameters.Select(DefinitionOf)], "", isComment: true);
         return text.ToString();
     }
@@ -70,7 +70,7 @@ public static class ReferenceText
             "select" => ValueKind.Word,
             _ => ValueKind.Text,
         },
-        parameter.Default ?? "", parameter.Meaning + (parameter.IsRequired ? "; must be there" : ""), parameter.Words);
+        parameter.Default ?? "", parameter.ShortDescription + (parameter.IsRequired ? "; must be there" : ""), parameter.Words);
 
     private static void Keys(StringBuilder text, IReadOnlyList<PropertyDefinition> keys, string indent, bool isComment)
     {

@@ -130,7 +130,7 @@ internal static class ResourceReader
             Operations = OperationsOf(id, body).ToValueList(),
             Origin = body.At,
         };
-        body.RejectOthers(SchemaCatalog.Resource);
+        body.RejectUnknownKeys(SchemaCatalog.Resource);
         return primitive;
     }
 
@@ -219,7 +219,7 @@ internal static class ResourceReader
             Meta = body.Sets("meta", $"{id}-meta", PropertyCatalog.Meta),
             Origin = body.At,
         };
-        body.RejectOthers(SchemaCatalog.Group);
+        body.RejectUnknownKeys(SchemaCatalog.Group);
         return group;
     }
 
@@ -229,7 +229,7 @@ internal static class ResourceReader
     {
         var of = body.Required("of", "write the resource or group to clone: of = NAME");
         var meta = body.Sets("meta", $"{id}-meta", PropertyCatalog.Meta);
-        body.RejectOthers(SchemaCatalog.Clone);
+        body.RejectUnknownKeys(SchemaCatalog.Clone);
         var at = body.PlaceOf("of");
         var child = primitives.TryGetValue(of, out var primitive) ? primitive
             : groups.TryGetValue(of, out var group) ? (Resource)group

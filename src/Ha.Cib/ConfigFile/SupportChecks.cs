@@ -52,9 +52,9 @@ internal static class SupportChecks
         }
     }
 
-    private static void Warn(bool isBeyond, Origin at, string what, DiagnosticList diagnostics)
+    private static void Warn(bool isNonDefault, Origin at, string what, DiagnosticList diagnostics)
     {
-        if (isBeyond)
+        if (isNonDefault)
         {
             diagnostics.Warning(
                 "HA2103", new Position(at.File ?? "", at.Line, at.Column),

@@ -16,10 +16,10 @@ internal static class WatchdogOptionChecks
             return false;
         }
 
-        var option = configuration.Properties.Written(WatchdogPromise.Option)
-            ?? configuration.Properties.Written("stonith-watchdog-timeout") ?? default;
+        var option = configuration.Properties.FindFirst(WatchdogPromise.Option)
+            ?? configuration.Properties.FindFirst("stonith-watchdog-timeout") ?? default;
         var at = new Position(option.Origin.File ?? "", option.Origin.Line, option.Origin.Column);
-        if (WatchdogPromise.WhyNot(configuration) is { } policy)
+        if (WatchdogPromise.PolicyConflict(configuration) is { } policy)
         {
             diagnostics.Warning(
                 "HA2145", at, $"{option.Name} frees nothing of a lost node: {policy}", "set no-quorum-policy = stop, or take a fencing device");

@@ -60,7 +60,7 @@ public static class ActivityChecks
 
     /// <summary>Returns the IDs of the resources that may be running on a node. Fence devices are excluded, because
     /// several nodes can safely monitor one at the same time.</summary>
-    public static IEnumerable<string> MayRun(NodeState state) => state.History
+    public static IEnumerable<string> PossiblyRunning(NodeState state) => state.History
         .Where(history => !history.Agent.IsFencing && Of(history) != Activity.Stopped)
         .Select(history => history.ResourceId);
 

@@ -7,7 +7,7 @@ public sealed record AgentMetadata
     public required AgentName Agent { get; init; }
 
     /// <summary>A short description of what the agent manages; empty if there is none.</summary>
-    public string Meaning { get; init; } = "";
+    public string ShortDescription { get; init; } = "";
 
     /// <summary>The parameters that the agent accepts.</summary>
     public ValueList<AgentParameter> Parameters { get; init; }
@@ -23,7 +23,7 @@ public sealed record AgentParameter
     public required string Name { get; init; }
 
     /// <summary>A one-sentence description; empty if there is none.</summary>
-    public string Meaning { get; init; } = "";
+    public string ShortDescription { get; init; } = "";
 
     /// <summary>The type as the agent declares it, such as string, boolean, integer, second or select.</summary>
     public string Type { get; init; } = "string";

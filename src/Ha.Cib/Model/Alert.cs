@@ -19,7 +19,7 @@ public sealed record Alert
     public const string Journal = "ha:journal";
 
     /// <summary>The default of <see cref="TimestampFormat"/>. Source: Pacemaker Explained, "Alerts".</summary>
-    public const string UsualTimestamp = "%H:%M:%S.%06N";
+    public const string DefaultTimestampFormat = "%H:%M:%S.%06N";
 
     /// <summary>The alert's ID.</summary>
     public required string Id { get; init; }
@@ -44,7 +44,7 @@ public sealed record Alert
     public ValueMap<string> Parameters { get; init; }
 
     /// <summary>The format of the timestamp that is passed to an alert program, in the syntax of date(1).</summary>
-    public string TimestampFormat { get; init; } = UsualTimestamp;
+    public string TimestampFormat { get; init; } = DefaultTimestampFormat;
 
     /// <summary>How long delivery to an unresponsive recipient is retried.</summary>
     public TimeSpan RetryFor { get; init; } = TimeSpan.FromHours(1);
@@ -60,7 +60,7 @@ internal static class AlertFieldEncoding
 {
     // The default event kinds. An older release applies them only if the list is empty, so they must be listed
     // explicitly when encoded fields are added to the list.
-    private static readonly string[] s_usual = ["nodes", "fencing", "resources"];
+    private static readonly string[] s_defaultEvents = ["nodes", "fencing", "resources"];
     private const string Usual = "usual=";
     private const string Attribute = "attribute=";
     private const string Timestamp = "timestamp-format=";
@@ -80,7 +80,7 @@ internal static class AlertFieldEncoding
             .. alert.Parameters.Select(pair => $"{Parameter}{pair.Key}={pair.Value}"),
         ];
         return words.Count == 0 ? alert.Events
-            : alert.Events.IsEmpty ? [.. s_usual, Usual, .. words]
+            : alert.Events.IsEmpty ? [.. s_defaultEvents, Usual, .. words]
             : [.. alert.Events, .. words];
     }
 

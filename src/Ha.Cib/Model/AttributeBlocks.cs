@@ -5,7 +5,7 @@ public static class AttributeBlocks
 {
     /// <summary>Returns the effective value of an attribute: the one in the set with the highest score, or in the last
     /// such set on a tie. Returns null if no set has the name or the winning entry has no value.</summary>
-    public static string? Winner(this IEnumerable<AttributeSet> sets, string name) => sets
+    public static string? EffectiveValue(this IEnumerable<AttributeSet> sets, string name) => sets
         .Reverse()
         .OrderByDescending(set => set.Score)
         .SelectMany(set => set.Values)
@@ -14,7 +14,7 @@ public static class AttributeBlocks
         .FirstOrDefault();
 
     /// <summary>Returns the first entry with the given name, or null if no set has it.</summary>
-    public static NameValue? Written(this IEnumerable<AttributeSet> sets, string name)
+    public static NameValue? FindFirst(this IEnumerable<AttributeSet> sets, string name)
     {
         foreach (var pair in sets.SelectMany(set => set.Values))
         {

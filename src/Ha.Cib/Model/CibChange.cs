@@ -15,7 +15,7 @@ public abstract record CibChange
 
     /// <summary>The node attribute that holds the alert cursor, which records how far alert delivery has progressed.
     /// The scheduler ignores it.</summary>
-    public const string AlertsTold = "#alerts-told";
+    public const string AlertCursorAttribute = "#alerts-told";
 
     /// <summary>The name prefix of node attributes that hold utilization capacities measured by agents. They take
     /// precedence over the configured capacities.</summary>

@@ -67,10 +67,10 @@ public static class CibCodec
     private static JsonSerializerOptions MakeOptions()
     {
         var resolver = new DefaultJsonTypeInfoResolver();
-        resolver.Modifiers.Add(AddFamilies);
-        resolver.Modifiers.Add(KeepWhatIsNotDefault);
-        resolver.Modifiers.Add(RefuseMissingTexts);
-        resolver.Modifiers.Add(WriteAlertsAsBefore);
+        resolver.Modifiers.Add(AddPolymorphicTypes);
+        resolver.Modifiers.Add(AlwaysWriteInitializedProperties);
+        resolver.Modifiers.Add(RequireNonNullableParameters);
+        resolver.Modifiers.Add(WriteAlertsCompatibly);
         var options = new JsonSerializerOptions
         {
             TypeInfoResolver = resolver,
@@ -91,7 +91,7 @@ public static class CibCodec
 
     // Registers the subtypes of each polymorphic base type. The C# type name is the discriminator on disk, so these
     // types must never be renamed.
-    private static void AddFamilies(JsonTypeInfo type)
+    private static void AddPolymorphicTypes(JsonTypeInfo type)
     {
         var family = type.Type;
         if (family != typeof(Resource) && family != typeof(Constraint) && family != typeof(RuleExpression)
@@ -115,7 +115,7 @@ public static class CibCodec
 
     // Always writes the properties whose initializer differs from their type's default. Otherwise a zero would be
     // omitted and read back as the initializer's value.
-    private static void KeepWhatIsNotDefault(JsonTypeInfo type)
+    private static void AlwaysWriteInitializedProperties(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)
         {
@@ -134,7 +134,7 @@ public static class CibCodec
 
     /// <summary>Stores the alert fields that older releases do not know inside <see cref="Alert.Events"/>, so that
     /// those releases can still read the log; see <see cref="AlertFieldEncoding"/>.</summary>
-    private static void WriteAlertsAsBefore(JsonTypeInfo type)
+    private static void WriteAlertsCompatibly(JsonTypeInfo type)
     {
         if (type.Type != typeof(Alert))
         {
@@ -167,7 +167,7 @@ public static class CibCodec
 
     // Makes decoding fail if a non-nullable constructor parameter of a reference type is missing. A null name would
     // otherwise throw when the change is applied, on all nodes at once.
-    private static void RefuseMissingTexts(JsonTypeInfo type)
+    private static void RequireNonNullableParameters(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)
         {

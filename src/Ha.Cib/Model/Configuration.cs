@@ -55,7 +55,7 @@ public sealed record Configuration
         !BooleanText.IsFalse(Property("fencing-enabled") ?? Property("stonith-enabled"));
 
     /// <summary>Returns the value of a cluster option without evaluating rules, or null if it is not set.</summary>
-    public string? Property(string name) => Properties.Winner(name);
+    public string? Property(string name) => Properties.EffectiveValue(name);
 }
 
 /// <summary>A name-value pair from the configuration, with the value as unparsed text. The value is null if the source

@@ -29,33 +29,33 @@ public static class ConfigurationDiff
             var isSection = path.Length == 0 || inner is "constraints.location" or "constraints.colocation"
                 or "constraints.order" or "constraints.ticket" or "cluster.properties";
             var was = before.Get(name) ?? (isSection && after.Get(name) is HoconObject ? HoconWriter.Object([]) : null);
-            var comes = after.Get(name) ?? (isSection && was is HoconObject ? HoconWriter.Object([]) : null);
-            if (was is HoconObject left && comes is HoconObject right)
+            var next = after.Get(name) ?? (isSection && was is HoconObject ? HoconWriter.Object([]) : null);
+            if (was is HoconObject left && next is HoconObject right)
             {
                 Compare(lines, inner, left, right);
             }
             else
             {
-                Put(lines, name, inner, was, comes);
+                Put(lines, name, inner, was, next);
             }
         }
     }
 
     private static void Put(
-        List<(string Path, string Line)> lines, string name, string path, HoconValue? was, HoconValue? comes)
+        List<(string Path, string Line)> lines, string name, string path, HoconValue? was, HoconValue? next)
     {
         var column = path.PadRight(PathColumns);
-        if (was is null && comes is not null)
+        if (was is null && next is not null)
         {
-            lines.Add((path, $"+ {column} {Show(name, comes)}"));
+            lines.Add((path, $"+ {column} {Show(name, next)}"));
         }
-        else if (was is not null && comes is null)
+        else if (was is not null && next is null)
         {
             lines.Add((path, $"- {column} {Show(name, was)}"));
         }
-        else if (was is not null && comes is not null && HoconWriter.Line(was) != HoconWriter.Line(comes))
+        else if (was is not null && next is not null && HoconWriter.Line(was) != HoconWriter.Line(next))
         {
-            lines.Add((path, $"~ {column} {Show(name, was)} → {Show(name, comes)}"));
+            lines.Add((path, $"~ {column} {Show(name, was)} → {Show(name, next)}"));
         }
     }
 

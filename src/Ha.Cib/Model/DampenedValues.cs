@@ -16,14 +16,15 @@ public static class DampenedValues
 
     /// <summary>Returns the node's latest delayed value of an attribute, which may not be in effect yet, or null if
     /// there is none.</summary>
-    public static string? Waiting(NodeState state, string name) =>
-        Read(state.Attributes.Winner(Prefix + name))?.Value;
+    public static string? LatestDelayedValue(NodeState state, string name) =>
+        Read(state.Attributes.EffectiveValue(Prefix + name))?.Value;
 
     /// <summary>Returns the time, in Unix seconds, at which a new value of the attribute takes effect. That is normally
     /// <paramref name="delay"/> seconds from now. If any node already has a delayed value of this attribute that is due
     /// sooner, that value's time is returned, so that both take effect together.</summary>
     public static long DueOf(Status status, string name, long delay, long now) =>
-        status.Nodes.Select(state => Read(state.Attributes.Winner(Prefix + name))?.Due).Where(due => due > now).Min()
+        status.Nodes.Select(state => Read(state.Attributes.EffectiveValue(Prefix + name))?.Due).Where(
+            due => due > now).Min()
             is { } shared && shared < now + delay ? shared : now + delay;
 
     /// <summary>Returns the next time at which a delayed value takes effect, or null if none is waiting.</summary>

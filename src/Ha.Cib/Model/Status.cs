@@ -226,7 +226,7 @@ public sealed record HistoryEntry
     public string TransitionKey
     {
         get => Key.ToString();
-        init => Key = TransitionMark.Of(value);
+        init => Key = TransitionKeyValue.Of(value);
     }
 
     /// <summary>Pacemaker's transition-magic, in the form status:exit-code;transition-key. Empty unless an imported
@@ -234,7 +234,7 @@ public sealed record HistoryEntry
     public string TransitionMagic
     {
         get => Magic.ToString();
-        init => Magic = TransitionMark.Of(value);
+        init => Magic = TransitionKeyValue.Of(value);
     }
 
     /// <summary>The node that ran the operation; empty if an imported file does not specify it.</summary>
@@ -288,14 +288,14 @@ public sealed record HistoryEntry
     public Origin Origin { get; init; }
 
     /// <summary>The expected exit code from the transition key; -1 if the key has none.</summary>
-    public int ExpectedExitCode => Key.HasParts ? Key.Expected : TransitionMark.ExpectedOf(TransitionKey);
+    public int ExpectedExitCode => Key.HasParts ? Key.Expected : TransitionKeyValue.ExpectedOf(TransitionKey);
 
     /// <summary>The backing value of <see cref="TransitionKey"/>. It holds the parsed fields if the entry was imported
     /// from a large file, and otherwise the text.</summary>
-    internal TransitionMark Key { get; init; }
+    internal TransitionKeyValue Key { get; init; }
 
     /// <summary>The backing value of <see cref="TransitionMagic"/>.</summary>
-    internal TransitionMark Magic { get; init; }
+    internal TransitionKeyValue Magic { get; init; }
 }
 
 /// <summary>The state of a ticket, which authorizes one site of a multi-site cluster to run certain

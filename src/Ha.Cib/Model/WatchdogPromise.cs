@@ -63,7 +63,7 @@ public static class WatchdogPromise
     public static bool IsUsable(Configuration configuration)
     {
         var votes = configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Select(node => node.Votes).ToList();
-        return ConfiguredTimeout(configuration) is not null && configuration.IsFencingEnabled && WhyNot(
+        return ConfiguredTimeout(configuration) is not null && configuration.IsFencingEnabled && PolicyConflict(
             configuration) is null
             && (votes.Count == 0 || ToleratesOneFailure(votes));
     }
@@ -74,7 +74,7 @@ public static class WatchdogPromise
     /// <param name="watchdog">The timeout of the node's watchdog.</param>
     /// <param name="why">The reason why no promise is possible although fencing-watchdog-timeout is set; otherwise
     /// empty.</param>
-    public static TimeSpan? Wanted(Cib cib, TimeSpan watchdog, out string why)
+    public static TimeSpan? Desired(Cib cib, TimeSpan watchdog, out string why)
     {
         why = "";
         if (ConfiguredTimeout(cib.Configuration) is not { } asked || !cib.Configuration.IsFencingEnabled)
@@ -83,7 +83,7 @@ public static class WatchdogPromise
         }
 
         var time = asked < TimeSpan.Zero ? watchdog * 2 : asked;
-        why = WhyNot(cib.Configuration)
+        why = PolicyConflict(cib.Configuration)
             ?? (!ToleratesOneFailure(VotesOf(cib)) ? "a node that lost one other would restart itself: it takes three nodes" : null)
             ?? (time < watchdog + MinHeadroom
                 ? $"{Option} is {HoconUnits.Show(time)}, and this host's watchdog needs {HoconUnits.Show(watchdog + MinHeadroom)}" : "");
@@ -92,7 +92,7 @@ public static class WatchdogPromise
 
     /// <summary>Returns the reason why the no-quorum-policy rules out watchdog fencing, or null if it does
     /// not.</summary>
-    public static string? WhyNot(Configuration configuration) =>
+    public static string? PolicyConflict(Configuration configuration) =>
         configuration.Property("no-quorum-policy") is { } policy and ("freeze" or "ignore" or "demote")
             ? $"with no-quorum-policy = {policy} a host that has lost the others goes on" : null;
 

@@ -28,7 +28,7 @@ internal sealed class AsciiPool
     }
 
     /// <summary>Returns the string for the given ASCII bytes, reusing a pooled instance if possible.</summary>
-    public string Of(ReadOnlySpan<byte> bytes)
+    public string Intern(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length is 0 or > MaxPooledBytes)
         {

@@ -114,8 +114,8 @@ internal static class AttributeSetXml
             foreach (var pair in set.Values)
             {
                 output.Open("nvpair", pair.Origin.ElementId ?? $"{id}-{pair.Name}")
-                    .Text("name", isOld ? OptionNames.Old(pair.Name) : pair.Name)
-                    .Text("value", isOld ? OptionNames.OldValue(pair.Name, pair.Value) : pair.Value)
+                    .Text("name", isOld ? OptionNames.ToPacemaker21(pair.Name) : pair.Name)
+                    .Text("value", isOld ? OptionNames.ValueForPacemaker21(pair.Name, pair.Value) : pair.Value)
                     .Close();
             }
 

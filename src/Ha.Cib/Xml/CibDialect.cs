@@ -52,12 +52,12 @@ internal static class OptionNames
     ];
 
     /// <summary>Returns the Pacemaker 2.1 name of a cluster option.</summary>
-    public static string Old(string option) =>
+    public static string ToPacemaker21(string option) =>
         Array.Find(s_options, pair => pair.New == option) is { Old: not null } found ? found.Old : option;
 
     /// <summary>Returns the Pacemaker 3.0 name of a cluster option from any version, including 1.0, which used
     /// underscores instead of dashes.</summary>
-    public static string New(string option)
+    public static string ToPacemaker3(string option)
     {
         var dashed = option.Replace('_', '-');
         return Array.Find(s_options, pair => pair.Old == dashed) is { New: not null } found ? found.New
@@ -67,6 +67,6 @@ internal static class OptionNames
     }
 
     /// <summary>Returns the Pacemaker 2.1 spelling of a cluster option's value.</summary>
-    public static string? OldValue(string option, string? value) =>
+    public static string? ValueForPacemaker21(string option, string? value) =>
         option == "no-quorum-policy" && value == "fence" ? "suicide" : value;
 }

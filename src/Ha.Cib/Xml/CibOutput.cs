@@ -77,11 +77,11 @@ internal sealed class CibOutput : IDisposable
     public CibOutput Positive(string name, long value) => value == 0 ? this : Number(name, value);
 
     /// <summary>Writes all attributes in the map, except the excluded ones and those with invalid XML names.</summary>
-    public CibOutput All(ValueMap<string> attributes, params ReadOnlySpan<string> but)
+    public CibOutput All(ValueMap<string> attributes, params ReadOnlySpan<string> excluded)
     {
         foreach (var (name, value) in attributes)
         {
-            if (!but.Contains(name) && IsName(name))
+            if (!excluded.Contains(name) && IsName(name))
             {
                 Text(name, value);
             }

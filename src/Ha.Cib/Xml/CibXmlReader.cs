@@ -31,10 +31,10 @@ public static class CibXmlReader
             return null;
         }
 
-        using var marked = stream.CanSeek ? OfUtf16(stream) : null;
-        stream = marked ?? stream;
+        using var converted = stream.CanSeek ? ConvertUtf16ToUtf8(stream) : null;
+        stream = converted ?? stream;
         var start = stream.CanSeek ? stream.Position : -1;
-        if (start >= 0 && TryPlain(stream, file, diagnostics, out var plain))
+        if (start >= 0 && TryFastParser(stream, file, diagnostics, out var plain))
         {
             return plain;
         }
@@ -49,14 +49,14 @@ public static class CibXmlReader
 
     // Converts UTF-16 with a byte order mark, as saved by Windows, to UTF-8. The XML declaration is blanked out because
     // it names the original encoding. Returns null for other input.
-    private static MemoryStream? OfUtf16(Stream stream)
+    private static MemoryStream? ConvertUtf16ToUtf8(Stream stream)
     {
         var start = stream.Position;
-        Span<byte> mark = stackalloc byte[2];
-        var isMarked = stream.ReadAtLeast(mark, 2, throwOnEndOfStream: false) == 2
-            && mark is [0xff, 0xfe] or [0xfe, 0xff] && stream.Length - start < 2L * CibXmlSource.MaxCharacters;
+        Span<byte> bom = stackalloc byte[2];
+        var hasBom = stream.ReadAtLeast(bom, 2, throwOnEndOfStream: false) == 2
+            && bom is [0xff, 0xfe] or [0xfe, 0xff] && stream.Length - start < 2L * CibXmlSource.MaxCharacters;
         stream.Position = start;
-        if (!isMarked)
+        if (!hasBom)
         {
             return null;
         }
@@ -87,7 +87,7 @@ public static class CibXmlReader
 
     // Tries the fast parser, which handles almost every CIB. On false, the caller parses the input again with the
     // general parser.
-    private static bool TryPlain(Stream stream, string file, DiagnosticList diagnostics, out Cib? cib)
+    private static bool TryFastParser(Stream stream, string file, DiagnosticList diagnostics, out Cib? cib)
     {
         var found = new DiagnosticList();
         try
@@ -156,7 +156,7 @@ public static class CibXmlReader
             {
                 case "configuration":
                     var left = CibSizeChecks.MaxElements;
-                    if (source.Complete(section, ref left) is { } tooMuch)
+                    if (source.ReadDescendants(section, ref left) is { } tooMuch)
                     {
                         CibSizeChecks.ReportTooManyElements(tooMuch, scope.Diagnostics);
                         return null;
@@ -168,7 +168,7 @@ public static class CibXmlReader
                     status = ReadStatus(source, scope, configuration, status);
                     break;
                 default:
-                    scope.Warning("HA4015", source.Complete(section), "it is not known inside of <cib>; it is ignored");
+                    scope.Warning("HA4015", source.ReadDescendants(section), "it is not known inside of <cib>; it is ignored");
                     break;
             }
         }
@@ -189,7 +189,7 @@ public static class CibXmlReader
         var resources = element.Child("resources");
         var properties = AttributeSetXml.Read(scope, element.Child("crm_config"), "cluster_property_set");
         if (element.Child("acls") is { Children.Count: > 0 } acls
-            && AccessXml.Read(scope, acls, properties.Winner("enable-acl")).ToList() is { Count: > 0 } access)
+            && AccessXml.Read(scope, acls, properties.EffectiveValue("enable-acl")).ToList() is { Count: > 0 } access)
         {
             properties = properties.Add(AttributeSet.Of("access-roles", access));
         }
@@ -235,7 +235,7 @@ public static class CibXmlReader
         var tickets = new List<Ticket>();
         while (source.OpenNext(1) is { } element)
         {
-            source.Complete(element);
+            source.ReadDescendants(element);
             switch (element.Name)
             {
                 case "node_state":

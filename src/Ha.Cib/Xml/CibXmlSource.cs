@@ -33,10 +33,10 @@ internal abstract class CibXmlSource
     public abstract CibElement? OpenNext(int parentDepth);
 
     /// <summary>Reads all descendants of the most recently opened element into it.</summary>
-    public CibElement Complete(CibElement element)
+    public CibElement ReadDescendants(CibElement element)
     {
         var left = MaxElements;
-        _ = Complete(element, ref left);
+        _ = ReadDescendants(element, ref left);
         return element;
     }
 
@@ -44,7 +44,7 @@ internal abstract class CibXmlSource
     /// <param name="element">The most recently opened element.</param>
     /// <param name="left">The remaining number of elements allowed; decremented for each element read.</param>
     /// <returns>The first element over the limit, at which reading stops; null if everything was read.</returns>
-    public CibElement? Complete(CibElement element, ref int left)
+    public CibElement? ReadDescendants(CibElement element, ref int left)
     {
         if (IsEmpty)
         {
@@ -60,7 +60,7 @@ internal abstract class CibXmlSource
                 return child;
             }
 
-            if (Complete(child, ref left) is { } tooMuch)
+            if (ReadDescendants(child, ref left) is { } tooMuch)
             {
                 return tooMuch;
             }

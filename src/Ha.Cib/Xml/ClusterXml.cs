@@ -106,7 +106,7 @@ internal static class ClusterXml
                     .Where(pair => pair.Value is not null).DistinctBy(pair => pair.Name)
                     .ToValueMap(pair => pair.Name, pair => pair.Value!),
                 TimestampFormat = meta.SelectMany(set => set.Values)
-                    .FirstOrDefault(pair => pair.Name == "timestamp-format").Value ?? Alert.UsualTimestamp,
+                    .FirstOrDefault(pair => pair.Name == "timestamp-format").Value ?? Alert.DefaultTimestampFormat,
                 Origin = element.Origin,
             };
             alerts.Add(timeout is not null && IntervalText.TryParse(timeout, out var length)
@@ -192,7 +192,7 @@ internal static class ClusterXml
             [
                 .. alert.Timeout == s_alertTimeout
                     ? [] : (NameValue[])[new NameValue("timeout", CibOutput.Show(alert.Timeout))],
-                .. alert.TimestampFormat == Alert.UsualTimestamp
+                .. alert.TimestampFormat == Alert.DefaultTimestampFormat
                     ? [] : (NameValue[])[new NameValue("timestamp-format", alert.TimestampFormat)],
             ];
             AttributeSetXml.Write(output, "meta_attributes", alert.Id,

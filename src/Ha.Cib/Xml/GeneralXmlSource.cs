@@ -91,7 +91,7 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
         {
             _reader.MoveToAttribute(index);
             var value = _reader.Value;
-            attributes[index] = new KeyValuePair<string, string>(_reader.Name, _pool.Of(value));
+            attributes[index] = new KeyValuePair<string, string>(_reader.Name, _pool.Intern(value));
             id = _reader.Name == "id" ? value : id;
         }
 
@@ -116,7 +116,7 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
         private const int MaxPooledCharacters = 80;
         private readonly string[] _slots = new string[Slots];
 
-        public string Of(string value)
+        public string Intern(string value)
         {
             if (value.Length > MaxPooledCharacters)
             {

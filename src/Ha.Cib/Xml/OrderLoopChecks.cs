@@ -11,17 +11,17 @@ internal static class OrderLoopChecks
 
     // The name prefix of the artificial graph vertex that links two consecutive resource sets. No real ID starts with
     // this character.
-    private const char Between = '\0';
+    private const char SetLinkPrefix = '\0';
 
     // An edge of the ordering graph. Constraint is null for the implicit order of group members. IsOneEnough means that
     // Then needs only one of its predecessors (require-all=false).
-    private sealed record Step(string First, string Then, OrderConstraint? Constraint, bool IsOneEnough = false);
+    private sealed record Edge(string First, string Then, OrderConstraint? Constraint, bool IsOneEnough = false);
 
     /// <summary>Finds a cycle in the graph of start orders by topological sort (Kahn's algorithm). Any vertex that is
     /// left over is on a cycle or depends on one.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        var steps = new List<Step>();
+        var steps = new List<Edge>();
         var groups = GroupsOf(configuration);
         var tags = configuration.Tags.DistinctBy(tag => tag.Id)
             .ToDictionary(tag => tag.Id, tag => tag.References, StringComparer.Ordinal);
@@ -74,20 +74,20 @@ internal static class OrderLoopChecks
     }
 
     // The members of a group start in sequence.
-    private static void AddMembers(IEnumerable<Group> groups, List<Step> steps)
+    private static void AddMembers(IEnumerable<Group> groups, List<Edge> steps)
     {
         foreach (var group in groups.Distinct())
         {
             for (var index = 1; index < group.Members.Count; index++)
             {
-                steps.Add(new Step(group.Members[index - 1].Id, group.Members[index].Id, null));
+                steps.Add(new Edge(group.Members[index - 1].Id, group.Members[index].Id, null));
             }
         }
     }
 
     private static void AddSteps(
         OrderConstraint order, Dictionary<string, Group> groups, Dictionary<string, ValueList<string>> tags,
-        List<Step> steps)
+        List<Edge> steps)
     {
         // A group's start begins with its first member and completes with its last.
         string Begin(string name) => groups.TryGetValue(name, out var group) ? group.Members[0].Id : name;
@@ -98,7 +98,7 @@ internal static class OrderLoopChecks
             foreach (var one in tags.GetValueOrDefault(first, [first]))
             {
                 steps.AddRange(tags.GetValueOrDefault(then, [then])
-                    .Select(other => new Step(End(one), Begin(other), order)));
+                    .Select(other => new Edge(End(one), Begin(other), order)));
             }
         }
 
@@ -112,15 +112,15 @@ internal static class OrderLoopChecks
 
             for (var index = 1; index < set.Members.Count && set.Sequential is not false; index++)
             {
-                steps.Add(new Step(End(set.Members[index - 1]), Begin(set.Members[index]), order));
+                steps.Add(new Edge(End(set.Members[index - 1]), Begin(set.Members[index]), order));
             }
 
             foreach (var member in set.Members)
             {
-                steps.Add(new Step(End(member), $"{Between}{order.Id}{number}", order, set.RequireAll is false));
+                steps.Add(new Edge(End(member), $"{SetLinkPrefix}{order.Id}{number}", order, set.RequireAll is false));
                 if (number > 0)
                 {
-                    steps.Add(new Step($"{Between}{order.Id}{number - 1}", Begin(member), order));
+                    steps.Add(new Edge($"{SetLinkPrefix}{order.Id}{number - 1}", Begin(member), order));
                 }
             }
         }
@@ -129,20 +129,20 @@ internal static class OrderLoopChecks
     // Reports a cycle. It is found by walking backward from a vertex that the topological sort left over, until a
     // vertex repeats.
     private static void Report(
-        List<Step> steps, Step start, Dictionary<string, int> before, DiagnosticList diagnostics)
+        List<Edge> steps, Edge start, Dictionary<string, int> before, DiagnosticList diagnostics)
     {
         var into = steps.Where(step => before[step.First] > 0 && before[step.Then] > 0)
             .ToLookup(step => step.Then, StringComparer.Ordinal);
-        var way = new List<Step>();
+        var path = new List<Edge>();
         var seen = new Dictionary<string, int>(StringComparer.Ordinal);
         var at = start.Then;
-        while (seen.TryAdd(at, way.Count))
+        while (seen.TryAdd(at, path.Count))
         {
-            way.Add(into[at].First());
-            at = way[^1].First;
+            path.Add(into[at].First());
+            at = path[^1].First;
         }
 
-        var loop = way[seen[at]..];
+        var loop = path[seen[at]..];
         loop.Reverse();
         if (loop.FindLast(step => step.Constraint is not null) is not { Constraint: { Origin: var origin } })
         {
@@ -151,8 +151,8 @@ internal static class OrderLoopChecks
         }
 
         var names = loop.Select(step => step.First).Append(loop[0].First)
-            .Where(name => !name.StartsWith(Between)).ToList();
-        if (loop[0].First.StartsWith(Between))
+            .Where(name => !name.StartsWith(SetLinkPrefix)).ToList();
+        if (loop[0].First.StartsWith(SetLinkPrefix))
         {
             names.Add(names[0]);
         }

@@ -243,7 +243,7 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         Has(field) ? text.Slice(_starts[(int)field], _lengths[(int)field]) : default;
 
     private string? Text(ReadOnlySpan<byte> text, Field field) =>
-        Has(field) ? _latest[(int)field] ??= texts.Of(Value(text, field)) : null;
+        Has(field) ? _latest[(int)field] ??= texts.Intern(Value(text, field)) : null;
 
     private bool TryNumber(ReadOnlySpan<byte> text, Field field, long missing, out long number)
     {
@@ -299,26 +299,27 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         return true;
     }
 
-    private TransitionMark KeyOf(ReadOnlySpan<byte> text)
+    private TransitionKeyValue KeyOf(ReadOnlySpan<byte> text)
     {
         var rest = text;
         if (!TryPart(ref rest, (byte)':', out var action) || !TryPart(ref rest, (byte)':', out var transition)
             || !TryPart(ref rest, (byte)':', out var expected) || rest.IndexOf((byte)':') >= 0)
         {
-            return text.IsEmpty ? default : TransitionMark.Of(Encoding.ASCII.GetString(text));
+            return text.IsEmpty ? default : TransitionKeyValue.Of(Encoding.ASCII.GetString(text));
         }
 
-        _owner = Ascii.Equals(rest, _owner) ? _owner : texts.Of(rest);
-        return TransitionMark.Key(action, transition, expected, _owner);
+        _owner = Ascii.Equals(rest, _owner) ? _owner : texts.Intern(rest);
+        return TransitionKeyValue.Key(action, transition, expected, _owner);
     }
 
     // The transition-magic is almost always "STATUS:RC;" followed by the transition-key, so the parsed key is reused.
-    private static TransitionMark MagicOf(ReadOnlySpan<byte> text, ReadOnlySpan<byte> keyText, TransitionMark key)
+    private static TransitionKeyValue MagicOf(
+        ReadOnlySpan<byte> text, ReadOnlySpan<byte> keyText, TransitionKeyValue key)
     {
         var rest = text;
         return key.HasParts && TryPart(ref rest, (byte)':', out var status)
             && TryPart(ref rest, (byte)';', out var exitCode) && rest.SequenceEqual(keyText)
             ? key.Magic(status, exitCode)
-            : text.IsEmpty ? default : TransitionMark.Of(Encoding.ASCII.GetString(text));
+            : text.IsEmpty ? default : TransitionKeyValue.Of(Encoding.ASCII.GetString(text));
     }
 }

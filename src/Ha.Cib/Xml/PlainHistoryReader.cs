@@ -17,7 +17,7 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
     public static ReadOnlySpan<byte> Prefix => "<lrm_resource "u8;
 
     /// <summary>The position just after the most recently parsed history.</summary>
-    public PlainPlace Place { get; private set; }
+    public ParserPosition Place { get; private set; }
 
     /// <summary>The number of entries in the most recently parsed history.</summary>
     public int Count => _entries.Count;
@@ -27,7 +27,7 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
     /// <param name="file">The file name to use in source positions.</param>
     /// <param name="place">The position of the start tag.</param>
     /// <returns>Null if the history needs normal element parsing.</returns>
-    public ResourceHistory? TryRead(ReadOnlySpan<byte> text, string file, PlainPlace place)
+    public ResourceHistory? TryRead(ReadOnlySpan<byte> text, string file, ParserPosition place)
     {
         if (!TryStart(text[place.At..], out var id, out var agent, out var length))
         {
@@ -109,15 +109,15 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
     // Stores an attribute value and adds the attribute's size to "length". Returns false if the attribute was already
     // set. The last parameter counts the bytes around the value: the leading space, the name, the equals sign and the
     // quotes.
-    private bool Take(ref string? into, ReadOnlySpan<byte> value, ref int length, int besides)
+    private bool Take(ref string? into, ReadOnlySpan<byte> value, ref int length, int syntaxBytes)
     {
         if (into is not null)
         {
             return false;
         }
 
-        into = texts.Of(value);
-        length += value.Length + besides;
+        into = texts.Intern(value);
+        length += value.Length + syntaxBytes;
         return true;
     }
 
@@ -136,16 +136,16 @@ internal sealed class PlainHistoryReader(AsciiPool texts, PlainEntryReader entry
 /// <param name="At">The offset of the next byte.</param>
 /// <param name="Line">The 1-based line number.</param>
 /// <param name="LineStart">The offset of the first byte of that line.</param>
-internal readonly record struct PlainPlace(int At, int Line, int LineStart)
+internal readonly record struct ParserPosition(int At, int Line, int LineStart)
 {
     /// <summary>The 1-based column.</summary>
     public int Column => At - LineStart + 1;
 
     /// <summary>Returns the position the given number of bytes further along the same line.</summary>
-    public PlainPlace After(int bytes) => this with { At = At + bytes };
+    public ParserPosition After(int bytes) => this with { At = At + bytes };
 
     /// <summary>Returns the position after any spaces, tabs and newlines.</summary>
-    public PlainPlace Skip(ReadOnlySpan<byte> text)
+    public ParserPosition Skip(ReadOnlySpan<byte> text)
     {
         var (at, line, lineStart) = this;
         for (; at < text.Length && text[at] is (byte)' ' or (byte)'\n' or (byte)'\t'; at++)
@@ -157,6 +157,6 @@ internal readonly record struct PlainPlace(int At, int Line, int LineStart)
             }
         }
 
-        return new PlainPlace(at, line, lineStart);
+        return new ParserPosition(at, line, lineStart);
     }
 }

@@ -91,7 +91,7 @@ internal sealed class PlainXmlSource : CibXmlSource
 
             var token = ReadToken();
             origin = new Origin(_file, _line, _at - _lineStart + 1);
-            Commit();
+            ConsumeToken();
             if (token == Token.Start)
             {
                 return ElementAt(origin);
@@ -125,7 +125,7 @@ internal sealed class PlainXmlSource : CibXmlSource
     {
         var text = _buffer.AsSpan(0, _end);
         if (_open.Count == HistoryDepth && text[_at..].StartsWith(PlainHistoryReader.Prefix) && IsInHistories()
-            && _histories.TryRead(text, _file, new PlainPlace(_at, _line, _lineStart)) is { } history)
+            && _histories.TryRead(text, _file, new ParserPosition(_at, _line, _lineStart)) is { } history)
         {
             _elements += _histories.Count;
             (_at, _line, _lineStart) = _histories.Place;
@@ -233,7 +233,7 @@ internal sealed class PlainXmlSource : CibXmlSource
     }
 
     // Advances past a completely read token and updates the line count.
-    private void Commit()
+    private void ConsumeToken()
     {
         var token = _buffer.AsSpan(_at, _next - _at);
         var last = token.LastIndexOf((byte)'\n');
@@ -375,7 +375,7 @@ internal sealed class PlainXmlSource : CibXmlSource
         }
 
         _attributes.Add(KeyValuePair.Create(
-            name, hasEntities ? Decoded(rest[..length]) : _values.Of(rest[..length])));
+            name, hasEntities ? Decoded(rest[..length]) : _values.Intern(rest[..length])));
         at += length + 1;
         return true;
     }
@@ -392,7 +392,7 @@ internal sealed class PlainXmlSource : CibXmlSource
         }
 
         Require(length > 0 && (char.IsAsciiLetter((char)rest[0]) || rest[0] == '_'));
-        name = _names.Of(rest[..length]);
+        name = _names.Intern(rest[..length]);
         at += length;
         return true;
     }

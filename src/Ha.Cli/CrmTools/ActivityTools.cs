@@ -34,11 +34,11 @@ internal static class ActivityTools
     /// <summary>Implements crm_simulate -L: shows the pending transition of the live cluster, optionally with tickets
     /// granted or revoked. The --save-output option is accepted but writes no file, because booth passes it and reads
     /// only stdout.</summary>
-    public static ToolStep Simulate(ToolOptions options, ToolContext context)
+    public static ToolOutcome Simulate(ToolOptions options, ToolContext context)
     {
         if (!options.Has("live-check"))
         {
-            return new ToolStep.Fail(ExitCode.Unknown, "only the running cluster is looked at here (-L); for files there is ha simulate");
+            return new ToolOutcome.Fail(ExitCode.Unknown, "only the running cluster is looked at here (-L); for files there is ha simulate");
         }
 
         var result = PolicySimulation.Run(context.Cib, new SimulationRequest
@@ -55,12 +55,12 @@ internal static class ActivityTools
         });
         if (result.Error.Length > 0)
         {
-            return new ToolStep.Fail(ExitCode.Failed, result.Error);
+            return new ToolOutcome.Fail(ExitCode.Failed, result.Error);
         }
 
         var scores = result.Scores.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         var at = result.Summary.IndexOf(SummaryTitle, StringComparison.Ordinal);
-        return new ToolStep.Print((scores.Length == 0 || at < 0
+        return new ToolOutcome.Print((scores.Length == 0 || at < 0
             ? result.Summary
             : $"{result.Summary[..at]}{ScoresTitle}\n{string.Concat(scores.Select(line => $"  * {line}\n"))}\n{result.Summary[at..]}")
             .TrimEnd());
@@ -68,16 +68,16 @@ internal static class ActivityTools
 
     /// <summary>Implements crmadmin: reports the coordinator (DC), the node list, or whether a node's daemon is
     /// up.</summary>
-    public static ToolStep Admin(ToolOptions options, ToolContext context)
+    public static ToolOutcome Admin(ToolOptions options, ToolContext context)
     {
         if (options.Has("version"))
         {
-            return new ToolStep.Print($"Pacemaker {EmulatedPacemaker.Version}");
+            return new ToolOutcome.Print($"Pacemaker {EmulatedPacemaker.Version}");
         }
 
         if (options.Has("nodes"))
         {
-            return new ToolStep.Print(string.Join('\n', context.Cib.Configuration.Nodes.Select(node => options.Has("bash-export")
+            return new ToolOutcome.Print(string.Join('\n', context.Cib.Configuration.Nodes.Select(node => options.Has("bash-export")
                 ? $"export {node.Name}={node.Id}" : $"member node: {node.Name} ({node.Id})")));
         }
 
@@ -85,19 +85,19 @@ internal static class ActivityTools
         {
             // DRBD's fence-peer handler treats the node as reachable if the line ends in "ok".
             return ClusterTools.IsMember(context.Cib, asked)
-                ? new ToolStep.Print(
+                ? new ToolOutcome.Print(
                     $"Controller on {asked} in state {(context.Cib.FindCoordinator()?.Name == asked ? "S_IDLE" : "S_NOT_DC")}: ok")
-                : new ToolStep.Fail(ExitCode.TimedOut, $"{asked} does not answer: it is no member");
+                : new ToolOutcome.Fail(ExitCode.TimedOut, $"{asked} does not answer: it is no member");
         }
 
         if (!options.Has("dc_lookup"))
         {
-            return new ToolStep.Fail(ExitCode.Unknown, "ask for the coordinator (-D), a node (-S NODE) or the nodes (-N)");
+            return new ToolOutcome.Fail(ExitCode.Unknown, "ask for the coordinator (-D), a node (-S NODE) or the nodes (-N)");
         }
 
         return context.Cib.FindCoordinator()?.Name is not { } name
-            ? new ToolStep.Fail(ExitCode.NoCoordinator, "there is no coordinator")
-            : new ToolStep.Print(options.Has("quiet") ? name : $"Designated Controller is: {name}");
+            ? new ToolOutcome.Fail(ExitCode.NoCoordinator, "there is no coordinator")
+            : new ToolOutcome.Print(options.Has("quiet") ? name : $"Designated Controller is: {name}");
     }
 
     /// <summary>Implements crm_resource --list-operations. Each line ends with the operation's status, and agents wait
@@ -106,8 +106,8 @@ internal static class ActivityTools
     /// <param name="resource">The resource to list; null for all.</param>
     /// <param name="node">The node to list; null for all.</param>
     /// <param name="isAll">True to include resources that are stopped on the node.</param>
-    public static ToolStep Operations(ToolContext context, string? resource, string? node, bool isAll) =>
-        new ToolStep.Print(string.Join('\n', context.Cib.Status.Nodes
+    public static ToolOutcome Operations(ToolContext context, string? resource, string? node, bool isAll) =>
+        new ToolOutcome.Print(string.Join('\n', context.Cib.Status.Nodes
             .Where(state => node is null || state.Name == node)
             .SelectMany(state => state.History
                 .Where(history => resource is null || InstanceId.ResourceOf(history.ResourceId) == resource)

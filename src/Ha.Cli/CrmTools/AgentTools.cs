@@ -42,12 +42,12 @@ internal static class AgentTools
     public static IReadOnlyCollection<string> Names => s_tools.Keys;
 
     /// <summary>Returns a tool's options and the function that implements it.</summary>
-    public static (IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolContext, ToolStep> Decide) Find(
+    public static (IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolContext, ToolOutcome> Decide) Find(
         string name) => (s_tools[name].Options, s_tools[name].Decide);
 
     /// <summary>Returns the tool name under which this process was invoked; null if it is not the name of a
     /// tool.</summary>
-    public static string? Called()
+    public static string? InvokedToolName()
     {
         // Read argv[0] from /proc, because .NET replaces it with the executable's path.
         var line = File.ReadAllBytes("/proc/self/cmdline").AsSpan();
@@ -58,19 +58,19 @@ internal static class AgentTools
 
     /// <summary>Runs a tool and returns its exit status.</summary>
     public static async Task<int> Run(
-        string name, string[] words, Func<AgentCatalog> agents, TextWriter output, TextWriter error)
+        string name, string[] args, Func<AgentCatalog> agents, TextWriter output, TextWriter error)
     {
         var tool = s_tools[name];
-        if (!ToolOptions.TryParse(words, tool.Options, out var options, out var mistake))
+        if (!ToolOptions.TryParse(args, tool.Options, out var options, out var parseError))
         {
-            await error.WriteLineAsync($"{name}: {mistake}");
+            await error.WriteLineAsync($"{name}: {parseError}");
             return ExitCode.Usage;
         }
 
-        var (given, file, trouble) = ToolFiles.Read(name, options);
-        if (trouble is not null)
+        var (given, file, failure) = ToolFiles.Read(name, options);
+        if (failure is not null)
         {
-            return await End(name, trouble, output, error);
+            return await PrintResult(name, failure, output, error);
         }
 
         if (file is not null || name is "pacemakerd" or "crm_diff")
@@ -78,25 +78,25 @@ internal static class AgentTools
             // No daemon is needed: the CIB comes from a file, or the tool does not use cluster state.
             var context = file ?? new ToolContext(Cib.Empty, "", HasQuorum: false, null);
             var step = tool.Decide(options, context with { InputTexts = given, Now = Now() });
-            return await End(name, ToolFiles.Write(step), output, error);
+            return await PrintResult(name, ToolFiles.Write(step), output, error);
         }
 
         using var client = new NodeClient(
             Environment.GetEnvironmentVariable("HA_SOCKET") ?? CommandRoot.DefaultSocket, s_timeout);
-        return await Ask(name, options, given, agents, client, output, error);
+        return await RunAgainstDaemon(name, options, given, agents, client, output, error);
     }
 
-    private static async Task<int> Ask(
+    private static async Task<int> RunAgainstDaemon(
         string name, ToolOptions options, ValueList<string>? given, Func<AgentCatalog> agents, NodeClient client,
         TextWriter output, TextWriter error)
     {
         for (var tries = 1; ; tries++)
         {
-            var (state, cib, trouble) = await client.ReadCib(default);
+            var (state, cib, failure) = await client.ReadCib(default);
             if (state is null || cib is null)
             {
-                await error.WriteLineAsync($"{name}: {trouble!.Text}");
-                return trouble.Code;
+                await error.WriteLineAsync($"{name}: {failure!.Text}");
+                return failure.Code;
             }
 
             var context = new ToolContext(
@@ -108,22 +108,22 @@ internal static class AgentTools
                 InputTexts = given,
             };
             var step = s_tools[name].Decide(options, context);
-            if (step is ToolStep.Fencing fencing)
+            if (step is ToolOutcome.Fencing fencing)
             {
                 step = await ToolFencing.RequestAndWait(client, fencing, FencingTools.Seconds(options["timeout"]));
             }
 
-            if (step is ToolStep.Dampen dampen)
+            if (step is ToolOutcome.Dampen dampen)
             {
                 // This process is about to exit and cannot wait out the dampening delay, so set the attribute
                 // immediately.
-                step = new ToolStep.Change(new CibChange.SetAttribute(
+                step = new ToolOutcome.Change(new CibChange.SetAttribute(
                     dampen.Node, dampen.Name, dampen.Value, IsPermanent: false, "an agent"));
             }
 
-            if (step is not ToolStep.Change { Wanted: var wanted })
+            if (step is not ToolOutcome.Change { Wanted: var wanted })
             {
-                return await End(name, step, output, error);
+                return await PrintResult(name, step, output, error);
             }
 
             var sent = await client.Post(
@@ -135,12 +135,12 @@ internal static class AgentTools
 
             step = (sent.Value, sent.Error) switch
             {
-                (null, var refused) => new ToolStep.Fail(refused!.Code, refused.Text),
-                ({ Outcome: "ok" }, _) => new ToolStep.Print(""),
-                ({ Outcome: "fail" } failed, _) => new ToolStep.Fail(ExitCode.Failed, failed.Text),
-                (var unknown, _) => new ToolStep.Fail(ExitCode.TimedOut, unknown.Text),
+                (null, var refused) => new ToolOutcome.Fail(refused!.Code, refused.Text),
+                ({ Outcome: "ok" }, _) => new ToolOutcome.Print(""),
+                ({ Outcome: "fail" } failed, _) => new ToolOutcome.Fail(ExitCode.Failed, failed.Text),
+                (var unknown, _) => new ToolOutcome.Fail(ExitCode.TimedOut, unknown.Text),
             };
-            return await End(name, step, output, error);
+            return await PrintResult(name, step, output, error);
         }
     }
 
@@ -151,20 +151,20 @@ internal static class AgentTools
 
     private static long Now() => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
 
-    private static async Task<int> End(string name, ToolStep step, TextWriter output, TextWriter error)
+    private static async Task<int> PrintResult(string name, ToolOutcome step, TextWriter output, TextWriter error)
     {
         switch (step)
         {
-            case ToolStep.Fail fail:
+            case ToolOutcome.Fail fail:
                 await error.WriteLineAsync($"{name}: {fail.Text}");
                 return fail.ExitCode;
-            case ToolStep.Print { Text.Length: > 0 } say:
-                await output.WriteLineAsync(say.Text);
-                return say.Code;
+            case ToolOutcome.Print { Text.Length: > 0 } print:
+                await output.WriteLineAsync(print.Text);
+                return print.Code;
             default:
                 return ExitCode.Ok;
         }
     }
 
-    private sealed record Tool(IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolContext, ToolStep> Decide);
+    private sealed record Tool(IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolContext, ToolOutcome> Decide);
 }

@@ -35,7 +35,7 @@ internal static class AttributeTools
     ];
 
     /// <summary>Implements crm_attribute.</summary>
-    public static ToolStep Attribute(ToolOptions options, ToolContext context)
+    public static ToolOutcome Attribute(ToolOptions options, ToolContext context)
     {
         var node = options["node"] ?? options["node-uname"] ?? options["uname"];
         var type = options["type"];
@@ -49,14 +49,14 @@ internal static class AttributeTools
         {
             return type is null or "crm_config"
                 ? ClusterOption(options, context)
-                : new ToolStep.Fail(ExitCode.Unknown, $"--type {type} is not known here");
+                : new ToolOutcome.Fail(ExitCode.Unknown, $"--type {type} is not known here");
         }
 
         var isPromotion = options.Has("promotion");
         var name = isPromotion ? PromotionName(options["promotion"], context) : options["name"] ?? options["attr-name"];
         if (string.IsNullOrEmpty(name))
         {
-            return new ToolStep.Fail(ExitCode.Usage, isPromotion
+            return new ToolOutcome.Fail(ExitCode.Usage, isPromotion
                 ? "no resource is named, neither by --promotion nor by OCF_RESOURCE_INSTANCE"
                 : "--name is missing");
         }
@@ -67,17 +67,18 @@ internal static class AttributeTools
 
     // Handles --utilization, which reads or sets a node's capacity. A value set with this option takes precedence over
     // the one in the configuration file.
-    private static ToolStep Capacity(ToolOptions options, ToolContext context, string node)
+    private static ToolOutcome Capacity(ToolOptions options, ToolContext context, string node)
     {
         if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
         {
-            return new ToolStep.Fail(ExitCode.Usage, "--name is missing");
+            return new ToolOutcome.Fail(ExitCode.Usage, "--name is missing");
         }
 
         var isChange = IsChange(options);
         var kept = CibChange.CapacityPrefix + name;
         var value = Value(context.Cib, node, kept)
-            ?? context.Cib.Configuration.Nodes.FirstOrDefault(known => known.Name == node)?.Utilization.Winner(name)
+            ?? context.Cib.Configuration.Nodes.FirstOrDefault(known => known.Name == node)?.Utilization.EffectiveValue(
+                name)
             ?? options["default"];
         return (isChange, value) switch
         {
@@ -87,31 +88,31 @@ internal static class AttributeTools
                 options, context, node, kept,
                 options["lifetime"] is not "reboot" && context.Cib.Configuration.Nodes.Any(known => known.Name == node),
                 isQuiet: true),
-            (false, null) => new ToolStep.Fail(ExitCode.NoSuchObject, $"{node} has no capacity {name}"),
-            _ => new ToolStep.Print(IsQuiet(options) ? value! : $"scope=nodes  name={name} value={value}"),
+            (false, null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{node} has no capacity {name}"),
+            _ => new ToolOutcome.Print(IsQuiet(options) ? value! : $"scope=nodes  name={name} value={value}"),
         };
     }
 
     /// <summary>Implements crm_master, which manages the promotion score of the calling agent's resource. The default
     /// lifetime is "forever", unlike that of crm_attribute --promotion.</summary>
-    public static ToolStep Promotion(ToolOptions options, ToolContext context)
+    public static ToolOutcome Promotion(ToolOptions options, ToolContext context)
     {
         var name = PromotionName(options["resource"] ?? options["resource-id"], context);
         return name.Length == 0
-            ? new ToolStep.Fail(ExitCode.Usage, "no resource is named, neither by -r nor by OCF_RESOURCE_INSTANCE")
+            ? new ToolOutcome.Fail(ExitCode.Usage, "no resource is named, neither by -r nor by OCF_RESOURCE_INSTANCE")
             : OnNode(
                 options, context, options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node, name,
                 options["lifetime"] is not "reboot", IsQuiet(options));
     }
 
     /// <summary>Implements crm_standby.</summary>
-    public static ToolStep Standby(ToolOptions options, ToolContext context)
+    public static ToolOutcome Standby(ToolOptions options, ToolContext context)
     {
         var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node;
         if (options.Has("query") || options.Has("get-value") || !IsChange(options))
         {
             var value = Value(context.Cib, node, "standby") ?? "off";
-            return new ToolStep.Print(IsQuiet(options) ? value : $"scope=nodes  name=standby value={value}");
+            return new ToolOutcome.Print(IsQuiet(options) ? value : $"scope=nodes  name=standby value={value}");
         }
 
         return OnNode(options, context, node, "standby", options["lifetime"] is not "reboot", isQuiet: true);
@@ -119,18 +120,18 @@ internal static class AttributeTools
 
     /// <summary>Implements crm_failcount. A query returns the sum over all operations of the resource, and a delete
     /// runs a resource cleanup.</summary>
-    public static ToolStep FailCount(ToolOptions options, ToolContext context)
+    public static ToolOutcome FailCount(ToolOptions options, ToolContext context)
     {
         var resource = options["resource"] ?? options["resource-id"] ?? context.Resource;
         var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node;
         if (string.IsNullOrEmpty(resource))
         {
-            return new ToolStep.Fail(ExitCode.Usage, "--resource is missing");
+            return new ToolOutcome.Fail(ExitCode.Usage, "--resource is missing");
         }
 
         if (options.Has("delete") || options["update"] is "0")
         {
-            return new ToolStep.Change(new CibChange.Cleanup(resource, node, "crm_failcount"));
+            return new ToolOutcome.Change(new CibChange.Cleanup(resource, node, "crm_failcount"));
         }
 
         var prefix = $"fail-count-{resource}#";
@@ -142,7 +143,7 @@ internal static class AttributeTools
         var count = counts.Contains("INFINITY", StringComparer.Ordinal)
             ? "INFINITY"
             : counts.Sum(text => long.TryParse(text, out var one) ? one : 0).ToString(CultureInfo.InvariantCulture);
-        return new ToolStep.Print(IsQuiet(options)
+        return new ToolOutcome.Print(IsQuiet(options)
             ? count
             : $"scope=status  name=fail-count-{resource} value={count}");
     }
@@ -150,16 +151,16 @@ internal static class AttributeTools
     /// <summary>Implements attrd_updater. The --private option has no effect: such an attribute is stored like any
     /// other transient attribute, so it is visible on all nodes at once and is removed when its node leaves the
     /// cluster.</summary>
-    public static ToolStep Updater(ToolOptions options, ToolContext context)
+    public static ToolOutcome Updater(ToolOptions options, ToolContext context)
     {
         if (options.Has("refresh"))
         {
-            return new ToolStep.Print("");
+            return new ToolOutcome.Print("");
         }
 
         if (options["name"] is not { Length: > 0 } name)
         {
-            return new ToolStep.Fail(ExitCode.Usage, "--name is missing");
+            return new ToolOutcome.Fail(ExitCode.Usage, "--name is missing");
         }
 
         var node = options["node"] ?? context.Node;
@@ -174,16 +175,16 @@ internal static class AttributeTools
                 .Select(pair => $"name=\"{name}\" host=\"{pair.Node}\" value=\"{pair.Value}\"")
                 .ToList();
             return lines.Count > 0
-                ? new ToolStep.Print(string.Join('\n', lines))
-                : new ToolStep.Fail(ExitCode.NoSuchObject, $"Could not query value of {name}: attribute does not exist");
+                ? new ToolOutcome.Print(string.Join('\n', lines))
+                : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"Could not query value of {name}: attribute does not exist");
         }
 
         var value = options["update"] ?? options["value"] ?? options["update-both"];
         if (value is null && !options.Has("delete"))
         {
             return options.Has("update-delay")
-                ? new ToolStep.Print("")
-                : new ToolStep.Fail(ExitCode.Usage, "neither a value nor --delete nor --query");
+                ? new ToolOutcome.Print("")
+                : new ToolOutcome.Fail(ExitCode.Usage, "neither a value nor --delete nor --query");
         }
 
         var step = Write(context, node, name, options.Has("delete") ? null : value, isPermanent: false);
@@ -192,8 +193,8 @@ internal static class AttributeTools
         // The first value of an attribute is set at once. Dampening suppresses flapping between values, and there is no
         // earlier value yet.
         var isKnown = Transient(context.Cib, node, name) is not null;
-        return delay > 0 && value is not null && step is not ToolStep.Print && isKnown
-            ? new ToolStep.Dampen(node, name, value, delay) : step;
+        return delay > 0 && value is not null && step is not ToolOutcome.Print && isKnown
+            ? new ToolOutcome.Dampen(node, name, value, delay) : step;
     }
 
     // Parses a delay such as "5", "5s", "500ms" or "1m" to seconds, rounded up.
@@ -205,12 +206,12 @@ internal static class AttributeTools
     public static string? Value(Cib cib, string node, string name) =>
         Transient(cib, node, name) ?? Permanent(cib, node, name);
 
-    private static ToolStep OnNode(
+    private static ToolOutcome OnNode(
         ToolOptions options, ToolContext context, string node, string name, bool isPermanent, bool isQuiet)
     {
         if (context.Cib.Status.Find(node) is null && context.Cib.Configuration.Nodes.All(known => known.Name != node))
         {
-            return new ToolStep.Fail(ExitCode.NoSuchObject, $"there is no node {node}");
+            return new ToolOutcome.Fail(ExitCode.NoSuchObject, $"there is no node {node}");
         }
 
         if (options.Has("delete") || options.Has("delete-attr"))
@@ -221,59 +222,60 @@ internal static class AttributeTools
         if ((options["update"] ?? options["attr-value"]) is { } wanted)
         {
             return Write(
-                context, node, name, Added(wanted, Present(context.Cib, node, name, isPermanent)), isPermanent);
+                context, node, name, ApplyIncrement(wanted, CurrentValue(context.Cib, node, name, isPermanent)),
+                isPermanent);
         }
 
-        var value = Present(context.Cib, node, name, isPermanent) ?? options["default"];
+        var value = CurrentValue(context.Cib, node, name, isPermanent) ?? options["default"];
         if (value is null)
         {
-            return new ToolStep.Fail(ExitCode.NoSuchObject, $"{node} has no attribute {name}");
+            return new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{node} has no attribute {name}");
         }
 
-        return new ToolStep.Print(isQuiet
+        return new ToolOutcome.Print(isQuiet
             ? value
             : $"scope={(isPermanent ? "nodes" : "status")}  name={name} value={value}");
     }
 
-    private static ToolStep ClusterOption(ToolOptions options, ToolContext context)
+    private static ToolOutcome ClusterOption(ToolOptions options, ToolContext context)
     {
         if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
         {
-            return new ToolStep.Fail(ExitCode.Usage, "--name is missing");
+            return new ToolOutcome.Fail(ExitCode.Usage, "--name is missing");
         }
 
         var present = context.Cib.Configuration.Property(name);
         if (options.Has("delete") || options.Has("delete-attr"))
         {
             return present is null
-                ? new ToolStep.Print("")
-                : new ToolStep.Change(new CibChange.SetProperty(name, null, "crm_attribute"));
+                ? new ToolOutcome.Print("")
+                : new ToolOutcome.Change(new CibChange.SetProperty(name, null, "crm_attribute"));
         }
 
         if ((options["update"] ?? options["attr-value"]) is { } wanted)
         {
             return present == wanted
-                ? new ToolStep.Print("")
-                : new ToolStep.Change(new CibChange.SetProperty(name, wanted, "crm_attribute"));
+                ? new ToolOutcome.Print("")
+                : new ToolOutcome.Change(new CibChange.SetProperty(name, wanted, "crm_attribute"));
         }
 
         return (present ?? options["default"]) is { } value
-            ? new ToolStep.Print(IsQuiet(options) ? value : $"scope=crm_config  name={name} value={value}")
-            : new ToolStep.Fail(ExitCode.NoSuchObject, $"the cluster has no option {name}");
+            ? new ToolOutcome.Print(IsQuiet(options) ? value : $"scope=crm_config  name={name} value={value}")
+            : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"the cluster has no option {name}");
     }
 
     // Returns the change that sets a node attribute. If the value is unchanged, nothing is written to the replicated
     // log, because agents set the same value on every monitor.
-    private static ToolStep Write(ToolContext context, string node, string name, string? value, bool isPermanent) =>
-        Present(context.Cib, node, name, isPermanent) == value
-            ? new ToolStep.Print("")
+    private static ToolOutcome Write(ToolContext context, string node, string name, string? value, bool isPermanent) =>
+        CurrentValue(context.Cib, node, name, isPermanent) == value
+            ? new ToolOutcome.Print("")
             : !isPermanent && context.Cib.Status.Find(node) is { } state
-                && DampenedValues.Waiting(state, name) is not null
-            ? new ToolStep.Dampen(node, name, value, 0)
-            : new ToolStep.Change(new CibChange.SetAttribute(node, name, value, isPermanent, "an agent"));
+                && DampenedValues.LatestDelayedValue(state, name) is not null
+            ? new ToolOutcome.Dampen(node, name, value, 0)
+            : new ToolOutcome.Change(new CibChange.SetAttribute(node, name, value, isPermanent, "an agent"));
 
     // Evaluates "name++" and "name+=5" as increments of the current value.
-    private static string Added(string wanted, string? present)
+    private static string ApplyIncrement(string wanted, string? present)
     {
         var plus = wanted.IndexOf('+', StringComparison.Ordinal);
         if (plus <= 0)
@@ -304,14 +306,14 @@ internal static class AttributeTools
     private static bool IsChange(ToolOptions options) =>
         options.Has("update") || options.Has("attr-value") || options.Has("delete") || options.Has("delete-attr");
 
-    private static string? Present(Cib cib, string node, string name, bool isPermanent) =>
+    private static string? CurrentValue(Cib cib, string node, string name, bool isPermanent) =>
         isPermanent ? Permanent(cib, node, name) : Transient(cib, node, name);
 
     // As in Pacemaker's attrd, a query returns the latest value set, even while it is still being dampened.
     private static string? Transient(Cib cib, string node, string name) =>
         cib.Status.Find(node) is { } state
-            ? DampenedValues.Waiting(state, name) ?? state.Attributes.Winner(name) : null;
+            ? DampenedValues.LatestDelayedValue(state, name) ?? state.Attributes.EffectiveValue(name) : null;
 
     private static string? Permanent(Cib cib, string node, string name) =>
-        cib.Configuration.Nodes.FirstOrDefault(known => known.Name == node)?.Attributes.Winner(name);
+        cib.Configuration.Nodes.FirstOrDefault(known => known.Name == node)?.Attributes.EffectiveValue(name);
 }

@@ -41,7 +41,7 @@ internal static class CibAdmin
     ];
 
     /// <summary>Runs cibadmin and returns its output or the change to make.</summary>
-    public static ToolStep Decide(ToolOptions options, ToolContext context)
+    public static ToolOutcome Decide(ToolOptions options, ToolContext context)
     {
         var text = context.FileText ?? CibXmlWriter.Write(context.Cib, CibDialect.Pacemaker21);
         switch (options.LastOf(s_verbs))
@@ -49,19 +49,19 @@ internal static class CibAdmin
             case "query":
                 return CibQuery.Run(options, text);
             case "bump" or "upgrade":
-                return new ToolStep.Print("");
+                return new ToolOutcome.Print("");
             case "erase":
-                return new ToolStep.Fail(ExitCode.Refused, "the whole configuration is changed with ha apply");
+                return new ToolOutcome.Fail(ExitCode.Refused, "the whole configuration is changed with ha apply");
             case null:
-                return new ToolStep.Fail(ExitCode.Unknown, "it is not said what to do: -Q, -C, -M, -R, -D or -P");
+                return new ToolOutcome.Fail(ExitCode.Unknown, "it is not said what to do: -Q, -C, -M, -R, -D or -P");
             case "delete-all" when !options.Has("force"):
-                return new ToolStep.Fail(
+                return new ToolOutcome.Fail(
                     ExitCode.Refused, "The supplied command is considered dangerous: it takes out all that fits; add --force");
         }
 
-        if (!CibEdit.TryRead(text, out var before, out var mistake))
+        if (!CibEdit.TryRead(text, out var before, out var parseError))
         {
-            return new ToolStep.Fail(ExitCode.BadConfiguration, $"CIB_file: {mistake}");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"CIB_file: {parseError}");
         }
 
         var after = new XDocument(new XElement(before!)).Root!;
@@ -69,14 +69,14 @@ internal static class CibAdmin
     }
 
     // Applies the requested edit to the XML in place. Returns null on success.
-    private static ToolStep.Fail? Edit(ToolOptions options, ToolContext context, XElement cib)
+    private static ToolOutcome.Fail? Edit(ToolOptions options, ToolContext context, XElement cib)
     {
         XElement? given = null;
         if ((options["xml-text"] ?? context.InputTexts?.FirstOrDefault()) is { } fragment)
         {
-            if (!CibEdit.TryRead(fragment, out given, out var mistake))
+            if (!CibEdit.TryRead(fragment, out given, out var parseError))
             {
-                return new ToolStep.Fail(ExitCode.BadConfiguration, $"Couldn't parse the XML that was given: {mistake}");
+                return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"Couldn't parse the XML that was given: {parseError}");
             }
         }
 
@@ -88,7 +88,7 @@ internal static class CibAdmin
 
         if (given is null)
         {
-            return new ToolStep.Fail(ExitCode.Incomplete, "Call failed: Invalid argument: give XML with -X, -x or -p");
+            return new ToolOutcome.Fail(ExitCode.Incomplete, "Call failed: Invalid argument: give XML with -X, -x or -p");
         }
 
         if (verb == "patch")
@@ -98,7 +98,7 @@ internal static class CibAdmin
 
         if (CibEdit.Section(cib, options["scope"]) is not { } section)
         {
-            return new ToolStep.Fail(ExitCode.BadConfiguration, $"{Schema}: there is no section '{options["scope"]}'");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"{Schema}: there is no section '{options["scope"]}'");
         }
 
         switch (verb)
@@ -115,7 +115,7 @@ internal static class CibAdmin
         }
     }
 
-    private static ToolStep.Fail? ByPath(string? verb, string path, XElement? given, XElement cib)
+    private static ToolOutcome.Fail? ByPath(string? verb, string path, XElement? given, XElement cib)
     {
         List<XElement> found;
         try
@@ -124,7 +124,7 @@ internal static class CibAdmin
         }
         catch (XPathException e)
         {
-            return new ToolStep.Fail(ExitCode.Usage, $"this XPath expression cannot be answered: {e.Message}");
+            return new ToolOutcome.Fail(ExitCode.Usage, $"this XPath expression cannot be answered: {e.Message}");
         }
 
         switch (verb)
@@ -137,9 +137,9 @@ internal static class CibAdmin
 
                 return null;
             case var _ when given is null:
-                return new ToolStep.Fail(ExitCode.Incomplete, "Call failed: Invalid argument: give XML with -X, -x or -p");
+                return new ToolOutcome.Fail(ExitCode.Incomplete, "Call failed: Invalid argument: give XML with -X, -x or -p");
             case var _ when found.Count == 0:
-                return new ToolStep.Fail(ExitCode.NoSuchObject, "Call failed: No such device or address: nothing is found");
+                return new ToolOutcome.Fail(ExitCode.NoSuchObject, "Call failed: No such device or address: nothing is found");
             case "create":
                 return CibEdit.Create(found[0], given);
             case "modify":
@@ -151,7 +151,7 @@ internal static class CibAdmin
         }
     }
 
-    private static ToolStep Finish(ToolContext context, XElement before, XElement after)
+    private static ToolOutcome Finish(ToolContext context, XElement before, XElement after)
     {
         // Remove the empty sections that CibEdit.Section created during the lookup, so that they do not count as
         // changes.
@@ -159,28 +159,28 @@ internal static class CibAdmin
             && before.Element("configuration")?.Element(one.Name) is null).Remove();
         if (XNode.DeepEquals(before.Element("configuration"), after.Element("configuration")))
         {
-            return new ToolStep.Print("");
+            return new ToolOutcome.Print("");
         }
 
-        if (context.FileText is null && TouchesLive(before, after))
+        if (context.FileText is null && ChangesRuntimeOverride(before, after))
         {
-            return new ToolStep.Fail(
+            return new ToolOutcome.Fail(
                 ExitCode.Refused, "sets whose id begins with live- are what commands set: use crm_resource --meta or crm_attribute");
         }
 
         if (s_readOnlySections.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed
             && context.FileText is null)
         {
-            return new ToolStep.Fail(ExitCode.Refused, $"{closed} are changed with ha apply, and attributes of nodes with crm_attribute");
+            return new ToolOutcome.Fail(ExitCode.Refused, $"{closed} are changed with ha apply, and attributes of nodes with crm_attribute");
         }
 
-        var (edited, mistake) = Read(before, after);
+        var (edited, readError) = Read(before, after);
         if (edited is null)
         {
-            return new ToolStep.Fail(ExitCode.BadConfiguration, $"{Schema}: {mistake}");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"{Schema}: {readError}");
         }
 
-        var (next, problem) = EditedConfiguration.Of(
+        var (next, problem) = EditedConfiguration.Apply(
             context.Cib.Configuration, edited.Configuration, (section, id) => PlaceOf(before, after, section, id));
         if (next is not null && context.FileText is null)
         {
@@ -189,11 +189,11 @@ internal static class CibAdmin
                 .FirstOrDefault(one => one.Severity == Severity.Error)?.Message ?? "";
         }
 
-        return problem.Length > 0 ? new ToolStep.Fail(ExitCode.BadConfiguration, $"{Schema}: {problem}")
+        return problem.Length > 0 ? new ToolOutcome.Fail(ExitCode.BadConfiguration, $"{Schema}: {problem}")
             : context.FileText is null
-            ? new ToolStep.Change(new CibChange.SetConfiguration(
+            ? new ToolOutcome.Change(new CibChange.SetConfiguration(
                 next!, context.Cib.SourceText, context.Cib.Revision, EditedConfiguration.Source))
-            : new ToolStep.Rewrite(BumpVersion(after).ToString() + "\n");
+            : new ToolOutcome.Rewrite(BumpVersion(after).ToString() + "\n");
     }
 
     // Parses the edited XML. An unknown element is an error if the edit added it, but is tolerated if it was there
@@ -209,9 +209,9 @@ internal static class CibAdmin
             unknown.RemoveAll(message => old.Items.Any(one => one.Message == message));
         }
 
-        var mistake = now.Items.FirstOrDefault(one => one.Severity == Severity.Error)?.Message
+        var error = now.Items.FirstOrDefault(one => one.Severity == Severity.Error)?.Message
             ?? unknown.FirstOrDefault() ?? "";
-        return (mistake.Length > 0 ? null : edited, mistake);
+        return (error.Length > 0 ? null : edited, error);
     }
 
     // Increments the epoch attribute and resets num_updates, as Pacemaker does when it changes a CIB file.
@@ -241,16 +241,16 @@ internal static class CibAdmin
 
     // True if the edit changes a runtime override: an attribute set whose ID starts with "live-", written by a command
     // such as crm_resource --meta. A configuration change keeps the existing overrides, so such an edit would be lost.
-    private static bool TouchesLive(XElement before, XElement after)
+    private static bool ChangesRuntimeOverride(XElement before, XElement after)
     {
-        var (old, now) = (LiveOf(before), LiveOf(after));
+        var (old, now) = (RuntimeOverridesOf(before), RuntimeOverridesOf(after));
         var owners = after.Descendants().Select(one => one.Attribute("id")?.Value).ToHashSet(StringComparer.Ordinal);
         return now.Any(one => !old.Any(other => XNode.DeepEquals(one, other)))
             || old.Any(one => owners.Contains(one.Parent?.Attribute("id")?.Value)
                 && !now.Any(other => XNode.DeepEquals(one, other)));
     }
 
-    private static List<XElement> LiveOf(XElement cib) => [.. (cib.Element("configuration")?.Descendants() ?? [])
+    private static List<XElement> RuntimeOverridesOf(XElement cib) => [.. (cib.Element("configuration")?.Descendants() ?? [])
         .Where(one => one.Name.LocalName is "meta_attributes" or "cluster_property_set"
             && one.Attribute("id")?.Value.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal) == true)];
 }

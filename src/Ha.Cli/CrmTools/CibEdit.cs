@@ -80,7 +80,7 @@ internal static class CibEdit
 
     /// <summary>Implements -C: adds the element to the parent. If the element is the section itself, adds its
     /// children.</summary>
-    public static ToolStep.Fail? Create(XElement parent, XElement given)
+    public static ToolOutcome.Fail? Create(XElement parent, XElement given)
     {
         if (parent.Name == "cib")
         {
@@ -91,7 +91,7 @@ internal static class CibEdit
         {
             if (FindMatch(parent.Elements(), element) is not null)
             {
-                return new ToolStep.Fail(
+                return new ToolOutcome.Fail(
                     ExitCode.Exists, $"Call failed: File exists: there is a {Shown(element)} already; -M changes it");
             }
 
@@ -102,7 +102,7 @@ internal static class CibEdit
     }
 
     /// <summary>Implements -M: merges attributes and children into the element with the same name and ID.</summary>
-    public static ToolStep.Fail? Modify(XElement scope, XElement given, bool mayCreate)
+    public static ToolOutcome.Fail? Modify(XElement scope, XElement given, bool mayCreate)
     {
         if (Find(scope, given) is { } found)
         {
@@ -114,7 +114,7 @@ internal static class CibEdit
     }
 
     /// <summary>Implements -R: replaces the element with the same name and ID.</summary>
-    public static ToolStep.Fail? Replace(XElement scope, XElement given)
+    public static ToolOutcome.Fail? Replace(XElement scope, XElement given)
     {
         if (Find(scope, given) is not { } found)
         {
@@ -141,10 +141,10 @@ internal static class CibEdit
 
     /// <summary>Returns the elements that an XPath expression selects.</summary>
     /// <exception cref="XPathException">The expression is invalid or takes too many steps.</exception>
-    public static List<XElement> Find(XElement cib, string path, long mostSteps)
+    public static List<XElement> Find(XElement cib, string path, long maxSteps)
     {
         var document = cib.Document ?? new XDocument(cib);
-        var found = new BoundedNavigator(document.CreateNavigator(), new BoundedNavigator.Budget(mostSteps))
+        var found = new BoundedNavigator(document.CreateNavigator(), new BoundedNavigator.Budget(maxSteps))
             .Evaluate(path) as XPathNodeIterator;
         var elements = new List<XElement>();
         while (found is not null && found.MoveNext())
@@ -189,7 +189,7 @@ internal static class CibEdit
     }
 
     /// <summary>Returns the error for a missing element or section.</summary>
-    public static ToolStep.Fail NotFound(XElement? given = null) => new(
+    public static ToolOutcome.Fail NotFound(XElement? given = null) => new(
         ExitCode.NoSuchObject, given is null
             ? "Call failed: No such device or address: name the section with -o, such as -o constraints"
             : $"Call failed: No such device or address: there is no {Shown(given)}");

@@ -23,28 +23,28 @@ internal static class CibPatch
 
     /// <summary>Implements crm_diff: prints the patch between two files, or the result of applying a patch to a
     /// file.</summary>
-    public static ToolStep Diff(ToolOptions options, ToolContext context)
+    public static ToolOutcome Diff(ToolOptions options, ToolContext context)
     {
         if (context.InputTexts is not { Count: 2 } given)
         {
-            return new ToolStep.Fail(ExitCode.Usage, "name two files: --original and --new, or --original and --patch");
+            return new ToolOutcome.Fail(ExitCode.Usage, "name two files: --original and --new, or --original and --patch");
         }
 
-        if (!CibEdit.TryRead(given[0], out var before, out var mistake)
-            || !CibEdit.TryRead(given[1], out var after, out mistake))
+        if (!CibEdit.TryRead(given[0], out var before, out var parseError)
+            || !CibEdit.TryRead(given[1], out var after, out parseError))
         {
-            return new ToolStep.Fail(ExitCode.BadConfiguration, $"this is no XML: {mistake}");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"this is no XML: {parseError}");
         }
 
         if (options.Has("patch"))
         {
             var root = new XDocument(before).Root!;
-            return Apply(root, after!) is { } refusal ? refusal : new ToolStep.Print(root.ToString());
+            return Apply(root, after!) is { } refusal ? refusal : new ToolOutcome.Print(root.ToString());
         }
 
         return Between(before!, after!) is { } patch
-            ? new ToolStep.Print(patch.ToString()) { Code = ExitCode.Failed }
-            : new ToolStep.Print("");
+            ? new ToolOutcome.Print(patch.ToString()) { Code = ExitCode.Failed }
+            : new ToolOutcome.Print("");
     }
 
     /// <summary>Returns the patch that turns one document into the other; null if they are equal.</summary>
@@ -60,25 +60,25 @@ internal static class CibPatch
     /// <summary>Applies a patch in place.</summary>
     /// <returns>Null on success; otherwise the error, typically that the CIB version differs from the patch's source
     /// version.</returns>
-    public static ToolStep.Fail? Apply(XElement cib, XElement patch)
+    public static ToolOutcome.Fail? Apply(XElement cib, XElement patch)
     {
         if (patch.Name != "diff" || patch.Attribute("format")?.Value != "2")
         {
-            return new ToolStep.Fail(ExitCode.BadConfiguration, "Call failed: this is no difference as crm_diff writes it");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, "Call failed: this is no difference as crm_diff writes it");
         }
 
         if (patch.Element("version")?.Element("source") is { } source && s_version.Any(name =>
             source.Attribute(name) is { } number && number.Value != (cib.Attribute(name)?.Value ?? "0")))
         {
-            return new ToolStep.Fail(
-                ExitCode.RevisionMoved, "Call failed: Update was older than existing configuration: look again, and compare anew");
+            return new ToolOutcome.Fail(
+                ExitCode.RevisionConflict, "Call failed: Update was older than existing configuration: look again, and compare anew");
         }
 
         foreach (var change in patch.Elements("change"))
         {
             if (!Change(cib, change))
             {
-                return new ToolStep.Fail(
+                return new ToolOutcome.Fail(
                     ExitCode.BadConfiguration,
                     $"Call failed: Application of an update diff failed: {change.Attribute("path")?.Value}");
             }
@@ -129,7 +129,7 @@ internal static class CibPatch
 
     private static bool Change(XElement cib, XElement change)
     {
-        if (change.Attribute("path")?.Value is not { Length: > 0 } path || Step(cib, path) is not { } target)
+        if (change.Attribute("path")?.Value is not { Length: > 0 } path || FindFirst(cib, path) is not { } target)
         {
             return false;
         }
@@ -177,7 +177,7 @@ internal static class CibPatch
         }
     }
 
-    private static XElement? Step(XElement cib, string path)
+    private static XElement? FindFirst(XElement cib, string path)
     {
         try
         {

@@ -14,27 +14,28 @@ internal static class CibQuery
     /// attribute needs in a CIB status with 10,000 operations.</summary>
     public const long MaxSteps = 50_000_000;
 
-    private const int LongestPath = 4096;
+    private const int MaxPathLength = 4096;
 
     /// <summary>Runs the query.</summary>
     /// <param name="options">The command-line options.</param>
     /// <param name="text">The CIB XML.</param>
-    public static ToolStep Run(ToolOptions options, string text)
+    public static ToolOutcome Run(ToolOptions options, string text)
     {
         var path = options["xpath"] ?? (options["scope"] is { } scope && scope != "all" ? $"//{scope}" : null);
         return path is null && !options.Has("no-children")
-            ? new ToolStep.Print(text.TrimEnd())
+            ? new ToolOutcome.Print(text.TrimEnd())
             : options.Has("node-path") || options.Has("no-children")
-            ? Places(text, path ?? "/cib", options.Has("node-path"))
+            ? ListMatches(text, path ?? "/cib", options.Has("node-path"))
             : Find(text, path!);
     }
 
     /// <summary>Returns the XML that an XPath expression selects, within a step limit.</summary>
-    internal static ToolStep Find(string text, string path, long mostSteps = MaxSteps) => Within(path, () =>
+    internal static ToolOutcome Find(string text, string path, long maxSteps = MaxSteps) =>
+        WithXPathErrorHandling(path, () =>
     {
         using var reader = XmlReader.Create(new StringReader(text));
         var document = new BoundedNavigator(
-            new XPathDocument(reader).CreateNavigator(), new BoundedNavigator.Budget(mostSteps));
+            new XPathDocument(reader).CreateNavigator(), new BoundedNavigator.Budget(maxSteps));
         var found = document.Evaluate(path) as XPathNodeIterator;
         var elements = new List<string>();
         while (found is not null && found.MoveNext())
@@ -51,28 +52,28 @@ internal static class CibQuery
 
         return elements switch
         {
-            [] => new ToolStep.Fail(ExitCode.NoSuchObject, "No such device or address: nothing is found"),
-            [var one] => new ToolStep.Print(one),
-            _ => new ToolStep.Print(
+            [] => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address: nothing is found"),
+            [var one] => new ToolOutcome.Print(one),
+            _ => new ToolOutcome.Print(
                 new StringBuilder("<xpath-query>\n").AppendJoin('\n', elements).Append("\n</xpath-query>").ToString()),
         };
     });
 
-    private static ToolStep Places(string text, string path, bool asPaths) => Within(path, () =>
+    private static ToolOutcome ListMatches(string text, string path, bool asPaths) => WithXPathErrorHandling(path, () =>
     {
         var lines = CibEdit.Find(XElement.Parse(text), path, MaxSteps)
             .Select(one => asPaths ? CibEdit.PathOf(one) : new XElement(one.Name, one.Attributes()).ToString())
             .ToList();
         return lines.Count == 0
-            ? new ToolStep.Fail(ExitCode.NoSuchObject, "No such device or address: nothing is found")
-            : new ToolStep.Print(string.Join('\n', lines));
+            ? new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address: nothing is found")
+            : new ToolOutcome.Print(string.Join('\n', lines));
     });
 
-    private static ToolStep Within(string path, Func<ToolStep> find)
+    private static ToolOutcome WithXPathErrorHandling(string path, Func<ToolOutcome> find)
     {
-        if (path.Length > LongestPath)
+        if (path.Length > MaxPathLength)
         {
-            return new ToolStep.Fail(ExitCode.Usage, $"an XPath expression has at most {LongestPath} letters");
+            return new ToolOutcome.Fail(ExitCode.Usage, $"an XPath expression has at most {MaxPathLength} letters");
         }
 
         try
@@ -81,7 +82,7 @@ internal static class CibQuery
         }
         catch (XPathException e)
         {
-            return new ToolStep.Fail(ExitCode.Usage, $"this XPath expression cannot be answered: {e.Message}");
+            return new ToolOutcome.Fail(ExitCode.Usage, $"this XPath expression cannot be answered: {e.Message}");
         }
     }
 }

@@ -45,20 +45,20 @@ internal static class ClusterTools
     ];
 
     /// <summary>Implements crm_node.</summary>
-    public static ToolStep Node(ToolOptions options, ToolContext context)
+    public static ToolOutcome Node(ToolOptions options, ToolContext context)
     {
         var asked = options.LastOf("list", "partition", "quorum", "name", "cluster-id", "name-for-id");
         switch (asked)
         {
             case "list":
-                return new ToolStep.Print(string.Join('\n', context.Cib.Configuration.Nodes
+                return new ToolOutcome.Print(string.Join('\n', context.Cib.Configuration.Nodes
                     .Where(node => node.Kind == NodeKind.Member)
                     .Select(node => $"{node.Id} {node.Name} {(IsMember(context.Cib, node.Name) ? "member" : "lost")}")));
             case "partition":
-                return new ToolStep.Print(string.Join(' ', context.Cib.Configuration.Nodes
+                return new ToolOutcome.Print(string.Join(' ', context.Cib.Configuration.Nodes
                     .Select(node => node.Name).Where(name => IsMember(context.Cib, name))));
             case "quorum":
-                return new ToolStep.Print(context.HasQuorum ? "1" : "0");
+                return new ToolOutcome.Print(context.HasQuorum ? "1" : "0");
         }
 
         var found = asked is "name-for-id"
@@ -66,20 +66,20 @@ internal static class ClusterTools
             : context.Cib.Configuration.Nodes.FirstOrDefault(node => node.Name == context.Node);
         return (asked, found) switch
         {
-            ("cluster-id", { } node) => new ToolStep.Print(node.Id),
-            ("cluster-id", null) => new ToolStep.Fail(ExitCode.NoSuchObject, $"{context.Node} has no id"),
-            ("name-for-id", { } node) => new ToolStep.Print(node.Name),
-            ("name-for-id", null) => new ToolStep.Fail(ExitCode.NoSuchObject, "there is no node with this id"),
-            _ => new ToolStep.Print(context.Node),
+            ("cluster-id", { } node) => new ToolOutcome.Print(node.Id),
+            ("cluster-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{context.Node} has no id"),
+            ("name-for-id", { } node) => new ToolOutcome.Print(node.Name),
+            ("name-for-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, "there is no node with this id"),
+            _ => new ToolOutcome.Print(context.Node),
         };
     }
 
     /// <summary>Implements the subset of crm_resource that agents use.</summary>
-    public static ToolStep Resource(ToolOptions options, ToolContext context)
+    public static ToolOutcome Resource(ToolOptions options, ToolContext context)
     {
         if (options.Has("list-raw"))
         {
-            return new ToolStep.Print(string.Join('\n', context.Cib.Configuration.Resources.SelectMany(Primitives)
+            return new ToolOutcome.Print(string.Join('\n', context.Cib.Configuration.Resources.SelectMany(Primitives)
                 .Select(primitive => primitive.Id)));
         }
 
@@ -87,7 +87,7 @@ internal static class ClusterTools
         var node = options["node"] ?? options["host-uname"];
         if (options.Has("cleanup") || options.Has("refresh"))
         {
-            return new ToolStep.Change(new CibChange.Cleanup(id, node, "crm_resource"));
+            return new ToolOutcome.Change(new CibChange.Cleanup(id, node, "crm_resource"));
         }
 
         if (options.Has("list-operations") || options.Has("list-all-operations"))
@@ -97,13 +97,13 @@ internal static class ClusterTools
 
         if (options.Has("fail"))
         {
-            return new ToolStep.Fail(ExitCode.Unknown, "a failure is what a monitor finds here: the next one looks");
+            return new ToolOutcome.Fail(ExitCode.Unknown, "a failure is what a monitor finds here: the next one looks");
         }
 
         var found = context.Cib.Configuration.Resources.SelectMany(ResourceTree.Of).FirstOrDefault(one => one.Id == id);
         if (found is null)
         {
-            return new ToolStep.Fail(ExitCode.NoSuchObject, id is null ? "--resource is missing" : $"there is no resource {id}");
+            return new ToolOutcome.Fail(ExitCode.NoSuchObject, id is null ? "--resource is missing" : $"there is no resource {id}");
         }
 
         if (options["get-parameter"] is { } name)
@@ -115,51 +115,51 @@ internal static class ClusterTools
         {
             if (options.Has("utilization"))
             {
-                return options["parameter-value"] == found.Utilization.Winner(set)
-                    ? new ToolStep.Print("")
-                    : new ToolStep.Fail(
+                return options["parameter-value"] == found.Utilization.EffectiveValue(set)
+                    ? new ToolOutcome.Print("")
+                    : new ToolOutcome.Fail(
                         ExitCode.Unknown,
                         $"what {found.Id} needs stands in the cluster file here: utilization {{ {set} = {options["parameter-value"]} }}");
             }
 
             return !options.Has("meta") || options["parameter-value"] is not { } value
-                ? new ToolStep.Fail(ExitCode.Unknown, "parameters stand in the cluster file here; --meta attributes can be set")
-                : new ToolStep.Change(new CibChange.SetMeta(found.Id, set, value, "crm_resource"));
+                ? new ToolOutcome.Fail(ExitCode.Unknown, "parameters stand in the cluster file here; --meta attributes can be set")
+                : new ToolOutcome.Change(new CibChange.SetMeta(found.Id, set, value, "crm_resource"));
         }
 
         if (options["delete-parameter"] is { } delete)
         {
             return options.Has("meta")
-                ? new ToolStep.Change(new CibChange.SetMeta(found.Id, delete, null, "crm_resource"))
-                : new ToolStep.Fail(ExitCode.Unknown, "parameters stand in the cluster file here");
+                ? new ToolOutcome.Change(new CibChange.SetMeta(found.Id, delete, null, "crm_resource"))
+                : new ToolOutcome.Fail(ExitCode.Unknown, "parameters stand in the cluster file here");
         }
 
         var at = RunningOn(context.Cib, found.Id);
         if (options.Has("ban"))
         {
             return node is not null && !at.Contains(node, StringComparer.Ordinal)
-                ? new ToolStep.Fail(ExitCode.Unknown, $"{found.Id} does not run on {node}; a ban of another node stands in the cluster file here")
-                : new ToolStep.Change(new CibChange.RequestMove(found.Id, null, "crm_resource", 0));
+                ? new ToolOutcome.Fail(ExitCode.Unknown, $"{found.Id} does not run on {node}; a ban of another node stands in the cluster file here")
+                : new ToolOutcome.Change(new CibChange.RequestMove(found.Id, null, "crm_resource", 0));
         }
 
         return options.Has("locate")
-            ? Where(options, context.Cib, found)
-            : new ToolStep.Fail(ExitCode.Usage, "crm_resource is not asked for anything that it knows here");
+            ? Locate(options, context.Cib, found)
+            : new ToolOutcome.Fail(ExitCode.Usage, "crm_resource is not asked for anything that it knows here");
     }
 
     /// <summary>Implements crm_mon with one-shot XML output, the only mode that agents use.</summary>
-    public static ToolStep Monitor(ToolOptions options, ToolContext context) => options.Has("daemonize")
-        ? new ToolStep.Fail(
+    public static ToolOutcome Monitor(ToolOptions options, ToolContext context) => options.Has("daemonize")
+        ? new ToolOutcome.Fail(
             ExitCode.Unknown, "no page is written in the background here (ClusterMon is not needed): see ha status --json")
         : options.Has("as-xml") || options["output-as"] == "xml"
-            ? new ToolStep.Print(MonitorXml.Of(context, options.Has("as-xml")))
-            : new ToolStep.Fail(ExitCode.Unknown, "for people there is ha status; for programs: crm_mon -1 --output-as=xml");
+            ? new ToolOutcome.Print(MonitorXml.Of(context, options.Has("as-xml")))
+            : new ToolOutcome.Fail(ExitCode.Unknown, "for people there is ha status; for programs: crm_mon -1 --output-as=xml");
 
     /// <summary>Implements pacemakerd --version and --features.</summary>
-    public static ToolStep Daemon(ToolOptions options, ToolContext context) => options.Has("version") || options.Has("features")
-        ? new ToolStep.Print($"Pacemaker {EmulatedPacemaker.Version}"
+    public static ToolOutcome Daemon(ToolOptions options, ToolContext context) => options.Has("version") || options.Has("features")
+        ? new ToolOutcome.Print($"Pacemaker {EmulatedPacemaker.Version}"
             + (options.Has("features") ? $"\n Supporting v{EmulatedPacemaker.FeatureSet}:" : ""))
-        : new ToolStep.Fail(ExitCode.Unknown, "this is HaCluster: see ha run");
+        : new ToolOutcome.Fail(ExitCode.Unknown, "this is HaCluster: see ha run");
 
     /// <summary>Returns the nodes on which a resource, or an instance of it, is running.</summary>
     public static ValueList<string> RunningOn(Cib cib, string resource) => cib.Status.Nodes
@@ -192,7 +192,7 @@ internal static class ClusterTools
     private static IEnumerable<Primitive> Primitives(Resource resource) =>
         ResourceTree.Of(resource).OfType<Primitive>();
 
-    private static ToolStep Parameter(ToolOptions options, ToolContext context, Resource found, string name)
+    private static ToolOutcome Parameter(ToolOptions options, ToolContext context, Resource found, string name)
     {
         var sets = options.Has("meta") ? found.Meta : options.Has("utilization") ? found.Utilization : found.Parameters;
 
@@ -202,14 +202,14 @@ internal static class ClusterTools
                 .Where(resource => resource.Id != found.Id && ResourceTree.Of(resource).Contains(found))
                 .SelectMany(resource => resource.Meta)
             : [];
-        var value = sets.Winner(name) ?? outer.Winner(name);
+        var value = sets.EffectiveValue(name) ?? outer.EffectiveValue(name);
         return value is null
-            ? new ToolStep.Fail(ExitCode.NoSuchObject, $"Attribute '{name}' not found for '{found.Id}'")
-            : new ToolStep.Print(value);
+            ? new ToolOutcome.Fail(ExitCode.NoSuchObject, $"Attribute '{name}' not found for '{found.Id}'")
+            : new ToolOutcome.Print(value);
     }
 
     // Implements --locate. A group or clone counts as running on every node that runs one of its primitives.
-    private static ToolStep Where(ToolOptions options, Cib cib, Resource resource)
+    private static ToolOutcome Locate(ToolOptions options, Cib cib, Resource resource)
     {
         var parts = ResourceTree.Of(resource).OfType<Primitive>().Select(one => one.Id).ToList();
         var at = cib.Status.Nodes.Select(state => (state.Name, Roles: state.History
@@ -218,7 +218,7 @@ internal static class ClusterTools
             .Select(one => options.Has("quiet") ? one.Name
                 : $"resource {resource.Id} is running on: {one.Name}{(one.Roles.Contains("Promoted") ? " Promoted" : "")}")
             .ToList();
-        return new ToolStep.Print(at.Count > 0 ? string.Join('\n', at)
+        return new ToolOutcome.Print(at.Count > 0 ? string.Join('\n', at)
             : options.Has("quiet") ? "" : $"resource {resource.Id} is NOT running");
     }
 }

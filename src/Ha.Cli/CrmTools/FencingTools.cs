@@ -22,7 +22,7 @@ internal static class FencingTools
     ];
 
     /// <summary>Runs stonith_admin and returns its output or the change to make.</summary>
-    public static ToolStep Decide(ToolOptions options, ToolContext context)
+    public static ToolOutcome Decide(ToolOptions options, ToolContext context)
     {
         var asked = options.LastOf("fence", "reboot", "unfence", "confirm", "history", "last", "list-registered");
         switch (asked)
@@ -30,35 +30,35 @@ internal static class FencingTools
             case "fence" or "reboot" or "unfence":
                 return Fence(options, context, options[asked]!, asked switch { "fence" => "off", "reboot" => "reboot", _ => "on" });
             case "confirm":
-                return new ToolStep.Change(new CibChange.ConfirmOff(options[asked]!, "", "stonith_admin --confirm", context.Now));
+                return new ToolOutcome.Change(new CibChange.ConfirmOff(options[asked]!, "", "stonith_admin --confirm", context.Now));
             case "history" or "last":
                 return History(options, context, options[asked]!);
             case "list-registered":
-                return new ToolStep.Print(
+                return new ToolOutcome.Print(
                     string.Join('\n', context.Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
                     .OfType<Primitive>().Where(one => one.IsFencingDevice).Select(one => one.Id)));
             default:
-                return new ToolStep.Fail(ExitCode.Usage, "stonith_admin is not asked for anything that it knows here");
+                return new ToolOutcome.Fail(ExitCode.Usage, "stonith_admin is not asked for anything that it knows here");
         }
     }
 
-    private static ToolStep Fence(ToolOptions options, ToolContext context, string node, string action)
+    private static ToolOutcome Fence(ToolOptions options, ToolContext context, string node, string action)
     {
         var records = context.Cib.Status.Fencing.Where(record => record.Target == node).ToList();
         if (records.Find(record => record.State == FencingState.Pending) is { } running)
         {
-            return new ToolStep.Fencing(null, running.Id);
+            return new ToolOutcome.Fencing(null, running.Id);
         }
 
         var tolerance = Seconds(options["tolerance"]);
         if (records.Exists(record => record.State == FencingState.Succeeded && record.Action != "on"
             && record.CompletedAt >= context.Now - tolerance && tolerance > 0))
         {
-            return new ToolStep.Print("");
+            return new ToolOutcome.Print("");
         }
 
         var id = string.Create(CultureInfo.InvariantCulture, $"person-{node}-{context.Now}");
-        return new ToolStep.Fencing(
+        return new ToolOutcome.Fencing(
             new CibChange.RequestFencing(new FencingRecord
             {
                 Id = id,
@@ -70,17 +70,17 @@ internal static class FencingTools
             id);
     }
 
-    private static ToolStep History(ToolOptions options, ToolContext context, string node)
+    private static ToolOutcome History(ToolOptions options, ToolContext context, string node)
     {
         var records = context.Cib.Status.Fencing.Where(record => node is "*" || record.Target == node).ToList();
         if (options["output-as"] != "xml")
         {
-            return new ToolStep.Print(string.Join('\n', records.Select(record => options.Has("quiet")
+            return new ToolOutcome.Print(string.Join('\n', records.Select(record => options.Has("quiet")
                 ? record.CompletedAt.ToString(CultureInfo.InvariantCulture)
                 : $"{record.Action} of {record.Target}: {StateOf(record)}")));
         }
 
-        return new ToolStep.Print(new XElement(
+        return new ToolOutcome.Print(new XElement(
             "pacemaker-result", new XAttribute("api-version", "2.25"), new XAttribute("request", "stonith_admin"),
             new XElement("fence_history", new XAttribute("target", node), records.Select(record => new XElement(
                 "fence_event", new XAttribute("action", record.Action), new XAttribute("target", record.Target),

@@ -25,55 +25,55 @@ internal static class TicketTools
     ];
 
     /// <summary>Runs crm_ticket and returns its output or the change to make.</summary>
-    public static ToolStep Decide(ToolOptions options, ToolContext context)
+    public static ToolOutcome Decide(ToolOptions options, ToolContext context)
     {
         var id = options["ticket"];
         var known = context.Cib.Status.Tickets.FirstOrDefault(ticket => ticket.Id == id);
         if (ChangesOf(options, context.Now) is { Count: > 0 } changes)
         {
             return id is null
-                ? new ToolStep.Fail(ExitCode.Usage, "--ticket is missing")
+                ? new ToolOutcome.Fail(ExitCode.Usage, "--ticket is missing")
                 : MustForce(options, known) is { } question
-                ? new ToolStep.Fail(NotWithoutForce, question)
-                : new ToolStep.Change(new CibChange.SetTicket(id, changes.ToValueList(), Reason));
+                ? new ToolOutcome.Fail(NotWithoutForce, question)
+                : new ToolOutcome.Change(new CibChange.SetTicket(id, changes.ToValueList(), Reason));
         }
 
         if (options.Has("cleanup"))
         {
             return known is null ? Missing(id)
                 : known.IsGranted && !options.Has("force")
-                ? new ToolStep.Fail(NotWithoutForce, $"{id} is granted: revoke it first, or add --force")
-                : new ToolStep.Change(new CibChange.SetTicket(
+                ? new ToolOutcome.Fail(NotWithoutForce, $"{id} is granted: revoke it first, or add --force")
+                : new ToolOutcome.Change(new CibChange.SetTicket(
                     known.Id, known.AllAttributes().Select(pair => new NameValue(pair.Key, null)).ToValueList(),
                     Reason));
         }
 
-        return known is null && id is not null ? Missing(id) : Ask(options, context, known);
+        return known is null && id is not null ? Missing(id) : Query(options, context, known);
     }
 
-    private static ToolStep Ask(ToolOptions options, ToolContext context, Ticket? known)
+    private static ToolOutcome Query(ToolOptions options, ToolContext context, Ticket? known)
     {
         if (options["get-attr"] is { } name)
         {
-            return known is null ? new ToolStep.Fail(ExitCode.Usage, "--ticket is missing")
+            return known is null ? new ToolOutcome.Fail(ExitCode.Usage, "--ticket is missing")
                 : (known.AllAttributes().GetValueOrDefault(name) ?? options["default"]) is { } value
-                ? new ToolStep.Print(value)
-                : new ToolStep.Fail(ExitCode.NoSuchObject, $"{known.Id} has no attribute {name}");
+                ? new ToolOutcome.Print(value)
+                : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{known.Id} has no attribute {name}");
         }
 
         var tickets = known is null ? context.Cib.Status.Tickets : [known];
         return options.LastOf("info", "details", "raw", "query-xml", "constraints") switch
         {
-            "query-xml" => new ToolStep.Print("State XML:\n\n" + string.Join('\n', tickets.Select(ticket => new XElement(
+            "query-xml" => new ToolOutcome.Print("State XML:\n\n" + string.Join('\n', tickets.Select(ticket => new XElement(
                 "ticket_state", new XAttribute("id", ticket.Id),
                 ticket.AllAttributes().Select(pair => new XAttribute(pair.Key, pair.Value))).ToString()))),
-            "raw" => new ToolStep.Print(string.Join('\n', tickets.Select(ticket => ticket.Id))),
-            "constraints" => new ToolStep.Print(string.Join('\n', context.Cib.Configuration.Constraints
+            "raw" => new ToolOutcome.Print(string.Join('\n', tickets.Select(ticket => ticket.Id))),
+            "constraints" => new ToolOutcome.Print(string.Join('\n', context.Cib.Configuration.Constraints
                 .OfType<TicketConstraint>().Where(one => known is null || one.Ticket == known.Id)
                 .Select(one => one.Id))),
-            "info" or "details" => new ToolStep.Print(string.Join('\n', tickets.Select(ticket =>
+            "info" or "details" => new ToolOutcome.Print(string.Join('\n', tickets.Select(ticket =>
                 $"{ticket.Id}\t{(ticket.IsGranted ? "granted" : "revoked")}{(ticket.IsStandby ? " [standby]" : "")}"))),
-            _ => new ToolStep.Fail(ExitCode.Usage, "crm_ticket is not asked for anything that it knows here"),
+            _ => new ToolOutcome.Fail(ExitCode.Usage, "crm_ticket is not asked for anything that it knows here"),
         };
     }
 
@@ -119,6 +119,6 @@ internal static class TicketTools
         ? $"what needs {options["ticket"]} is stopped, or worse, as its loss-policy says; to revoke it all the same: --force"
         : null;
 
-    private static ToolStep.Fail Missing(string? id) =>
+    private static ToolOutcome.Fail Missing(string? id) =>
         new(ExitCode.NoSuchObject, id is null ? "--ticket is missing" : $"No such device or address: there is no ticket {id}");
 }

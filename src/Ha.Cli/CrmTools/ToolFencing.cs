@@ -13,14 +13,14 @@ internal static class ToolFencing
 
     /// <summary>True for a fencing command, which may take longer than the timeout of a request to the
     /// daemon.</summary>
-    public static bool IsLong(string name, ToolOptions options) =>
+    public static bool IsLongRunning(string name, ToolOptions options) =>
         name == "stonith_admin" && (options.Has("fence") || options.Has("reboot") || options.Has("unfence"));
 
     /// <summary>Submits the request and polls until fencing succeeds, fails or times out.</summary>
     /// <param name="client">The client for the local daemon.</param>
     /// <param name="step">The fencing request.</param>
     /// <param name="seconds">The timeout in seconds; 0 for the default.</param>
-    public static async Task<ToolStep> RequestAndWait(NodeClient client, ToolStep.Fencing step, long seconds)
+    public static async Task<ToolOutcome> RequestAndWait(NodeClient client, ToolOutcome.Fencing step, long seconds)
     {
         if (step.Wanted is { } wanted)
         {
@@ -28,7 +28,7 @@ internal static class ToolFencing
                 "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default);
             if (sent.Value is not { Outcome: "ok" })
             {
-                return new ToolStep.Fail(sent.Error?.Code ?? ExitCode.Failed, sent.Error?.Text ?? sent.Value!.Text);
+                return new ToolOutcome.Fail(sent.Error?.Code ?? ExitCode.Failed, sent.Error?.Text ?? sent.Value!.Text);
             }
         }
 
@@ -40,14 +40,14 @@ internal static class ToolFencing
             switch (cib?.Status.Fencing.FirstOrDefault(record => record.Id == step.Id))
             {
                 case { State: FencingState.Succeeded }:
-                    return new ToolStep.Print("");
+                    return new ToolOutcome.Print("");
                 case { State: FencingState.Failed } failed:
-                    return new ToolStep.Fail(ExitCode.Failed, $"{failed.Target} was not fenced: {failed.Error}");
+                    return new ToolOutcome.Fail(ExitCode.Failed, $"{failed.Target} was not fenced: {failed.Error}");
             }
 
             await Task.Delay(s_pollInterval, clock);
         }
 
-        return new ToolStep.Fail(ExitCode.TimedOut, "it is not fenced yet; it goes on: ha fence history");
+        return new ToolOutcome.Fail(ExitCode.TimedOut, "it is not fenced yet; it goes on: ha fence history");
     }
 }

@@ -22,7 +22,7 @@ internal static class ToolFiles
     /// <summary>Reads the command's input files.</summary>
     /// <returns>The inputs named by options, the context built from CIB_file (null if it is not set), and an error
     /// (null on success).</returns>
-    public static (ValueList<string>? Given, ToolContext? File, ToolStep? Trouble) Read(
+    public static (ValueList<string>? Given, ToolContext? File, ToolOutcome? Trouble) Read(
         string name, ToolOptions options)
     {
         try
@@ -41,44 +41,44 @@ internal static class ToolFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return (null, null, new ToolStep.Fail(ExitCode.BadConfiguration, $"Couldn't read the input: {e.Message}"));
+            return (null, null, new ToolOutcome.Fail(ExitCode.BadConfiguration, $"Couldn't read the input: {e.Message}"));
         }
     }
 
-    /// <summary>Completes a tool that works on CIB_file instead of the cluster. A <see cref="ToolStep.Rewrite"/> is
-    /// written to that file, and a <see cref="ToolStep.Change"/> becomes an error. Any other outcome is returned
+    /// <summary>Completes a tool that works on CIB_file instead of the cluster. A <see cref="ToolOutcome.Rewrite"/> is
+    /// written to that file, and a <see cref="ToolOutcome.Change"/> becomes an error. Any other outcome is returned
     /// unchanged.</summary>
-    public static ToolStep Write(ToolStep step)
+    public static ToolOutcome Write(ToolOutcome step)
     {
         switch (step)
         {
-            case ToolStep.Rewrite rewrite:
+            case ToolOutcome.Rewrite rewrite:
                 try
                 {
                     File.WriteAllText(Environment.GetEnvironmentVariable(FileVariable)!, rewrite.Text);
-                    return new ToolStep.Print("");
+                    return new ToolOutcome.Print("");
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    return new ToolStep.Fail(ExitCode.Failed, $"{FileVariable} cannot be written: {e.Message}");
+                    return new ToolOutcome.Fail(ExitCode.Failed, $"{FileVariable} cannot be written: {e.Message}");
                 }
 
-            case ToolStep.Change:
-                return new ToolStep.Fail(
+            case ToolOutcome.Change:
+                return new ToolOutcome.Fail(
                     ExitCode.Unknown, $"{FileVariable} names a file, and only cibadmin changes one; unset it for the cluster");
             default:
                 return step;
         }
     }
 
-    private static (ValueList<string>? Given, ToolContext? File, ToolStep? Trouble) ContextOf(
+    private static (ValueList<string>? Given, ToolContext? File, ToolOutcome? Trouble) ContextOf(
         ValueList<string>? given, string path)
     {
         var text = TextOf(path);
         var diagnostics = new DiagnosticList();
         if (CibXmlReader.Read(text, path, diagnostics) is not { } cib)
         {
-            return (null, null, new ToolStep.Fail(
+            return (null, null, new ToolOutcome.Fail(
                 ExitCode.BadConfiguration, $"{FileVariable}: {string.Join("; ", diagnostics.Items.Select(one => one.Message))}"));
         }
 

@@ -51,19 +51,19 @@ internal sealed class ToolOptions
     /// <summary>Parses a command line.</summary>
     /// <returns>False, with the reason, for an unknown option, a missing value or a stray argument.</returns>
     public static bool TryParse(
-        IReadOnlyList<string> words, IReadOnlyList<ToolOption> known, [NotNullWhen(true)] out ToolOptions? options,
+        IReadOnlyList<string> args, IReadOnlyList<ToolOption> known, [NotNullWhen(true)] out ToolOptions? options,
         out string error)
     {
         var found = new ToolOptions();
         options = null;
         error = "";
-        for (var at = 0; at < words.Count && error.Length == 0; at++)
+        for (var at = 0; at < args.Count && error.Length == 0; at++)
         {
-            error = words[at] switch
+            error = args[at] switch
             {
-                "--" when at == words.Count - 1 => "",
-                ['-', '-', .. var name] => found.Long(name, words, ref at, known),
-                ['-', _, ..] => found.Letters(words, ref at, known),
+                "--" when at == args.Count - 1 => "",
+                ['-', '-', .. var name] => found.ParseLongOption(name, args, ref at, known),
+                ['-', _, ..] => found.ParseShortOptions(args, ref at, known),
                 var word => $"'{word}' is no option",
             };
         }
@@ -72,7 +72,7 @@ internal sealed class ToolOptions
         return options is not null;
     }
 
-    private string Long(string text, IReadOnlyList<string> words, ref int at, IReadOnlyList<ToolOption> known)
+    private string ParseLongOption(string text, IReadOnlyList<string> args, ref int at, IReadOnlyList<ToolOption> known)
     {
         var equals = text.IndexOf('=', StringComparison.Ordinal);
         var name = equals < 0 ? text : text[..equals];
@@ -89,12 +89,12 @@ internal sealed class ToolOptions
 
         return equals >= 0 && one.Value == OptionValue.None
             ? $"--{name} takes no value"
-            : Put(one, equals < 0 ? null : text[(equals + 1)..], words, ref at);
+            : Put(one, equals < 0 ? null : text[(equals + 1)..], args, ref at);
     }
 
-    private string Letters(IReadOnlyList<string> words, ref int at, IReadOnlyList<ToolOption> known)
+    private string ParseShortOptions(IReadOnlyList<string> args, ref int at, IReadOnlyList<ToolOption> known)
     {
-        var word = words[at];
+        var word = args[at];
         for (var index = 1; index < word.Length; index++)
         {
             if (known.FirstOrDefault(option => option.Letter == word[index]) is not { } one)
@@ -104,7 +104,7 @@ internal sealed class ToolOptions
 
             if (one.Value != OptionValue.None)
             {
-                return Put(one, index + 1 < word.Length ? word[(index + 1)..] : null, words, ref at);
+                return Put(one, index + 1 < word.Length ? word[(index + 1)..] : null, args, ref at);
             }
 
             Set(one, "");
@@ -113,12 +113,12 @@ internal sealed class ToolOptions
         return "";
     }
 
-    private string Put(ToolOption one, string? value, IReadOnlyList<string> words, ref int at)
+    private string Put(ToolOption one, string? value, IReadOnlyList<string> args, ref int at)
     {
-        if (value is null && one.Value != OptionValue.None && at + 1 < words.Count
-            && (one.Value == OptionValue.Required || !words[at + 1].StartsWith('-')))
+        if (value is null && one.Value != OptionValue.None && at + 1 < args.Count
+            && (one.Value == OptionValue.Required || !args[at + 1].StartsWith('-')))
         {
-            value = words[++at];
+            value = args[++at];
         }
 
         if (value is null && one.Value == OptionValue.Required)

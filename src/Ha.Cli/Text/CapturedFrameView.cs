@@ -66,9 +66,9 @@ internal static class CapturedFrameView
 
     private static void WriteIp(Utf8JsonWriter json, in FrameParts parts)
     {
-        json.WriteString("ip_src", parts.Carrier.Source.ToString());
-        json.WriteString("ip_dst", parts.Carrier.Destination.ToString());
-        json.WriteNumber("ttl", parts.Carrier.Ttl);
+        json.WriteString("ip_src", parts.IpHeader.Source.ToString());
+        json.WriteString("ip_dst", parts.IpHeader.Destination.ToString());
+        json.WriteNumber("ttl", parts.IpHeader.Ttl);
         json.WriteNumber("ip_proto", parts.Protocol);
         if (parts.HeaderBytes > 0)
         {
@@ -100,7 +100,7 @@ internal static class CapturedFrameView
                 return payload;
             case VrrpCodec.Protocol:
                 json.WriteString("kind", "vrrp");
-                WriteVrrp(json, payload, parts.Carrier);
+                WriteVrrp(json, payload, parts.IpHeader);
                 return payload;
             case AuthenticationHeader when !isIpv6 && payload.Length >= AuthenticationFixedBytes
                 && payload.Length >= (payload[1] + 2) * 4 && payload[1] >= 1:
@@ -108,7 +108,7 @@ internal static class CapturedFrameView
                 var inner = payload[((payload[1] + 2) * 4)..];
                 if (payload[0] == VrrpCodec.Protocol)
                 {
-                    WriteVrrp(json, inner, parts.Carrier);
+                    WriteVrrp(json, inner, parts.IpHeader);
                 }
 
                 return payload[0] == VrrpCodec.Protocol ? inner : default;
@@ -187,7 +187,7 @@ internal static class CapturedFrameView
         }
     }
 
-    private static void WriteVrrp(Utf8JsonWriter json, ReadOnlySpan<byte> payload, in VrrpCarrier carrier)
+    private static void WriteVrrp(Utf8JsonWriter json, ReadOnlySpan<byte> payload, in IpHeaderFields carrier)
     {
         json.WriteStartObject("vrrp");
         json.WriteNumber("len", payload.Length);

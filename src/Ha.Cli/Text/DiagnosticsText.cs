@@ -9,14 +9,14 @@ namespace Ha.Cli.Text;
 internal static class DiagnosticsText
 {
     /// <summary>Prints diagnostics. In text mode, each is shown with its source line. The summary line (in JSON mode,
-    /// the whole reply) is printed only if <paramref name="always"/> is true.</summary>
+    /// the whole reply) is printed only if <paramref name="withSummary"/> is true.</summary>
     public static void Print(
-        Invocation call, string path, IReadOnlyList<Diagnostic> diagnostics, bool always, string next = "")
+        Invocation call, string path, IReadOnlyList<Diagnostic> diagnostics, bool withSummary, string next = "")
     {
         var reply = CheckView.Of(path, diagnostics);
         if (call.Json)
         {
-            if (always)
+            if (withSummary)
             {
                 call.Print(reply, ReplyJson.Default.CheckReply, _ => "");
             }
@@ -24,15 +24,15 @@ internal static class DiagnosticsText
             return;
         }
 
-        var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        var directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
         foreach (var item in diagnostics)
         {
-            var source = Path.Combine(folder, item.At.File);
+            var source = Path.Combine(directory, item.At.File);
             call.Error.WriteLine(RegularFile.Read(source, HoconDocument.MaxBytes, out var file).Length == 0
                 ? item.Render(BomText.Of(file!.Bytes)) : item.ToString());
         }
 
-        if (always)
+        if (withSummary)
         {
             call.Error.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,

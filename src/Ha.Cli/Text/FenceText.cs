@@ -24,7 +24,7 @@ internal static class FenceText
             foreach (var attempt in target.Attempts)
             {
                 var level = attempt.Level is { } index ? string.Create(CultureInfo.InvariantCulture, $"level {index}  ") : "";
-                text.Append(CultureInfo.InvariantCulture, $"    {level}{string.Join(" and ", attempt.Devices.Select(Use))}");
+                text.Append(CultureInfo.InvariantCulture, $"    {level}{string.Join(" and ", attempt.Devices.Select(DeviceText))}");
                 text.Append(CultureInfo.InvariantCulture, $"   at most {Seconds(attempt.LongestSeconds)}\n");
             }
         }
@@ -66,8 +66,8 @@ internal static class FenceText
             var took = record.Seconds is { } seconds ? $"after {StatusText.FormatAge(seconds)}" : "under way";
             var by = record.By.Length == 0 ? "" : $" by {record.By}";
             var device = record.Device.Length == 0 ? "" : $" with {record.Device}";
-            var mark = record.State switch { "succeeded" => "✔", "pending" => "…", _ => "✘" };
-            text.Append($"{mark} {record.At}  {record.Action} {record.Node}  {record.State} {took}{by}{device}\n");
+            var symbol = record.State switch { "succeeded" => "✔", "pending" => "…", _ => "✘" };
+            text.Append($"{symbol} {record.At}  {record.Action} {record.Node}  {record.State} {took}{by}{device}\n");
             text.Append($"    {record.Reason}{(record.Origin.Length == 0 ? "" : $" (asked for by {record.Origin})")}\n");
             text.Append(record.Error.Length == 0 ? "" : $"    {record.Error}\n");
         }
@@ -91,11 +91,11 @@ internal static class FenceText
 
         foreach (var probe in reply.Probes)
         {
-            var mark = probe.State switch { "failed" => "✘", "unasked" => "‖", _ => "✔" };
+            var symbol = probe.State switch { "failed" => "✘", "unasked" => "‖", _ => "✔" };
             var subject = probe.Node.Length == 0 ? $"{probe.Device}  {probe.Agent}"
                 : $"  {probe.Node}{(probe.Plug == probe.Node ? "" : $" (plug {probe.Plug})")}";
-            var said = probe.State is "failed" or "unasked" ? $"{probe.State}: {probe.Text}" : probe.State;
-            text.Append(CultureInfo.InvariantCulture, $"{mark} {subject,-36} {said}   {probe.Ms:0} ms\n");
+            var result = probe.State is "failed" or "unasked" ? $"{probe.State}: {probe.Text}" : probe.State;
+            text.Append(CultureInfo.InvariantCulture, $"{symbol} {subject,-36} {result}   {probe.Ms:0} ms\n");
         }
 
         if (reply.Good)
@@ -106,7 +106,7 @@ internal static class FenceText
         return text.ToString();
     }
 
-    private static string Use(FenceDeviceReply use) =>
+    private static string DeviceText(FenceDeviceReply use) =>
         $"{use.Id} ({use.Agent}, plug {use.Plug}, {Seconds(use.TimeoutSeconds)}"
         + string.Create(CultureInfo.InvariantCulture, $"{(use.Tries > 1 ? $" for up to {use.Tries} tries" : "")}")
         + (use.DelaySeconds > 0 ? $", begins after {Seconds(use.DelaySeconds)})" : ")");

@@ -20,11 +20,11 @@ internal static class RehearsalCharts
     /// runs without recovery.</summary>
     public static string Bars(ValueList<OutageSummary> rows)
     {
-        var most = Math.Max(1, rows.IsEmpty ? 1 : rows.Max(row => row.Worst.TotalSeconds));
-        var (step, scale) = (StepOf(most), (Width - Left - Right) / most);
+        var maxSeconds = Math.Max(1, rows.IsEmpty ? 1 : rows.Max(row => row.Worst.TotalSeconds));
+        var (step, scale) = (StepOf(maxSeconds), (Width - Left - Right) / maxSeconds);
         var height = (rows.Count * Row) + 34;
         var svg = Begin(height, "Outage by fault: median and worst, in seconds");
-        for (var at = 0.0; at <= most; at += step)
+        for (var at = 0.0; at <= maxSeconds; at += step)
         {
             Grid(svg, Left + (at * scale), height, $"{at:0.#} s");
         }
@@ -35,14 +35,14 @@ internal static class RehearsalCharts
             Write(svg, $"<text x=\"{Left - 10}\" y=\"{top + 16}\" text-anchor=\"end\" fill=\"currentColor\">{RehearsalPage.Encode(row.Name)}</text>");
             if (row.WorstSeed >= 0)
             {
-                Bar(svg, top + 3, 18, row.Worst.TotalSeconds * scale, "--bar2", $"worst {RehearsalText.Show(row.Worst)}, seed {row.WorstSeed}");
-                Bar(svg, top + 8, 8, row.Median.TotalSeconds * scale, "--bar", $"median {RehearsalText.Show(row.Median)}");
+                Bar(svg, top + 3, 18, row.Worst.TotalSeconds * scale, "--bar2", $"worst {RehearsalText.FormatDuration(row.Worst)}, seed {row.WorstSeed}");
+                Bar(svg, top + 8, 8, row.Median.TotalSeconds * scale, "--bar", $"median {RehearsalText.FormatDuration(row.Median)}");
             }
 
             var end = row.WorstSeed < 0 ? Left : Left + (row.Worst.TotalSeconds * scale);
-            var said = row.WorstSeed < 0 ? "" : $"{RehearsalText.Show(row.Median)} / {RehearsalText.Show(row.Worst)}";
+            var label = row.WorstSeed < 0 ? "" : $"{RehearsalText.FormatDuration(row.Median)} / {RehearsalText.FormatDuration(row.Worst)}";
             var lost = row.Lost == 0 ? "" : $"<tspan fill=\"var(--bad)\"> {row.Lost} lost</tspan>";
-            Write(svg, $"<text x=\"{end + 6:0.0}\" y=\"{top + 16}\" fill=\"currentColor\">{said}{lost}</text>");
+            Write(svg, $"<text x=\"{end + 6:0.0}\" y=\"{top + 16}\" fill=\"currentColor\">{label}{lost}</text>");
         }
 
         return svg.AppendLine("</svg>").ToString();
@@ -95,14 +95,14 @@ internal static class RehearsalCharts
         var place = span.What.Split(' ')[0];
         var number = subject.Hosts.TakeWhile(host => host != place).Count();
         var fill = isDown ? "var(--bad)" : isNode ? "var(--line)" : s_hues[number % s_hues.Length];
-        var said = isDown ? isNode ? "off" : "down" : isNode ? "" : span.What;
-        var seconds = RehearsalText.Show(span.Until - span.From);
+        var label = isDown ? isNode ? "off" : "down" : isNode ? "" : span.What;
+        var seconds = RehearsalText.FormatDuration(span.Until - span.From);
         var faint = isDown && isNode ? " fill-opacity=\".35\"" : "";
         Write(svg, $"<rect x=\"{x:0.0}\" y=\"{top + 3}\" width=\"{Math.Max(1, width):0.0}\" height=\"18\" rx=\"2\" fill=\"{fill}\"{faint}>");
-        Write(svg, $"<title>{RehearsalPage.Encode(span.Lane)}: {RehearsalPage.Encode(said.Length == 0 ? "on" : said)}, {seconds}</title></rect>");
-        if (said.Length > 0 && width > (7 * said.Length) + 8)
+        Write(svg, $"<title>{RehearsalPage.Encode(span.Lane)}: {RehearsalPage.Encode(label.Length == 0 ? "on" : label)}, {seconds}</title></rect>");
+        if (label.Length > 0 && width > (7 * label.Length) + 8)
         {
-            Write(svg, $"<text x=\"{x + 5:0.0}\" y=\"{top + 16}\" fill=\"{(isNode ? "currentColor" : "#fff")}\">{RehearsalPage.Encode(said)}</text>");
+            Write(svg, $"<text x=\"{x + 5:0.0}\" y=\"{top + 16}\" fill=\"{(isNode ? "currentColor" : "#fff")}\">{RehearsalPage.Encode(label)}</text>");
         }
     }
 
@@ -120,9 +120,9 @@ internal static class RehearsalCharts
         svg.AppendLine(FormattableString.Invariant(line));
 
     // Picks a round step that gives about eight grid lines.
-    private static double StepOf(double most)
+    private static double StepOf(double maxValue)
     {
-        var rough = most / 8;
+        var rough = maxValue / 8;
         var power = Math.Pow(10, Math.Floor(Math.Log10(Math.Max(rough, 0.1))));
         return new[] { 1, 2, 5, 10 }.Select(factor => factor * power).First(step => step >= rough);
     }

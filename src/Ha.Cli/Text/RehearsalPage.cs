@@ -55,20 +55,20 @@ internal static class RehearsalPage
             html.AppendLine($"<p class=\"lead bad\">{Encode(never)} did not run even before any fault.</p>");
         }
 
-        Advise(html, report.Advice);
+        AppendAdvice(html, report.Advice);
         html.AppendLine("<h2>Outage by fault</h2>").Append(RehearsalCharts.Bars(report.ByFault));
         Reasons(html, report.ByFault);
         html.AppendLine("<h2>Outage by resource</h2>");
         Table(html, report.ByResource);
-        Second(html, report.SecondFailures);
-        Worst(html, report);
+        AppendSecondFailures(html, report.SecondFailures);
+        AppendWorstRun(html, report);
         return html.AppendLine("</body></html>").ToString();
     }
 
     /// <summary>HTML-encodes untrusted text.</summary>
     internal static string Encode(string text) => WebUtility.HtmlEncode(text);
 
-    private static void Advise(StringBuilder html, ValueList<Advice> advice)
+    private static void AppendAdvice(StringBuilder html, ValueList<Advice> advice)
     {
         html.AppendLine("<h2>Weak points</h2>");
         if (advice.IsEmpty)
@@ -117,9 +117,9 @@ internal static class RehearsalPage
         html.AppendLine("</table>");
     }
 
-    private static string Shown(OutageSummary row, TimeSpan time) => row.WorstSeed < 0 ? "-" : RehearsalText.Show(time);
+    private static string Shown(OutageSummary row, TimeSpan time) => row.WorstSeed < 0 ? "-" : RehearsalText.FormatDuration(time);
 
-    private static void Second(StringBuilder html, ValueList<SecondFailure> pairs)
+    private static void AppendSecondFailures(StringBuilder html, ValueList<SecondFailure> pairs)
     {
         if (pairs.IsEmpty)
         {
@@ -130,7 +130,7 @@ internal static class RehearsalPage
         foreach (var pair in pairs)
         {
             var what = pair.Down.IsEmpty
-                ? $"all comes back, after {RehearsalText.Show(pair.Worst)} at worst"
+                ? $"all comes back, after {RehearsalText.FormatDuration(pair.Worst)} at worst"
                 : $"<span class=\"bad\">{Encode(string.Join(", ", pair.Down))} stay down</span>: {Encode(pair.Why)}";
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
                 $"<tr><td>{Encode(pair.First)}</td><td>{Encode(pair.Second)}</td><td>{what}</td><td>--seed {pair.Seed}</td></tr>"));
@@ -139,7 +139,7 @@ internal static class RehearsalPage
         html.AppendLine("</table>");
     }
 
-    private static void Worst(StringBuilder html, RehearsalReport report)
+    private static void AppendWorstRun(StringBuilder html, RehearsalReport report)
     {
         if (report.WorstRun is not { } worst)
         {
@@ -150,7 +150,7 @@ internal static class RehearsalPage
         run.Run();
         html.AppendLine("<h2>The worst run</h2>");
         var end = worst.IsRecovered
-            ? $"Down for {RehearsalText.Show(worst.Worst)}."
+            ? $"Down for {RehearsalText.FormatDuration(worst.Worst)}."
             : $"<span class=\"bad\">No recovery: {Encode(string.Join("; ", worst.Why))}.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
             $"<p class=\"lead\">Seed {worst.Schedule.Seed}: {Encode(worst.Schedule.Describe())}. {end}</p>"));

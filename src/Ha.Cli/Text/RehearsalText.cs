@@ -20,7 +20,7 @@ internal static class RehearsalText
         text.AppendLine(CultureInfo.InvariantCulture,
             $"{path}: {subject.Hosts.Count} nodes, {subject.Resources.Count} resources; {report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours, in {took.TotalSeconds:0.0} s");
         text.AppendLine(CultureInfo.InvariantCulture,
-            $"a lost node is noticed after {Show(subject.DetectionTime)}; a start or stop takes up to {Show(subject.OperationTime)} when all is well");
+            $"a lost node is noticed after {FormatDuration(subject.DetectionTime)}; a start or stop takes up to {FormatDuration(subject.OperationTime)} when all is well");
         text.AppendLine(report.Problems.IsEmpty ? "nothing ever ran twice" : "SOMETHING RAN TWICE: this is a fault of ha; please report it");
         foreach (var problem in report.Problems)
         {
@@ -34,7 +34,7 @@ internal static class RehearsalText
 
         Table(text, "outage by fault", report.ByFault);
         Table(text, "outage by resource, of runs in which it had one", report.ByResource);
-        Second(text, report.SecondFailures);
+        AppendSecondFailures(text, report.SecondFailures);
         Advice(text, report.Advice);
         return text.ToString();
     }
@@ -48,7 +48,7 @@ internal static class RehearsalText
         foreach (var outage in outcome.Outages)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
-                $"{outage.Resource}: down for {Show(outage.Down)}{(outage.IsRecovered ? "" : $", and stays down: {outage.Why}")}");
+                $"{outage.Resource}: down for {FormatDuration(outage.Down)}{(outage.IsRecovered ? "" : $", and stays down: {outage.Why}")}");
         }
 
         if (outcome.Problem.Length > 0)
@@ -60,7 +60,7 @@ internal static class RehearsalText
     }
 
     /// <summary>Formats a duration compactly, with less precision for longer ones.</summary>
-    public static string Show(TimeSpan time) => time.TotalSeconds switch
+    public static string FormatDuration(TimeSpan time) => time.TotalSeconds switch
     {
         0 => "none",
         < 10 => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.0} s"),
@@ -80,7 +80,7 @@ internal static class RehearsalText
         foreach (var row in rows)
         {
             text.Append(CultureInfo.InvariantCulture,
-                $"{row.Name.PadRight(width)}  {row.Runs,6}  {(row.WorstSeed < 0 ? "-" : Show(row.Median)),8}  {(row.WorstSeed < 0 ? "-" : Show(row.Worst)),8}  {(row.Lost == 0 ? "-" : row.Lost),13}");
+                $"{row.Name.PadRight(width)}  {row.Runs,6}  {(row.WorstSeed < 0 ? "-" : FormatDuration(row.Median)),8}  {(row.WorstSeed < 0 ? "-" : FormatDuration(row.Worst)),8}  {(row.Lost == 0 ? "-" : row.Lost),13}");
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"{(row.WorstSeed < 0 || row.Worst == TimeSpan.Zero ? "" : $"   worst: --seed {row.WorstSeed}")}{(row.Lost == 0 ? "" : $"   lost: --seed {row.LostSeed}")}");
             foreach (var why in row.Why.Take(3))
@@ -90,7 +90,7 @@ internal static class RehearsalText
         }
     }
 
-    private static void Second(StringBuilder text, ValueList<SecondFailure> pairs)
+    private static void AppendSecondFailures(StringBuilder text, ValueList<SecondFailure> pairs)
     {
         if (pairs.IsEmpty)
         {
@@ -101,7 +101,7 @@ internal static class RehearsalText
         foreach (var pair in pairs)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
-                $"  {pair.First}, then {pair.Second}: {(pair.Down.IsEmpty ? $"all comes back, after {Show(pair.Worst)} at worst" : $"{string.Join(", ", pair.Down)} stay down: {pair.Why}")}  (--seed {pair.Seed})");
+                $"  {pair.First}, then {pair.Second}: {(pair.Down.IsEmpty ? $"all comes back, after {FormatDuration(pair.Worst)} at worst" : $"{string.Join(", ", pair.Down)} stay down: {pair.Why}")}  (--seed {pair.Seed})");
         }
     }
 

@@ -56,7 +56,7 @@ internal static class StatusText
         {
             var state = node.State + (node.Coordinator ? " *" : "");
             var note = string.Join("; ", new[] { node.Coordinator ? "* coordinator" : "", node.Note }.Where(part => part.Length > 0));
-            text.Append($"{Mark(node.State)} {node.Name,-(NameWidth - 2)}  {state,-13} {node.Tasks,5}  {note}".TrimEnd()).Append('\n');
+            text.Append($"{SymbolOf(node.State)} {node.Name,-(NameWidth - 2)}  {state,-13} {node.Tasks,5}  {note}".TrimEnd()).Append('\n');
         }
     }
 
@@ -79,7 +79,7 @@ internal static class StatusText
     private static void AppendResource(StringBuilder text, ResourceReply resource, string indent)
     {
         var isCollective = resource.Members.Count > 0;
-        var name = $"{indent}{(isCollective ? "▾" : Mark(resource.State))} {resource.Id}";
+        var name = $"{indent}{(isCollective ? "▾" : SymbolOf(resource.State))} {resource.Id}";
         var on = resource.On.Count == 0 ? "-" : string.Join(",", resource.On.Select(node =>
             resource.PromotedOn.Contains(node) ? $"{node}^" : node));
         var since = isCollective ? "" : FormatAge(resource.SinceSeconds);
@@ -110,7 +110,7 @@ internal static class StatusText
         _ => $"{seconds / 86_400} d",
     };
 
-    private static string Mark(string state) => state switch
+    private static string SymbolOf(string state) => state switch
     {
         "online" or "started" or "promoted" or "unpromoted" => "✔",
         "drained" or "maintenance" or "stopped" => "‖",

@@ -34,7 +34,7 @@ internal static class WhyText
 
         AppendList(text, "What will be done", [.. why.Steps.Where(step => step is not { Task: OperationName.Monitor, IntervalMs: > 0 })
             .Select(step => $"{StepView.Phrase(step)}{(step.Number == 0 ? ", which cannot be done" : "")}"
-                + (StepView.Because(step) is { Length: > 0 } because ? $"     {because}" : ""))]);
+                + (StepView.ReasonText(step) is { Length: > 0 } because ? $"     {because}" : ""))]);
         AppendList(text, "How it got here", why.History);
         AppendList(text, "Next", why.Next);
         return text.ToString();

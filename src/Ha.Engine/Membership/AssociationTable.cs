@@ -51,17 +51,17 @@ internal sealed class AssociationTable(MemberName self, Func<LinkMember, EngineM
 
     /// <summary>Handles a received association message. A message for an unknown association is answered with a close,
     /// so that the sender closes it too.</summary>
-    public void Receive(LinkMember from, EngineMessage.AkkaFrame carried)
+    public void Receive(LinkMember from, EngineMessage.AkkaFrame frame)
     {
-        var call = carried.Call;
+        var call = frame.Call;
         var isCalled = call.Called == self && call.Caller.Daemon == from;
         if (!isCalled && (call.Caller != self || call.Called.Daemon != from))
         {
-            Refuse(call, carried.Number, from);
+            Refuse(call, frame.Number, from);
             return;
         }
 
-        if (isCalled && carried.Number == 0 && _listener is { } listener)
+        if (isCalled && frame.Number == 0 && _listener is { } listener)
         {
             var begun = new MeshAssociation(this, call, isCaller: false, MeshTransport.Protocol);
             if (Open(call, begun))
@@ -70,7 +70,7 @@ internal sealed class AssociationTable(MemberName self, Func<LinkMember, EngineM
             }
             else
             {
-                Refuse(call, carried.Number, from);
+                Refuse(call, frame.Number, from);
             }
 
             return;
@@ -84,13 +84,13 @@ internal sealed class AssociationTable(MemberName self, Func<LinkMember, EngineM
 
         if (association is null)
         {
-            Refuse(call, carried.Number, from);
+            Refuse(call, frame.Number, from);
         }
-        else if (carried.Number < 0)
+        else if (frame.Number < 0)
         {
             Forget(call)?.NotifyClosed();
         }
-        else if (!association.Receive(carried.Number, carried.Bytes))
+        else if (!association.Receive(frame.Number, frame.Bytes))
         {
             End(call);
         }
@@ -107,13 +107,13 @@ internal sealed class AssociationTable(MemberName self, Func<LinkMember, EngineM
     }
 
     /// <summary>Closes all associations with the given daemon, or with every daemon if it is null.</summary>
-    public void EndAll(LinkMember? program)
+    public void EndAll(LinkMember? daemon)
     {
         List<AssociationId> calls;
         lock (_gate)
         {
             calls = [.. _open.Keys.Where(call =>
-                program is null || call.Caller.Daemon == program || call.Called.Daemon == program)];
+                daemon is null || call.Caller.Daemon == daemon || call.Called.Daemon == daemon)];
         }
 
         calls.ForEach(End);

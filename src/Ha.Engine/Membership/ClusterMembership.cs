@@ -111,20 +111,20 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
 
         switch (message)
         {
-            case EngineMessage.AkkaFrame carried:
-                started.Calls.Receive(from, carried);
+            case EngineMessage.AkkaFrame frame:
+                started.Calls.Receive(from, frame);
                 break;
-            case EngineMessage.JoinAnnouncement { Belonging: var belonging } when belonging.Name.Daemon == from:
-                started.Actor.Tell(new MemberMessage.StatusReceived(belonging));
+            case EngineMessage.JoinAnnouncement { Status: var status } when status.Name.Daemon == from:
+                started.Actor.Tell(new MemberMessage.StatusReceived(status));
                 break;
         }
     }
 
     /// <summary>Closes the associations with a daemon that has exited, and forgets its join status.</summary>
-    public void OnPeerExited(LinkMember program)
+    public void OnPeerExited(LinkMember daemon)
     {
-        Current?.Calls.EndAll(program);
-        Current?.Actor.Tell(new MemberMessage.Ended(program));
+        Current?.Calls.EndAll(daemon);
+        Current?.Actor.Tell(new MemberMessage.Ended(daemon));
     }
 
     /// <summary>Updates the IDs of the configured nodes.</summary>
@@ -138,7 +138,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
     public void OnMembers(ValueList<LinkMember> members) => _onMembers(members);
 
     /// <inheritdoc/>
-    public void Announce(JoinStatus belonging) => _send(null, new EngineMessage.JoinAnnouncement(belonging));
+    public void Announce(JoinStatus status) => _send(null, new EngineMessage.JoinAnnouncement(status));
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

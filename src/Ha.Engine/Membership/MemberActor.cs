@@ -15,10 +15,10 @@ internal abstract record MemberMessage
     }
 
     /// <summary>A peer announced its join status.</summary>
-    public sealed record StatusReceived(JoinStatus Belonging) : MemberMessage;
+    public sealed record StatusReceived(JoinStatus Status) : MemberMessage;
 
     /// <summary>A peer's daemon has exited.</summary>
-    public sealed record Ended(LinkMember Program) : MemberMessage;
+    public sealed record Ended(LinkMember Daemon) : MemberMessage;
 
     /// <summary>The IDs of the configured nodes have changed.</summary>
     public sealed record Nodes(ValueList<uint> Numbers) : MemberMessage;
@@ -34,7 +34,7 @@ internal interface IMemberEvents
     void OnMembers(ValueList<LinkMember> members);
 
     /// <summary>Broadcasts this daemon's join status to its peers.</summary>
-    void Announce(JoinStatus belonging);
+    void Announce(JoinStatus status);
 
     /// <summary>Restarts the membership's actor system, because the current one cannot join.</summary>
     void Restart();
@@ -45,8 +45,8 @@ internal interface IMemberEvents
 internal sealed class MemberActor : UntypedActor, IWithTimers
 {
     // The tick interval until all nodes are members. The idle interval applies afterward.
-    private static readonly TimeSpan s_busy = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_joiningInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_idleInterval = TimeSpan.FromSeconds(1);
 
     // The time after which an unanswered join is retried, possibly through another peer.
     private static readonly TimeSpan s_joinTimeout = TimeSpan.FromSeconds(1);
@@ -92,7 +92,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
             Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         Announce();
-        Wake(s_busy);
+        Wake(s_joiningInterval);
     }
 
     /// <inheritdoc/>
@@ -100,10 +100,10 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case MemberMessage.StatusReceived heard:
-                var isNew = !_others.TryGetValue(heard.Belonging.Name.Daemon.NodeId, out var before)
-                    || before.Name != heard.Belonging.Name;
-                _others[heard.Belonging.Name.Daemon.NodeId] = heard.Belonging;
+            case MemberMessage.StatusReceived received:
+                var isNew = !_others.TryGetValue(received.Status.Name.Daemon.NodeId, out var before)
+                    || before.Name != received.Status.Name;
+                _others[received.Status.Name.Daemon.NodeId] = received.Status;
                 if (isNew)
                 {
                     // The new peer may not have this daemon's status yet.
@@ -112,9 +112,9 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
 
                 break;
             case MemberMessage.Ended ended:
-                if (_others.GetValueOrDefault(ended.Program.NodeId)?.Name.Daemon == ended.Program)
+                if (_others.GetValueOrDefault(ended.Daemon.NodeId)?.Name.Daemon == ended.Daemon)
                 {
-                    _others.Remove(ended.Program.NodeId);
+                    _others.Remove(ended.Daemon.NodeId);
                 }
 
                 break;
@@ -163,12 +163,12 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         }
 
         Join();
-        if (_founder != before || (_members.Count < _nodes.Count && Now - _announcedAt >= s_calm))
+        if (_founder != before || (_members.Count < _nodes.Count && Now - _announcedAt >= s_idleInterval))
         {
             Announce();
         }
 
-        Wake(_members.Count == _nodes.Count ? s_calm : s_busy);
+        Wake(_members.Count == _nodes.Count ? s_idleInterval : s_joiningInterval);
     }
 
     private static bool IsIn(Member member) =>

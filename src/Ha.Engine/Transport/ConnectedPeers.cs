@@ -11,13 +11,13 @@ internal sealed class ConnectedPeers(IMeshEvents events)
     private readonly Dictionary<LinkMember, Entry> _entries = [];
 
     /// <summary>Registers a new connection with a daemon.</summary>
-    public void Open(LinkMember program)
+    public void Open(LinkMember daemon)
     {
         lock (_gate)
         {
-            if (!_entries.TryGetValue(program, out var entry))
+            if (!_entries.TryGetValue(daemon, out var entry))
             {
-                _entries.Add(program, entry = new Entry());
+                _entries.Add(daemon, entry = new Entry());
             }
 
             entry.Connections++;
@@ -25,40 +25,40 @@ internal sealed class ConnectedPeers(IMeshEvents events)
     }
 
     /// <summary>Unregisters a connection.</summary>
-    /// <param name="program">The daemon at the other end.</param>
+    /// <param name="daemon">The daemon at the other end.</param>
     /// <param name="isClosedByPeer">True if the peer's host closed or reset the connection, and false after a timeout
     /// or local close.</param>
-    public void Close(LinkMember program, bool isClosedByPeer)
+    public void Close(LinkMember daemon, bool isClosedByPeer)
     {
         bool isLast;
         lock (_gate)
         {
-            isLast = --_entries[program].Connections == 0;
+            isLast = --_entries[daemon].Connections == 0;
             if (isLast)
             {
-                _entries.Remove(program);
+                _entries.Remove(daemon);
             }
         }
 
         if (isClosedByPeer)
         {
-            events.OnHostAnswered(program.NodeId, isLast);
+            events.OnHostAnswered(daemon.NodeId, isLast);
             if (isLast)
             {
-                events.OnPeerExited(program);
+                events.OnPeerExited(daemon);
             }
         }
     }
 
     /// <summary>Passes a message on unless it is a duplicate. The same message can arrive on each network.</summary>
-    public void Receive(LinkMember program, long number, ReadOnlyMemory<byte> message)
+    public void Receive(LinkMember daemon, long number, ReadOnlyMemory<byte> message)
     {
         lock (_gate)
         {
-            if (_entries.TryGetValue(program, out var entry) && number > entry.LastNumber)
+            if (_entries.TryGetValue(daemon, out var entry) && number > entry.LastNumber)
             {
                 entry.LastNumber = number;
-                events.OnMessage(program, message);
+                events.OnMessage(daemon, message);
             }
         }
     }

@@ -12,12 +12,12 @@ public static class EngineCodec
     /// <summary>The maximum size of a message in bytes.</summary>
     public const int MaxBytes = 64 * 1024;
 
-    private const byte HelloKind = 1;
-    private const byte SayKind = 2;
+    private const byte HeartbeatKind = 1;
+    private const byte OrderRequestKind = 2;
     private const byte OrderKind = 3;
     private const byte NodesKind = 4;
-    private const byte BelongsKind = 5;
-    private const byte CarriedKind = 6;
+    private const byte JoinAnnouncementKind = 5;
+    private const byte AkkaFrameKind = 6;
 
     /// <summary>Encodes a message.</summary>
     public static byte[] Encode(EngineMessage message)
@@ -25,42 +25,42 @@ public static class EngineCodec
         var writer = new WireWriter();
         switch (message)
         {
-            case EngineMessage.Hello hello:
-                Write(writer.Kind(HelloKind), hello.Sender);
-                writer.Number(hello.Number).List(hello.Heard, Write).List(hello.Mutual, Write)
-                    .List(hello.Alive, (to, node) => to.Number(node));
-                Write(writer, hello.Ring);
-                Write(writer.Number(hello.Last), hello.Broken);
-                writer.Flag(hello.Led is not null);
-                if (hello.Led is { } led)
+            case EngineMessage.Heartbeat heartbeat:
+                Write(writer.Kind(HeartbeatKind), heartbeat.Sender);
+                writer.Number(heartbeat.Number).List(heartbeat.Receives, Write).List(heartbeat.Mutual, Write)
+                    .List(heartbeat.Alive, (to, node) => to.Number(node));
+                Write(writer, heartbeat.Ring);
+                Write(writer.Number(heartbeat.Last), heartbeat.Broken);
+                writer.Flag(heartbeat.LedView is not null);
+                if (heartbeat.LedView is { } led)
                 {
                     Write(writer, led.Ring);
                     writer.List(led.Members, Write).List(led.Hosts, (to, node) => to.Number(node));
                 }
 
-                writer.Flag(hello.IsLeaving);
+                writer.Flag(heartbeat.IsLeaving);
                 break;
-            case EngineMessage.OrderRequest say:
-                Write(writer.Kind(SayKind), say.Ring);
-                writer.Number(say.Number).Bytes(say.Bytes);
+            case EngineMessage.OrderRequest request:
+                Write(writer.Kind(OrderRequestKind), request.Ring);
+                writer.Number(request.Number).Bytes(request.Bytes);
                 break;
             case EngineMessage.Nodes { List: var list }:
                 writer.Kind(NodesKind).Number(list.Revision).Number(list.Port).Number(list.Heartbeat.Ticks)
                     .Number(list.LostAfter.Ticks).Number(list.LastId).List(list.Nodes, Write);
                 break;
-            case EngineMessage.JoinAnnouncement { Belonging: var belonging }:
-                Write(writer.Kind(BelongsKind), belonging.Name);
-                writer.Flag(belonging.Founder is not null);
-                if (belonging.Founder is { } founder)
+            case EngineMessage.JoinAnnouncement { Status: var status }:
+                Write(writer.Kind(JoinAnnouncementKind), status.Name);
+                writer.Flag(status.Founder is not null);
+                if (status.Founder is { } founder)
                 {
                     Write(writer, founder);
                 }
 
                 break;
-            case EngineMessage.AkkaFrame carried:
-                Write(writer.Kind(CarriedKind), carried.Call.Caller);
-                Write(writer, carried.Call.Called);
-                writer.Number(carried.Call.Count).Number(carried.Number).Bytes(carried.Bytes);
+            case EngineMessage.AkkaFrame frame:
+                Write(writer.Kind(AkkaFrameKind), frame.Call.Caller);
+                Write(writer, frame.Call.Called);
+                writer.Number(frame.Call.Count).Number(frame.Number).Bytes(frame.Bytes);
                 break;
             case EngineMessage.Order order:
                 Write(writer.Kind(OrderKind), order.Ring);
@@ -79,14 +79,15 @@ public static class EngineCodec
         var reader = new WireReader(bytes);
         message = reader.Kind() switch
         {
-            HelloKind => ReadHello(ref reader),
-            SayKind => new EngineMessage.OrderRequest(ReadRing(ref reader) ?? default, reader.Number(), reader.Bytes()),
+            HeartbeatKind => ReadHeartbeat(ref reader),
+            OrderRequestKind => new EngineMessage.OrderRequest(
+                ReadRing(ref reader) ?? default, reader.Number(), reader.Bytes()),
             OrderKind => new EngineMessage.Order(
                 ReadRing(ref reader) ?? default, reader.Number(), ReadMember(ref reader), reader.Bytes()),
             NodesKind => new EngineMessage.Nodes(ReadNodes(ref reader)),
-            BelongsKind => new EngineMessage.JoinAnnouncement(
+            JoinAnnouncementKind => new EngineMessage.JoinAnnouncement(
                 new JoinStatus(ReadName(ref reader), reader.Flag() ? ReadName(ref reader) : null)),
-            CarriedKind => new EngineMessage.AkkaFrame(
+            AkkaFrameKind => new EngineMessage.AkkaFrame(
                 new AssociationId(ReadName(ref reader), ReadName(ref reader), reader.Number()), reader.Number(),
                 reader.Bytes()),
             _ => null,
@@ -97,7 +98,7 @@ public static class EngineCodec
         return message is not null;
     }
 
-    private static EngineMessage.Hello ReadHello(ref WireReader reader)
+    private static EngineMessage.Heartbeat ReadHeartbeat(ref WireReader reader)
     {
         var sender = ReadMember(ref reader);
         var number = reader.Number();
@@ -110,7 +111,7 @@ public static class EngineCodec
         var led = reader.Flag()
             ? new View(ReadRing(ref reader) ?? default, reader.List(ReadMember), reader.List(ReadNode))
             : null;
-        return new EngineMessage.Hello(
+        return new EngineMessage.Heartbeat(
             sender, number, heard, mutual, alive, ring, last, broken, led, IsLeaving: reader.Flag());
     }
 
@@ -125,9 +126,9 @@ public static class EngineCodec
             LastId = reader.Node(),
             Nodes = reader.List(ReadEngineNode),
         };
-        if (NodeListChecks.FirstError(list) is { Length: > 0 } mistake)
+        if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
         {
-            reader.Fail(mistake);
+            reader.Fail(error);
         }
 
         return list;

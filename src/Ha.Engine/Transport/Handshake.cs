@@ -85,7 +85,7 @@ internal static class Handshake
     public static async Task<byte[]?> Secure(
         SslStream stream, ClusterKey key, Func<byte[], bool> isInvited, CancellationToken cancel)
     {
-        byte[]? guest = null;
+        byte[]? joinerKey = null;
         await stream.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
@@ -98,12 +98,12 @@ internal static class Handshake
                 RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                 {
                     var shown = PublicKeyOf(certificate);
-                    guest = shown is not null && !key.IsOurs(shown) && isInvited(shown) ? shown : null;
-                    return guest is not null || (shown is not null && key.IsOurs(shown));
+                    joinerKey = shown is not null && !key.IsOurs(shown) && isInvited(shown) ? shown : null;
+                    return joinerKey is not null || (shown is not null && key.IsOurs(shown));
                 },
             },
             cancel);
-        return guest;
+        return joinerKey;
     }
 
     /// <summary>Performs the server side of the ID exchange, after the TLS handshake.</summary>

@@ -40,25 +40,25 @@ public static class JoinProtocol
         JoinToken token, Func<JoinData, string> keep, CancellationToken cancel)
     {
         var why = "";
-        foreach (var door in token.Endpoints)
+        foreach (var endpoint in token.Endpoints)
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(Handshake.Timeout * 2);
             try
             {
-                return await JoinThrough(token, door, keep, limit.Token);
+                return await JoinThrough(token, endpoint, keep, limit.Token);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
-                why = $"nobody answers at {door}: is ha running there, and does a firewall let TCP port {door.Port} through?";
+                why = $"nobody answers at {endpoint}: is ha running there, and does a firewall let TCP port {endpoint.Port} through?";
             }
             catch (AuthenticationException)
             {
-                return $"{door} belongs to another cluster than the token";
+                return $"{endpoint} belongs to another cluster than the token";
             }
             catch (Exception e) when (e is IOException or InvalidDataException)
             {
-                return $"{door} does not take the token: it is good once and for an hour; there, run ha node add {token.Node} for a new one";
+                return $"{endpoint} does not take the token: it is good once and for an hour; there, run ha node add {token.Node} for a new one";
             }
         }
 
@@ -67,9 +67,9 @@ public static class JoinProtocol
 
     /// <summary>Sends the join data to a joining host.</summary>
     /// <returns>True if the host confirmed that it has saved the data.</returns>
-    internal static async Task<bool> Answer(SslStream stream, JoinData gift, CancellationToken cancel)
+    internal static async Task<bool> SendJoinData(SslStream stream, JoinData data, CancellationToken cancel)
     {
-        var writer = new WireWriter().Text(gift.Key).Bytes(EngineCodec.Encode(new EngineMessage.Nodes(gift.Nodes)));
+        var writer = new WireWriter().Text(data.Key).Bytes(EngineCodec.Encode(new EngineMessage.Nodes(data.Nodes)));
         await stream.WriteAsync(Frames.Of(1, writer.Written), cancel);
         var answer = new byte[1];
         await stream.ReadExactlyAsync(answer, cancel);
@@ -77,17 +77,17 @@ public static class JoinProtocol
     }
 
     private static async Task<string> JoinThrough(
-        JoinToken token, IPEndPoint door, Func<JoinData, string> keep, CancellationToken cancel)
+        JoinToken token, IPEndPoint endpoint, Func<JoinData, string> keep, CancellationToken cancel)
     {
         using var key = ClusterKey.Of(token.Secret) ?? throw new InvalidDataException("no secret");
-        using var socket = new Socket(door.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(door, cancel);
+        using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(endpoint, cancel);
         await using var stream = new SslStream(new NetworkStream(socket));
         await Handshake.Secure(
             stream, key.Context,
             shown => CryptographicOperations.FixedTimeEquals(JoinToken.FingerprintOf(shown), token.Fingerprint),
             cancel);
-        JoinData? gift = null;
+        JoinData? data = null;
         using var read = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try
         {
@@ -95,22 +95,22 @@ public static class JoinProtocol
                 stream,
                 (_, message) =>
                 {
-                    gift = Read(message.Span);
+                    data = Read(message.Span);
                     read.Cancel();
                 },
                 read.Token);
         }
-        catch (OperationCanceledException) when (gift is not null)
+        catch (OperationCanceledException) when (data is not null)
         {
             // The read was canceled on purpose after the only expected message.
         }
 
-        if (gift is null)
+        if (data is null)
         {
             throw new InvalidDataException("no gift");
         }
 
-        var error = keep(gift);
+        var error = keep(data);
         if (error.Length == 0)
         {
             await stream.WriteAsync(new[] { Ack }, cancel);

@@ -51,12 +51,12 @@ public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, V
 
     private static IPEndPoint ReadEndpoint(ref WireReader reader)
     {
-        if (!IPEndPoint.TryParse(reader.Text(), out var door))
+        if (!IPEndPoint.TryParse(reader.Text(), out var endpoint))
         {
             reader.Fail("no address");
         }
 
-        return door ?? new IPEndPoint(IPAddress.None, 0);
+        return endpoint ?? new IPEndPoint(IPAddress.None, 0);
     }
 }
 
@@ -75,5 +75,5 @@ public interface IInvitations
     JoinData? ReadJoinData();
 
     /// <summary>Invalidates a join token after the host has saved the join data.</summary>
-    void Accepted(byte[] publicKey);
+    void MarkUsed(byte[] publicKey);
 }

@@ -32,7 +32,7 @@ internal interface IMeshEvents
     void OnHostAnswered(uint node, bool isEmpty);
 
     /// <summary>Reports that a daemon has exited: its host closed its last connection.</summary>
-    void OnPeerExited(LinkMember program);
+    void OnPeerExited(LinkMember daemon);
 
     /// <summary>Reports a warning for the administrator.</summary>
     void OnWarning(string text);

@@ -10,7 +10,7 @@ namespace Ha.Engine.Transport;
 /// <summary>The outbound connections to one peer, one per network, which reconnect automatically. Every message is sent
 /// on all of them, so the failure of one network causes no loss or delay.</summary>
 internal sealed class PeerConnection(
-    MeshSettings settings, MeshPeer peer, ConnectedPeers programs, IMeshEvents events, long firstNumber)
+    MeshSettings settings, MeshPeer peer, ConnectedPeers connectedPeers, IMeshEvents events, long firstNumber)
 {
     // The maximum send backlog of a connection. If a peer stops reading, the connection is closed, and the lost
     // messages lead to a new view.
@@ -47,16 +47,16 @@ internal sealed class PeerConnection(
     /// <summary>Queues a message on all open connections. If none is open, the message is dropped, unless it is
     /// retained for the next connection.</summary>
     /// <param name="message">The encoded message.</param>
-    /// <param name="standing">The kind under which the message is retained and sent again on each new connection;
+    /// <param name="retainAs">The kind under which the message is retained and sent again on each new connection;
     /// <see cref="RetainedKind.None"/> if it is not retained.</param>
     /// <returns>False if no connection is open.</returns>
-    public bool Send(byte[] message, RetainedKind standing)
+    public bool Send(byte[] message, RetainedKind retainAs)
     {
         lock (_gate)
         {
-            if (standing != RetainedKind.None)
+            if (retainAs != RetainedKind.None)
             {
-                _retained[standing] = message;
+                _retained[retainAs] = message;
             }
 
             if (_open.Count > 0)
@@ -171,9 +171,9 @@ internal sealed class PeerConnection(
         limit.CancelAfter(Handshake.Timeout);
         await socket.ConnectAsync(address, limit.Token);
         await using var stream = new SslStream(new NetworkStream(socket));
-        var program = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token);
+        var daemon = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token);
         _lastWarning = "";
-        programs.Open(program);
+        connectedPeers.Open(daemon);
         var isClosedByPeer = false;
         using var path = new SendQueue(CancellationTokenSource.CreateLinkedTokenSource(cancel));
         try
@@ -187,7 +187,7 @@ internal sealed class PeerConnection(
                 }
             }
 
-            var first = await Task.WhenAny(path.Write(stream), Listen(stream, program, path.Cancel));
+            var first = await Task.WhenAny(path.Write(stream), Listen(stream, daemon, path.Cancel));
             isClosedByPeer = first is { IsFaulted: true, Exception.InnerException: { } fault }
                 ? Handshake.IsClosedByPeer(fault) : first.IsCompletedSuccessfully;
         }
@@ -199,7 +199,7 @@ internal sealed class PeerConnection(
             }
 
             path.End();
-            programs.Close(program, isClosedByPeer && !cancel.IsCancellationRequested);
+            connectedPeers.Close(daemon, isClosedByPeer && !cancel.IsCancellationRequested);
         }
 
         return true;
@@ -207,8 +207,8 @@ internal sealed class PeerConnection(
 
     // Reads from an outbound connection to detect when it closes. A peer sends only one message on such a connection:
     // its node list, if this node is not in that list.
-    private Task Listen(SslStream stream, LinkMember program, CancellationToken cancel) =>
-        Frames.Read(stream, (_, message) => events.OnMessage(program, message), cancel);
+    private Task Listen(SslStream stream, LinkMember daemon, CancellationToken cancel) =>
+        Frames.Read(stream, (_, message) => events.OnMessage(daemon, message), cancel);
 
     private void Explain(IPEndPoint address, Exception fault)
     {

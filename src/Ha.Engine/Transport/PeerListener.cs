@@ -10,7 +10,8 @@ namespace Ha.Engine.Transport;
 /// <summary>Accepts inbound connections from peers. Clients without the cluster key or a join token fail the TLS
 /// handshake. Handshakes from unknown addresses share a few separate slots, so they cannot delay cluster
 /// nodes.</summary>
-internal sealed class PeerListener(MeshSettings settings, ConnectedPeers programs, IMeshEvents events) : IDisposable
+internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connectedPeers, IMeshEvents events)
+    : IDisposable
 {
     private const int Backlog = 512;
     private const int MemberSlots = 64;
@@ -69,14 +70,14 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers program
     /// <inheritdoc/>
     public void Dispose() => _sockets.Values.ToList().ForEach(socket => socket.Dispose());
 
-    private async Task Accept(Socket door, CancellationToken cancel)
+    private async Task Accept(Socket listener, CancellationToken cancel)
     {
         while (!cancel.IsCancellationRequested)
         {
             Socket socket;
             try
             {
-                socket = await door.AcceptAsync(cancel);
+                socket = await listener.AcceptAsync(cancel);
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {
@@ -91,11 +92,11 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers program
                 continue; // The client has already disconnected.
             }
 
-            var places = socket.RemoteEndPoint is IPEndPoint { Address: var from } && _known.Contains(from)
+            var slots = socket.RemoteEndPoint is IPEndPoint { Address: var from } && _known.Contains(from)
                 ? _members : _unknown;
-            if (places.Wait(0, CancellationToken.None))
+            if (slots.Wait(0, CancellationToken.None))
             {
-                _ = Serve(socket, places, cancel);
+                _ = Serve(socket, slots, cancel);
             }
             else
             {
@@ -104,7 +105,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers program
         }
     }
 
-    private async Task Serve(Socket socket, SemaphoreSlim places, CancellationToken cancel)
+    private async Task Serve(Socket socket, SemaphoreSlim slots, CancellationToken cancel)
     {
         var isWaiting = true;
         try
@@ -124,17 +125,17 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers program
                     return;
                 }
 
-                var program = await Handshake.Accept(stream, settings.Self, limit.Token);
-                if (!_nodes.Contains(program.NodeId))
+                var daemon = await Handshake.Accept(stream, settings.Self, limit.Token);
+                if (!_nodes.Contains(daemon.NodeId))
                 {
-                    await RejectUnknownNode(stream, program, limit.Token);
+                    await RejectUnknownNode(stream, daemon, limit.Token);
                     return;
                 }
 
                 isWaiting = false;
-                places.Release();
-                OnPeerConnected(program.NodeId);
-                await Read(stream, program, cancel);
+                slots.Release();
+                OnPeerConnected(daemon.NodeId);
+                await Read(stream, daemon, cancel);
             }
             catch (Exception e) when (e is AuthenticationException or InvalidDataException)
             {
@@ -150,40 +151,40 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers program
         {
             if (isWaiting)
             {
-                places.Release();
+                slots.Release();
             }
         }
     }
 
-    private async Task ServeJoin(SslStream stream, byte[] guest, CancellationToken cancel)
+    private async Task ServeJoin(SslStream stream, byte[] joinerKey, CancellationToken cancel)
     {
-        if (settings.Invitations.ReadJoinData() is { } gift
-            && await JoinProtocol.Answer(stream, gift, cancel))
+        if (settings.Invitations.ReadJoinData() is { } data
+            && await JoinProtocol.SendJoinData(stream, data, cancel))
         {
-            settings.Invitations.Accepted(guest);
+            settings.Invitations.MarkUsed(joinerKey);
         }
     }
 
     // Sends the node list to a daemon that is not in it, and closes the connection. Either the node was removed while
     // it was offline, or it was added on another node and will reconnect once the new list has arrived here.
-    private async Task RejectUnknownNode(SslStream stream, LinkMember program, CancellationToken cancel)
+    private async Task RejectUnknownNode(SslStream stream, LinkMember daemon, CancellationToken cancel)
     {
-        if (RemovalNotice is { } farewell)
+        if (RemovalNotice is { } notice)
         {
-            await stream.WriteAsync(Frames.Of(1, farewell), cancel);
+            await stream.WriteAsync(Frames.Of(1, notice), cancel);
         }
 
         await stream.ShutdownAsync();
-        throw new InvalidDataException($"node {program.NodeId} has this cluster's key, and is none of its nodes");
+        throw new InvalidDataException($"node {daemon.NodeId} has this cluster's key, and is none of its nodes");
     }
 
-    private async Task Read(SslStream stream, LinkMember program, CancellationToken cancel)
+    private async Task Read(SslStream stream, LinkMember daemon, CancellationToken cancel)
     {
         var isClosedByPeer = false;
-        programs.Open(program);
+        connectedPeers.Open(daemon);
         try
         {
-            await Frames.Read(stream, (number, message) => programs.Receive(program, number, message), cancel);
+            await Frames.Read(stream, (number, message) => connectedPeers.Receive(daemon, number, message), cancel);
             isClosedByPeer = true;
         }
         catch (Exception e) when (Handshake.IsClosedByPeer(e))
@@ -192,7 +193,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers program
         }
         finally
         {
-            programs.Close(program, isClosedByPeer);
+            connectedPeers.Close(daemon, isClosedByPeer);
         }
     }
 

@@ -7,10 +7,10 @@ namespace Ha.Engine.Transport;
 internal sealed class TlsMesh : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ended = new();
-    private readonly Dictionary<uint, Outbound> _lanes = [];
+    private readonly Dictionary<uint, Outbound> _outbound = [];
     private readonly HashSet<uint> _probing = [];
-    private readonly ConnectedPeers _programs;
-    private readonly PeerListener _doorway;
+    private readonly ConnectedPeers _connectedPeers;
+    private readonly PeerListener _listener;
     private readonly List<Task> _running = [];
     private readonly IMeshEvents _events;
     private MeshSettings _settings;
@@ -19,8 +19,8 @@ internal sealed class TlsMesh : IAsyncDisposable
     {
         _settings = settings;
         _events = events;
-        _programs = new ConnectedPeers(events);
-        _doorway = new PeerListener(settings, _programs, events)
+        _connectedPeers = new ConnectedPeers(events);
+        _listener = new PeerListener(settings, _connectedPeers, events)
         {
             OnPeerConnected = node => ConnectionOf(node)?.Wake(),
         };
@@ -37,7 +37,7 @@ internal sealed class TlsMesh : IAsyncDisposable
     /// nothing.</summary>
     public byte[]? RemovalNotice
     {
-        set => _doorway.RemovalNotice = value;
+        set => _listener.RemovalNotice = value;
     }
 
     /// <summary>Applies a new node list: connects to new or readdressed nodes and disconnects from removed
@@ -45,27 +45,28 @@ internal sealed class TlsMesh : IAsyncDisposable
     public void Change(MeshSettings settings)
     {
         _settings = settings;
-        _doorway.SetPeers(settings.Peers);
-        _doorway.Open(settings.Listen, _ended.Token);
-        lock (_lanes)
+        _listener.SetPeers(settings.Peers);
+        _listener.Open(settings.Listen, _ended.Token);
+        lock (_outbound)
         {
             // Keep the message sequence numbers of a node whose address changed. That node would drop messages with
             // lower numbers as duplicates.
-            var numbers = _lanes.ToDictionary(lane => lane.Key, lane => lane.Value.Lane.Number);
-            foreach (var (node, called) in _lanes.Where(lane => !settings.Peers.Contains(lane.Value.Peer)).ToList())
+            var numbers = _outbound.ToDictionary(lane => lane.Key, lane => lane.Value.Connection.Number);
+            foreach (var (node, called) in _outbound.Where(lane => !settings.Peers.Contains(lane.Value.Peer)).ToList())
             {
                 // Keep the old connections open briefly, so that a removed node still receives the new node list.
                 called.End.CancelAfter(Handshake.Timeout);
-                _lanes.Remove(node);
+                _outbound.Remove(node);
             }
 
-            foreach (var peer in settings.Peers.Where(peer => !_lanes.ContainsKey(peer.Node)))
+            foreach (var peer in settings.Peers.Where(peer => !_outbound.ContainsKey(peer.Node)))
             {
                 var called = new Outbound(
-                    peer, new PeerConnection(settings, peer, _programs, _events, numbers.GetValueOrDefault(peer.Node)),
+                    peer,
+                    new PeerConnection(settings, peer, _connectedPeers, _events, numbers.GetValueOrDefault(peer.Node)),
                     CancellationTokenSource.CreateLinkedTokenSource(_ended.Token));
-                _lanes.Add(peer.Node, called);
-                _running.Add(called.Lane.Run(called.End.Token));
+                _outbound.Add(peer.Node, called);
+                _running.Add(called.Connection.Run(called.End.Token));
             }
         }
     }
@@ -76,7 +77,7 @@ internal sealed class TlsMesh : IAsyncDisposable
     public bool Send(uint node, EngineMessage message, byte[] bytes) => ConnectionOf(node)?.Send(bytes, message switch
     {
         EngineMessage.JoinAnnouncement => RetainedKind.Belongs,
-        EngineMessage.Hello => RetainedKind.Hello,
+        EngineMessage.Heartbeat => RetainedKind.Hello,
         EngineMessage.Nodes => RetainedKind.Nodes,
         _ => RetainedKind.None,
     }) is true;
@@ -84,7 +85,7 @@ internal sealed class TlsMesh : IAsyncDisposable
     /// <summary>Probes whether the kernel of a node's host responds, unless a probe is already running.</summary>
     public void ProbeHost(uint node)
     {
-        if (ConnectionOf(node) is not { } lane)
+        if (ConnectionOf(node) is not { } connection)
         {
             return;
         }
@@ -97,34 +98,34 @@ internal sealed class TlsMesh : IAsyncDisposable
             }
         }
 
-        _ = ProbeHost(node, lane);
+        _ = ProbeHost(node, connection);
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();
-        _doorway.Dispose();
+        _listener.Dispose();
         await Task.WhenAll(_running);
         _ended.Dispose();
     }
 
     private PeerConnection? ConnectionOf(uint node)
     {
-        lock (_lanes)
+        lock (_outbound)
         {
-            return _lanes.GetValueOrDefault(node)?.Lane;
+            return _outbound.GetValueOrDefault(node)?.Connection;
         }
     }
 
-    private async Task ProbeHost(uint node, PeerConnection lane)
+    private async Task ProbeHost(uint node, PeerConnection connection)
     {
-        await lane.ProbeHost(_ended.Token);
+        await connection.ProbeHost(_ended.Token);
         lock (_probing)
         {
             _probing.Remove(node);
         }
     }
 
-    private sealed record Outbound(MeshPeer Peer, PeerConnection Lane, CancellationTokenSource End);
+    private sealed record Outbound(MeshPeer Peer, PeerConnection Connection, CancellationTokenSource End);
 }

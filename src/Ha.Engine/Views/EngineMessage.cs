@@ -16,7 +16,7 @@ public abstract record EngineMessage
     /// <param name="Sender">The sending daemon.</param>
     /// <param name="Number">The heartbeat's sequence number. A heartbeat that arrives after a later one is
     /// ignored.</param>
-    /// <param name="Heard">The members whose heartbeats the sender receives.</param>
+    /// <param name="Receives">The members whose heartbeats the sender receives.</param>
     /// <param name="Mutual">The sender and the members with which it has two-way contact: each receives the other's
     /// heartbeats.</param>
     /// <param name="Alive">The hosts that the sender can reach although it has no two-way contact with a daemon
@@ -27,24 +27,25 @@ public abstract record EngineMessage
     /// message.</param>
     /// <param name="Broken">The ID of a view in which the sender lost a message. That view's leader must create a new
     /// one.</param>
-    /// <param name="Led">The view, if the sender is its leader; otherwise null.</param>
+    /// <param name="LedView">The view, if the sender is its leader; otherwise null.</param>
     /// <param name="IsLeaving">True if the sender is shutting down cleanly.</param>
-    public sealed record Hello(
-        LinkMember Sender, long Number, ValueList<LinkMember> Heard, ValueList<LinkMember> Mutual,
-        ValueList<uint> Alive, RingId? Ring, long Last, RingId? Broken, View? Led, bool IsLeaving) : EngineMessage
+    public sealed record Heartbeat(
+        LinkMember Sender, long Number, ValueList<LinkMember> Receives, ValueList<LinkMember> Mutual,
+        ValueList<uint> Alive, RingId? Ring, long Last, RingId? Broken, View? LedView, bool IsLeaving) : EngineMessage
     {
         /// <summary>Returns true if another heartbeat has the same contents, ignoring <see cref="Number"/>,
         /// <see cref="Last"/> and <see cref="Ring"/>.</summary>
-        internal bool HasSameContent(Hello other) =>
+        internal bool HasSameContent(Heartbeat other) =>
             Sender == other.Sender && Broken == other.Broken && IsLeaving == other.IsLeaving
-            && Led?.Ring == other.Led?.Ring && Heard == other.Heard && Mutual == other.Mutual && Alive == other.Alive;
+            && LedView?.Ring == other.LedView?.Ring && Receives == other.Receives && Mutual == other.Mutual
+            && Alive == other.Alive;
     }
 
     /// <summary>The sender's node list. A receiver with an older revision adopts it.</summary>
     public sealed record Nodes(NodeList List) : EngineMessage;
 
     /// <summary>The sender's Akka.Cluster join status.</summary>
-    public sealed record JoinAnnouncement(JoinStatus Belonging) : EngineMessage;
+    public sealed record JoinAnnouncement(JoinStatus Status) : EngineMessage;
 
     /// <summary>A frame of an Akka association.</summary>
     /// <param name="Call">The association.</param>
@@ -80,6 +81,6 @@ public sealed record View(RingId Ring, ValueList<LinkMember> Members, ValueList<
     /// <summary>Returns a view ID, made of the leader's node ID, its random process ID and a counter.</summary>
     /// <param name="leader">The view's leader.</param>
     /// <param name="count">The number of views that the leader has created, including this one.</param>
-    public static RingId NameOf(LinkMember leader, uint count) =>
+    public static RingId IdOf(LinkMember leader, uint count) =>
         new(leader.NodeId, ((ulong)leader.ProcessId << 32) | count);
 }

@@ -31,9 +31,10 @@ internal static class LeaderChecks
         var best = RankOf(state, state.Self, state.Mutual, state.IsLeading ? state.View : null);
         foreach (var (_, peer) in state.Peers)
         {
-            var hello = peer.Hello;
-            if (state.IsMutual(peer) && (isAgreed || hello.Led is not null)
-                && RankOf(state, hello.Sender, hello.Mutual, hello.Led) is var rank && rank.CompareTo(best) > 0)
+            var heartbeat = peer.Heartbeat;
+            if (state.IsMutual(peer) && (isAgreed || heartbeat.LedView is not null)
+                && RankOf(state, heartbeat.Sender, heartbeat.Mutual, heartbeat.LedView) is var rank && rank.CompareTo(
+                    best) > 0)
             {
                 best = rank;
             }
@@ -50,8 +51,8 @@ internal static class LeaderChecks
         hosts.UnionWith(OtherLiveHosts(state));
         foreach (var peer in state.Peers.Values.Where(state.IsMutual))
         {
-            hosts.UnionWith(peer.Hello.Mutual.Select(member => member.NodeId));
-            hosts.UnionWith(peer.Hello.Alive);
+            hosts.UnionWith(peer.Heartbeat.Mutual.Select(member => member.NodeId));
+            hosts.UnionWith(peer.Heartbeat.Alive);
         }
 
         return hosts.Where(host => state.Nodes.Any(node => node.NodeId == host)).ToValueList();
@@ -62,7 +63,8 @@ internal static class LeaderChecks
     /// can reach this node.</summary>
     public static ValueList<uint> OtherLiveHosts(ViewState state) => state.Alive.Keys
         .Concat(state.Peers.Where(peer => !state.IsMutual(peer.Value)
-            && (peer.Value.Hello.Heard.Contains(state.Self) || peer.Value.Hello.Alive.Contains(state.Self.NodeId)))
+            && (peer.Value.Heartbeat.Receives.Contains(state.Self) || peer.Value.Heartbeat.Alive.Contains(
+                state.Self.NodeId)))
             .Select(peer => peer.Key))
         .Distinct().Order().ToValueList();
 
@@ -70,15 +72,15 @@ internal static class LeaderChecks
     public static int VotesOf(ViewState state, IEnumerable<uint> nodes) =>
         nodes.Sum(number => state.Nodes.FirstOrDefault(node => node.NodeId == number)?.Votes ?? 0);
 
-    private static Rank RankOf(ViewState state, LinkMember member, ValueList<LinkMember> heard, View? led) => new(
-        VotesOf(state, heard.Select(other => other.NodeId)),
+    private static Rank RankOf(ViewState state, LinkMember member, ValueList<LinkMember> contacts, View? led) => new(
+        VotesOf(state, contacts.Select(other => other.NodeId)),
         led is null ? 0 : VotesOf(state, led.Members.Select(other => other.NodeId)), member);
 
-    private readonly record struct Rank(int Heard, int Led, LinkMember Member) : IComparable<Rank>
+    private readonly record struct Rank(int ContactVotes, int LedVotes, LinkMember Member) : IComparable<Rank>
     {
         public int CompareTo(Rank other) =>
-            Heard != other.Heard ? Heard.CompareTo(other.Heard)
-            : Led != other.Led ? Led.CompareTo(other.Led)
+            ContactVotes != other.ContactVotes ? ContactVotes.CompareTo(other.ContactVotes)
+            : LedVotes != other.LedVotes ? LedVotes.CompareTo(other.LedVotes)
             : other.Member.CompareTo(Member);
     }
 }

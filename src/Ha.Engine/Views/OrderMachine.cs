@@ -31,27 +31,27 @@ internal static class OrderMachine
             return AssignPosition(state, state.Self, bytes, effects);
         }
 
-        var (ring, said) = (state.View!.Ring, state.Submitted + 1);
-        effects.Add(new ViewEffect.Send(ring.Representative, new EngineMessage.OrderRequest(ring, said, bytes)));
-        return state with { Submitted = said };
+        var (ring, number) = (state.View!.Ring, state.Submitted + 1);
+        effects.Add(new ViewEffect.Send(ring.Representative, new EngineMessage.OrderRequest(ring, number, bytes)));
+        return state with { Submitted = number };
     }
 
     /// <summary>On the view's leader, assigns the next position to a member's multicast. A gap in the member's sequence
     /// numbers marks the view as broken, so that a new view replaces it.</summary>
     public static ViewState OnOrderRequest(
-        ViewState state, uint from, EngineMessage.OrderRequest say, List<ViewEffect> effects)
+        ViewState state, uint from, EngineMessage.OrderRequest request, List<ViewEffect> effects)
     {
-        if (!state.IsLeading || state.View!.Ring != say.Ring || state.Broken == say.Ring
+        if (!state.IsLeading || state.View!.Ring != request.Ring || state.Broken == request.Ring
             || state.View.Members.FirstOrDefault(member => member.NodeId == from) is not { NodeId: > 0 } sender)
         {
             return state;
         }
 
         var taken = state.Accepted.GetValueOrDefault(from);
-        return say.Number <= taken ? state
-            : say.Number > taken + 1 ? state with { Broken = say.Ring }
+        return request.Number <= taken ? state
+            : request.Number > taken + 1 ? state with { Broken = request.Ring }
             : AssignPosition(
-                state with { Accepted = state.Accepted.SetItem(from, say.Number) }, sender, say.Bytes, effects);
+                state with { Accepted = state.Accepted.SetItem(from, request.Number) }, sender, request.Bytes, effects);
     }
 
     /// <summary>On a member, delivers the next ordered message. A gap in the leader's sequence numbers marks the view
@@ -94,7 +94,7 @@ internal static class OrderMachine
     /// <summary>Compares the multicast count in a heartbeat with the local count, and marks the view as broken if
     /// messages are missing. This detects the loss of the latest messages, which leaves no gap in the sequence
     /// numbers.</summary>
-    public static ViewState CheckCount(ViewState state, EngineMessage.Hello hello)
+    public static ViewState CheckCount(ViewState state, EngineMessage.Heartbeat heartbeat)
     {
         if (state.View is not { } view || view.Ring == state.Broken)
         {
@@ -102,9 +102,10 @@ internal static class OrderMachine
         }
 
         var isBroken = state.IsLeading
-            ? hello.Broken == view.Ring
-                || (hello.Ring == view.Ring && hello.Last > state.Accepted.GetValueOrDefault(hello.Sender.NodeId))
-            : view.IsLedBy(hello.Sender) && hello.Ring == view.Ring && hello.Last > state.Delivered;
+            ? heartbeat.Broken == view.Ring
+                || (heartbeat.Ring == view.Ring && heartbeat.Last > state.Accepted.GetValueOrDefault(
+                    heartbeat.Sender.NodeId))
+            : view.IsLedBy(heartbeat.Sender) && heartbeat.Ring == view.Ring && heartbeat.Last > state.Delivered;
         return isBroken ? state with { Broken = view.Ring } : state;
     }
 

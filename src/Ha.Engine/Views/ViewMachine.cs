@@ -47,16 +47,17 @@ public static class ViewMachine
         var effects = new List<ViewEffect>();
         var next = input switch
         {
-            ViewInput.Received { Message: EngineMessage.Hello hello } received => received.From == hello.Sender.NodeId
-                ? OnHello(config, state, hello, now, effects) : state,
-            ViewInput.Received { Message: EngineMessage.OrderRequest say } received => EvaluateIfBroken(
-                config, state, OrderMachine.OnOrderRequest(state, received.From, say, effects), now, effects),
+            ViewInput.Received { Message: EngineMessage.Heartbeat heartbeat } received =>
+                received.From == heartbeat.Sender.NodeId
+                ? OnHeartbeat(config, state, heartbeat, now, effects) : state,
+            ViewInput.Received { Message: EngineMessage.OrderRequest request } received => EvaluateIfBroken(
+                config, state, OrderMachine.OnOrderRequest(state, received.From, request, effects), now, effects),
             ViewInput.Received { Message: EngineMessage.Order order } received => EvaluateIfBroken(
                 config, state, OrderMachine.OnOrder(state, received.From, order, effects), now, effects),
             ViewInput.Multicast multicast => OrderMachine.OnMulticast(state, multicast.Bytes, effects),
             ViewInput.MembersKnown known => Evaluate(config, state with { Members = known.Members }, now, effects),
-            ViewInput.HostAnswered answered => OnAnswer(config, state, answered, now, effects),
-            ViewInput.DaemonExited ended => OnEnd(config, state, ended.Program, now, effects),
+            ViewInput.HostAnswered answered => OnHostProbeReply(config, state, answered, now, effects),
+            ViewInput.DaemonExited ended => OnDaemonExited(config, state, ended.Daemon, now, effects),
             ViewInput.NodesChanged changed => OnNodes(config, state, changed.Nodes, now, effects),
             ViewInput.Leave => Leave(state, effects),
             ViewInput.TimePassed => OnTime(config, state, now, effects),
@@ -83,29 +84,29 @@ public static class ViewMachine
     private static TimeSpan Earlier(ViewState state, TimeSpan due, TimeSpan other) =>
         other > state.EvaluatedAt && other < due ? other : due;
 
-    private static ViewState OnHello(
-        ViewConfig config, ViewState state, EngineMessage.Hello hello, TimeSpan now, List<ViewEffect> effects)
+    private static ViewState OnHeartbeat(
+        ViewConfig config, ViewState state, EngineMessage.Heartbeat heartbeat, TimeSpan now, List<ViewEffect> effects)
     {
-        var node = hello.Sender.NodeId;
+        var node = heartbeat.Sender.NodeId;
         var before = state.Peers.GetValueOrDefault(node);
         if (node == state.Self.NodeId || state.Nodes.All(known => known.NodeId != node)
-            || (before?.Hello.Sender == hello.Sender && before.Hello.Number >= hello.Number))
+            || (before?.Heartbeat.Sender == heartbeat.Sender && before.Heartbeat.Number >= heartbeat.Number))
         {
             return state;
         }
 
-        if (hello.IsLeaving)
+        if (heartbeat.IsLeaving)
         {
-            return OnEnd(config, state, hello.Sender, now, effects);
+            return OnDaemonExited(config, state, heartbeat.Sender, now, effects);
         }
 
-        var heard = state with
+        var updated = state with
         {
-            Peers = state.Peers.SetItem(node, new Peer(hello, now)),
+            Peers = state.Peers.SetItem(node, new Peer(heartbeat, now)),
             Stalled = state.Stalled.Remove(node),
         };
-        var next = OrderMachine.CheckCount(heard, hello);
-        return before is not null && before.Hello.HasSameContent(hello) && next.Broken == state.Broken
+        var next = OrderMachine.CheckCount(updated, heartbeat);
+        return before is not null && before.Heartbeat.HasSameContent(heartbeat) && next.Broken == state.Broken
             ? next : Evaluate(config, next, now, effects);
     }
 
@@ -115,7 +116,7 @@ public static class ViewMachine
         ViewConfig config, ViewState before, ViewState next, TimeSpan now, List<ViewEffect> effects) =>
         next.Broken == before.Broken ? next : Evaluate(config, next, now, effects);
 
-    private static ViewState OnAnswer(
+    private static ViewState OnHostProbeReply(
         ViewConfig config, ViewState state, ViewInput.HostAnswered answered, TimeSpan now, List<ViewEffect> effects)
     {
         var next = state with
@@ -126,16 +127,16 @@ public static class ViewMachine
         return state.Alive.ContainsKey(answered.Node) ? next : Evaluate(config, next, now, effects);
     }
 
-    private static ViewState OnEnd(
-        ViewConfig config, ViewState state, LinkMember program, TimeSpan now, List<ViewEffect> effects) =>
-        state.Peers.GetValueOrDefault(program.NodeId)?.Hello.Sender == program
+    private static ViewState OnDaemonExited(
+        ViewConfig config, ViewState state, LinkMember daemon, TimeSpan now, List<ViewEffect> effects) =>
+        state.Peers.GetValueOrDefault(daemon.NodeId)?.Heartbeat.Sender == daemon
             ? Evaluate(
                 config,
                 state with
                 {
-                    Peers = state.Peers.Remove(program.NodeId),
-                    Alive = state.Alive.SetItem(program.NodeId, now),
-                    Stalled = state.Stalled.Remove(program.NodeId),
+                    Peers = state.Peers.Remove(daemon.NodeId),
+                    Alive = state.Alive.SetItem(daemon.NodeId, now),
+                    Stalled = state.Stalled.Remove(daemon.NodeId),
                 },
                 now,
                 effects)
@@ -162,9 +163,9 @@ public static class ViewMachine
 
     private static ViewState Leave(ViewState state, List<ViewEffect> effects)
     {
-        var hello = HelloOf(state) with { IsLeaving = true, Led = null };
-        effects.AddRange(Others(state).Select(node => new ViewEffect.Send(node.NodeId, hello)));
-        return state with { HeartbeatNumber = hello.Number };
+        var heartbeat = HeartbeatOf(state) with { IsLeaving = true, LedView = null };
+        effects.AddRange(Others(state).Select(node => new ViewEffect.Send(node.NodeId, heartbeat)));
+        return state with { HeartbeatNumber = heartbeat.Number };
     }
 
     // Handles a timer tick. If the tick is late, this engine was paused and has unread heartbeats, so the peers'
@@ -175,15 +176,15 @@ public static class ViewMachine
         var next = late < config.HeartbeatInterval / 2 ? state : state with
         {
             Peers = state.Peers.ToImmutableSortedDictionary(
-                peer => peer.Key, peer => peer.Value with { At = Latest(peer.Value.At + late, now) }),
-            Alive = state.Alive.ToImmutableSortedDictionary(host => host.Key, host => Latest(host.Value + late, now)),
+                peer => peer.Key, peer => peer.Value with { At = NotAfter(peer.Value.At + late, now) }),
+            Alive = state.Alive.ToImmutableSortedDictionary(host => host.Key, host => NotAfter(host.Value + late, now)),
             Stalled = state.Stalled.ToImmutableSortedDictionary(
-                host => host.Key, host => Latest(host.Value + late, now)),
+                host => host.Key, host => NotAfter(host.Value + late, now)),
         };
         return Evaluate(config, next, now, effects);
     }
 
-    private static TimeSpan Latest(TimeSpan at, TimeSpan now) => at < now ? at : now;
+    private static TimeSpan NotAfter(TimeSpan at, TimeSpan now) => at < now ? at : now;
 
     // Evaluates the current state: expires silent peers, chooses the leader, creates or installs a view, and sends
     // heartbeats.
@@ -191,9 +192,9 @@ public static class ViewMachine
     {
         Must.Hold(!before.Peers.ContainsKey(before.Self.NodeId));
         var state = ExpirePeers(config, before, now);
-        var mutual = state.Peers.Values.Where(state.IsMutual).Select(peer => peer.Hello.Sender)
+        var mutual = state.Peers.Values.Where(state.IsMutual).Select(peer => peer.Heartbeat.Sender)
             .Append(state.Self).Order().ToValueList();
-        var isAgreed = state.Peers.Values.All(peer => !state.IsMutual(peer) || peer.Hello.Mutual == mutual);
+        var isAgreed = state.Peers.Values.All(peer => !state.IsMutual(peer) || peer.Heartbeat.Mutual == mutual);
         state = state with
         {
             Mutual = mutual,
@@ -219,7 +220,8 @@ public static class ViewMachine
     {
         var lost = state.Peers.Where(peer => now - peer.Value.At >= config.LostAfter).ToList();
         var silent = state.Alive.Where(host => now - host.Value >= config.LostAfter
-            || (state.Stalled.TryGetValue(host.Key, out var heard) && now - heard >= config.StalledAfter))
+            || (state.Stalled.TryGetValue(host.Key, out var lastHeartbeatAt)
+                && now - lastHeartbeatAt >= config.StalledAfter))
             .Select(host => host.Key).ToList();
         return lost.Count + silent.Count == 0 ? state : state with
         {
@@ -243,13 +245,13 @@ public static class ViewMachine
         var count = state.ViewsMade + 1;
         return Install(
             state with { ViewsMade = count, MadeAt = now },
-            new View(View.NameOf(state.Self, count), state.Mutual, hosts),
+            new View(View.IdOf(state.Self, count), state.Mutual, hosts),
             effects);
     }
 
     private static ViewState Follow(ViewState state, List<ViewEffect> effects)
     {
-        if (state.Leader is not { } leader || state.Peers[leader.NodeId].Hello.Led is not { } view
+        if (state.Leader is not { } leader || state.Peers[leader.NodeId].Heartbeat.LedView is not { } view
             || view.Ring == state.View?.Ring || !view.Members.Contains(state.Self))
         {
             return state;
@@ -286,16 +288,16 @@ public static class ViewMachine
     // Sends a heartbeat if one is due or its contents have changed.
     private static ViewState SendHeartbeat(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
     {
-        var hello = HelloOf(state);
+        var heartbeat = HeartbeatOf(state);
         var isDue = now >= state.NextHeartbeatAt;
-        if (!isDue && state.LastHeartbeat is { } last && last.HasSameContent(hello))
+        if (!isDue && state.LastHeartbeat is { } last && last.HasSameContent(heartbeat))
         {
             return state;
         }
 
         foreach (var node in Others(state))
         {
-            effects.Add(new ViewEffect.Send(node.NodeId, hello));
+            effects.Add(new ViewEffect.Send(node.NodeId, heartbeat));
 
             // A silent peer may have a hung daemon or a failed host. Probe the host's kernel to distinguish the two.
             if (isDue && !(state.Peers.TryGetValue(node.NodeId, out var peer) && state.IsMutual(peer)
@@ -307,15 +309,16 @@ public static class ViewMachine
 
         return state with
         {
-            HeartbeatNumber = hello.Number,
-            LastHeartbeat = hello,
+            HeartbeatNumber = heartbeat.Number,
+            LastHeartbeat = heartbeat,
             NextHeartbeatAt = isDue ? now + config.HeartbeatInterval : state.NextHeartbeatAt,
         };
     }
 
-    private static EngineMessage.Hello HelloOf(ViewState state) => new(
+    private static EngineMessage.Heartbeat HeartbeatOf(ViewState state) => new(
         state.Self, state.HeartbeatNumber + 1,
-        state.Peers.Values.Select(peer => peer.Hello.Sender).Where(state.Members.Contains).ToValueList(), state.Mutual,
+        state.Peers.Values.Select(peer => peer.Heartbeat.Sender).Where(state.Members.Contains).ToValueList(),
+        state.Mutual,
         LeaderChecks.OtherLiveHosts(state), state.View?.Ring, state.IsLeading ? state.Delivered : state.Submitted,
         state.Broken,
         state.IsLeading && state.Leader == state.Self ? state.View : null, IsLeaving: false);

@@ -111,7 +111,7 @@ public sealed record ViewState
     public TimeSpan NextHeartbeatAt { get; init; }
 
     /// <summary>The last heartbeat sent. If the contents change, a new one is sent immediately.</summary>
-    public EngineMessage.Hello? LastHeartbeat { get; init; }
+    public EngineMessage.Heartbeat? LastHeartbeat { get; init; }
 
     /// <summary>True if this daemon has been in two-way contact with all configured nodes at the same time since it
     /// started. In a two-node cluster, it then keeps quorum even when it is alone.</summary>
@@ -123,16 +123,17 @@ public sealed record ViewState
 
     /// <summary>Returns true if the peer is a member and its heartbeat lists this daemon, which proves two-way
     /// contact.</summary>
-    public bool IsMutual(Peer peer) => Members.Contains(peer.Hello.Sender) && peer.Hello.Heard.Contains(Self);
+    public bool IsMutual(Peer peer) =>
+        Members.Contains(peer.Heartbeat.Sender) && peer.Heartbeat.Receives.Contains(Self);
 
     /// <summary>True if this daemon is the leader of its installed view.</summary>
     public bool IsLeading => View is { } view && view.IsLedBy(Self);
 }
 
 /// <summary>The latest heartbeat from another node.</summary>
-/// <param name="Hello">The heartbeat.</param>
+/// <param name="Heartbeat">The heartbeat.</param>
 /// <param name="At">The time when it was received.</param>
-public sealed record Peer(EngineMessage.Hello Hello, TimeSpan At);
+public sealed record Peer(EngineMessage.Heartbeat Heartbeat, TimeSpan At);
 
 /// <summary>An input to <see cref="ViewMachine"/>.</summary>
 public abstract record ViewInput
@@ -155,7 +156,7 @@ public abstract record ViewInput
 
     /// <summary>A peer's host closed all of that daemon's connections, so the daemon has exited and the host is
     /// up.</summary>
-    public sealed record DaemonExited(LinkMember Program) : ViewInput;
+    public sealed record DaemonExited(LinkMember Daemon) : ViewInput;
 
     /// <summary>The local replica submits a message for all members.</summary>
     public sealed record Multicast(ReadOnlyMemory<byte> Bytes) : ViewInput;

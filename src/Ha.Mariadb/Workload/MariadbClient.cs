@@ -112,7 +112,7 @@ internal sealed class MariadbClient(
         {
             CloseSession();
             return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, [],
-                broken is MySqlException { Number: > 0 } told ? $"{told.Number} {told.Message}" : "the connection broke");
+                broken is MySqlException { Number: > 0 } error ? $"{error.Number} {error.Message}" : "the connection broke");
         }
     }
 

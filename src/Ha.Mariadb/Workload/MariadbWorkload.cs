@@ -24,12 +24,12 @@ public static class MariadbWorkload
             $"create database if not exists `{plan.Database}`; drop table if exists {TableOf(plan)}; create table {TableOf(plan)} "
             + "(writer int, number int, server int unsigned, primary key (writer, number)) engine = InnoDB",
             TimeSpan.Zero, time);
-        var patience = await MeasureConnectTimeout(plan, probe, time);
+        var connectTimeout = await MeasureConnectTimeout(plan, probe, time);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         var began = time.GetTimestamp();
         var clients = Enumerable.Range(0, plan.Writers + plan.Readers)
-            .Select(_ => new MariadbClient(plan, probe, patience, time, began)).ToList();
+            .Select(_ => new MariadbClient(plan, probe, connectTimeout, time, began)).ToList();
         var writing = clients.Take(plan.Writers).Select((client, index) => client.Write(index + 1, end.Token)).ToList();
         var reading = clients.Skip(plan.Writers).Select(client => client.Read(end.Token)).ToList();
         await during(end.Token);

@@ -46,12 +46,12 @@ internal static class ServerTimelines
             return 1 + (last >= 0 ? last : begins.FindIndex(one => one.Server == server));
         }
 
-        var told = attempts.Select(one => one.Attempt.Outcome != AttemptOutcome.Acknowledged ? one.Attempt
+        var numbered = attempts.Select(one => one.Attempt.Outcome != AttemptOutcome.Acknowledged ? one.Attempt
             : one.Attempt with { Timeline = TimelineOf(one.Server, one.Number) }).ToValueList();
         var writtenBy = attempts.Where(one => one.Attempt is { Outcome: AttemptOutcome.Acknowledged, IsNew: true })
             .ToLookup(one => (one.Attempt.Writer, one.Attempt.Number, one.Server), one => one.Number);
         return new WorkloadHistory(
-            told,
+            numbered,
             reads.Select(one => one.Read with { Timeline = TimelineOf(one.Server, one.Number) }).ToValueList(),
             rows.Select(row => new WorkloadRow(row.Writer, row.Number, TimelineOf(
                 row.Server, writtenBy[(row.Writer, row.Number, row.Server)].DefaultIfEmpty().First()))).ToValueList(),

@@ -49,7 +49,7 @@ internal sealed class AlertBacklog(AlertReplay? past)
     /// <summary>Returns the event number from which to resume in order to deliver every event at or after the given
     /// time. This is one less than the first such event's number, or the end of the queue if there is no such
     /// event.</summary>
-    public long Before(DateTimeOffset at)
+    public long PositionBefore(DateTimeOffset at)
     {
         lock (_gate)
         {
@@ -58,7 +58,7 @@ internal sealed class AlertBacklog(AlertReplay? past)
     }
 
     /// <summary>Returns the queued events whose number is greater than <paramref name="number"/>.</summary>
-    public IReadOnlyList<AlertEntry> Above(long number)
+    public IReadOnlyList<AlertEntry> QueuedAfter(long number)
     {
         lock (_gate)
         {
@@ -68,7 +68,7 @@ internal sealed class AlertBacklog(AlertReplay? past)
 
     /// <summary>Returns the events numbered above <paramref name="number"/>, waiting for new log entries if there are
     /// none yet. Events that are no longer in memory are read from the history.</summary>
-    public async Task<AlertBatch> After(long number, CancellationToken cancel)
+    public async Task<AlertBatch> ReadAfter(long number, CancellationToken cancel)
     {
         while (true)
         {
@@ -79,7 +79,7 @@ internal sealed class AlertBacklog(AlertReplay? past)
                 (grown, above) = (_grown.Task, _above);
                 if (above <= number && number < _through)
                 {
-                    return new AlertBatch(Above(number), _through, IsComplete: true);
+                    return new AlertBatch(QueuedAfter(number), _through, IsComplete: true);
                 }
             }
 

@@ -50,18 +50,20 @@ internal sealed class AlertDispatcher : IDisposable
     /// <param name="receiver">Delivers notifications.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">Logs delivery problems.</param>
-    /// <param name="mark">Tries to commit a serialized delivery cursor to this node's
+    /// <param name="saveCursor">Tries to commit a serialized delivery cursor to this node's
     /// <see cref="DeliveryCursor.Attribute"/>.</param>
     public AlertDispatcher(
-        AlertReplay? past, IAlertReceiver receiver, TimeProvider time, Action<string> log, Func<string, Task> mark) =>
+        AlertReplay? past, IAlertReceiver receiver, TimeProvider time, Action<string> log,
+        Func<string, Task> saveCursor) =>
         _ports = new AlertPorts(
-            new AlertBacklog(past), receiver, time, log, mark,
+            new AlertBacklog(past), receiver, time, log, saveCursor,
             more => _counts.AddOrUpdate(more.Alert, more, (_, known) => known.Plus(more)), _end.Token);
 
     /// <summary>The delivery counters of each alert.</summary>
     public IReadOnlyList<AlertCounts> Counts =>
     [
-        .. (Volatile.Read(ref _term)?.Workers ?? []).Select(way => new AlertCounts(way.Alert.Id, 0, 0, way.Waiting))
+        .. (Volatile.Read(ref _term)?.Workers ?? []).Select(
+            worker => new AlertCounts(worker.Alert.Id, 0, 0, worker.Waiting))
             .Concat(_counts.Values).GroupBy(counts => counts.Alert)
             .Select(all => all.Aggregate((one, other) => one.Plus(other))),
     ];
@@ -75,7 +77,7 @@ internal sealed class AlertDispatcher : IDisposable
         {
             lock (_gate)
             {
-                if (_term?.Workers.Any(way => way.IsDelivering) != true)
+                if (_term?.Workers.Any(worker => worker.IsDelivering) != true)
                 {
                     _flushStartedAt = 0;
                     return false;
@@ -92,13 +94,14 @@ internal sealed class AlertDispatcher : IDisposable
     /// <param name="view">The cluster state after the changes.</param>
     /// <param name="changes">The committed changes, in log order.</param>
     /// <param name="now">This host's wall-clock time.</param>
-    /// <param name="behind">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
+    /// <param name="clockOffset">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
     public void OnCommitted(
-        Cib before, ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now, TimeSpan behind = default)
+        Cib before, ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset now,
+        TimeSpan clockOffset = default)
     {
         lock (_gate)
         {
-            var (heard, known) = (_index, view.CommitIndex - changes.Count);
+            var (lastSeenIndex, indexBefore) = (_index, view.CommitIndex - changes.Count);
             _index = view.CommitIndex;
             if (_isStopped || view.Cib.Configuration.Alerts.IsEmpty)
             {
@@ -108,27 +111,29 @@ internal sealed class AlertDispatcher : IDisposable
                 return;
             }
 
-            if (known != heard)
+            if (indexBefore != lastSeenIndex)
             {
-                Skip(known, (changes.IsEmpty ? view.Cib : before).Status);
+                HandleGap(indexBefore, (changes.IsEmpty ? view.Cib : before).Status);
             }
 
             foreach (var committed in changes)
             {
                 var after = committed.Index == view.CommitIndex
                     ? view.Cib : CibChanges.Apply(before, committed.Change).Cib;
-                ProcessChange(committed, before.Status, after, view.Self, _times.Of(committed.Change, now, behind));
+                ProcessChange(
+                    committed, before.Status, after, view.Self, _times.Of(committed.Change, now, clockOffset));
                 before = after;
             }
 
             if (view.IsCoordinator)
             {
                 _term ??= new DispatchTerm(
-                    _ports, view, _cursor ?? new DeliveryCursor(_ports.Backlog.Before(now - s_resendWindow), default),
+                    _ports, view,
+                    _cursor ?? new DeliveryCursor(_ports.Backlog.PositionBefore(now - s_resendWindow), default),
                     _predecessor);
             }
 
-            _term?.Update(view, AlertEntry.EndOf(known));
+            _term?.Update(view, AlertEntry.EndOf(indexBefore));
         }
     }
 
@@ -165,7 +170,7 @@ internal sealed class AlertDispatcher : IDisposable
 
     // Handles log entries that this daemon never saw, because it has just started or was disconnected for a long time.
     // The queue restarts after them, and the delivery cursors are read from the status.
-    private void Skip(long index, Status status)
+    private void HandleGap(long index, Status status)
     {
         _ = HandOver();
         _ports.Backlog.ResetAfter(index);
@@ -183,10 +188,10 @@ internal sealed class AlertDispatcher : IDisposable
         switch (committed.Change)
         {
             case CibChange.SetAttribute { Name: DeliveryCursor.Attribute, Value: { } text } set:
-                var mark = DeliveryCursor.Parse(text);
-                _cursor = mark.Merge(_cursor);
-                _predecessor = mark.IsLast && set.Node == _predecessor ? null : _predecessor;
-                _term?.OnCursor(set.Node, mark);
+                var cursor = DeliveryCursor.Parse(text);
+                _cursor = cursor.Merge(_cursor);
+                _predecessor = cursor.IsFinal && set.Node == _predecessor ? null : _predecessor;
+                _term?.OnCursor(set.Node, cursor);
                 break;
             case CibChange.StartEpoch start when start.Coordinator != self:
                 _ = HandOver();
@@ -206,8 +211,8 @@ internal sealed class AlertDispatcher : IDisposable
 
     private Task HandOver()
     {
-        (var shift, _term) = (_term, null);
-        _cursor = shift?.Cursor.Merge(_cursor) ?? _cursor;
-        return shift?.HandOver() ?? Task.CompletedTask;
+        (var term, _term) = (_term, null);
+        _cursor = term?.Cursor.Merge(_cursor) ?? _cursor;
+        return term?.HandOver() ?? Task.CompletedTask;
     }
 }

@@ -20,25 +20,26 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
     private readonly MailReceiver _mail = new();
 
     /// <inheritdoc/>
-    public async Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel)
+    public async Task<DeliveryResult> Send(AlertNotification notification, CancellationToken cancel)
     {
-        var alert = notice.Alert;
+        var alert = notification.Alert;
         // The recipient can also refer to a secret.
         var (error, found) = await secrets.Resolve(
-            alert.Parameters.SetItem(Recipient, notice.Recipient), alert.Timeout, cancel);
+            alert.Parameters.SetItem(Recipient, notification.Recipient), alert.Timeout, cancel);
         if (error.Length > 0)
         {
             // Retry: an administrator may still add the secret.
             return new DeliveryResult(error, IsFinal: false);
         }
 
-        notice = notice.To(found[Recipient]) with { Alert = alert with { Parameters = found.Remove(Recipient) } };
+        notification = notification.To(
+            found[Recipient]) with { Alert = alert with { Parameters = found.Remove(Recipient) } };
         return alert.Path switch
         {
-            Alert.Journal => WriteToJournal(notice),
-            Alert.Mail => await SendWithTimeout(_mail, notice, cancel),
-            Alert.Webhook => await SendWithTimeout(_web, notice, cancel),
-            _ => await RunProgram(notice, cancel),
+            Alert.Journal => WriteToJournal(notification),
+            Alert.Mail => await SendWithTimeout(_mail, notification, cancel),
+            Alert.Webhook => await SendWithTimeout(_web, notification, cancel),
+            _ => await RunProgram(notification, cancel),
         };
     }
 
@@ -46,32 +47,32 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
     public void Dispose() => _web.Dispose();
 
     private static async Task<DeliveryResult> SendWithTimeout(
-        IAlertReceiver way, AlertNotification notice, CancellationToken cancel)
+        IAlertReceiver receiver, AlertNotification notification, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(notice.Alert.Timeout);
+        limit.CancelAfter(notification.Alert.Timeout);
         try
         {
-            return await way.Send(notice, limit.Token);
+            return await receiver.Send(notification, limit.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return new DeliveryResult($"no answer for {notice.Alert.Timeout.TotalSeconds:0.###} s", IsFinal: false);
+            return new DeliveryResult($"no answer for {notification.Alert.Timeout.TotalSeconds:0.###} s", IsFinal: false);
         }
     }
 
-    private static async Task<DeliveryResult> RunProgram(AlertNotification notice, CancellationToken cancel)
+    private static async Task<DeliveryResult> RunProgram(AlertNotification notification, CancellationToken cancel)
     {
-        var variables = notice.Variables.Concat(notice.Alert.Parameters).DistinctBy(pair => pair.Key)
+        var variables = notification.Variables.Concat(notification.Alert.Parameters).DistinctBy(pair => pair.Key)
             .ToValueMap(pair => pair.Key, pair => pair.Value);
-        var (trouble, mayTryAgain) = await AlertProgram.Call(
-            notice.Alert.Path, variables, notice.Alert.Timeout, cancel);
-        return new DeliveryResult(trouble, !mayTryAgain);
+        var (error, mayTryAgain) = await AlertProgram.Call(
+            notification.Alert.Path, variables, notification.Alert.Timeout, cancel);
+        return new DeliveryResult(error, !mayTryAgain);
     }
 
-    private DeliveryResult WriteToJournal(AlertNotification notice)
+    private DeliveryResult WriteToJournal(AlertNotification notification)
     {
-        journal($"alert {notice.Alert.Id}: {AlertText.Of(notice.Event)} [{notice.Id}]");
+        journal($"alert {notification.Alert.Id}: {AlertText.Of(notification.Event)} [{notification.Id}]");
         return DeliveryResult.Delivered;
     }
 }

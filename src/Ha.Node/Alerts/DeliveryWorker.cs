@@ -41,7 +41,8 @@ internal sealed class DeliveryWorker
     public long Handled => Volatile.Read(ref _handled);
 
     /// <summary>The number of events in memory that are pending for this recipient.</summary>
-    public int Waiting => _ports.Backlog.Above(Handled).Count(entry => AlertChecks.IsSubscribed(_alert, entry.Event));
+    public int Waiting =>
+        _ports.Backlog.QueuedAfter(Handled).Count(entry => AlertChecks.IsSubscribed(_alert, entry.Event));
 
     /// <summary>True if events are pending and the recipient is responsive, that is, the last attempt did not end in a
     /// retryable error.</summary>
@@ -69,7 +70,7 @@ internal sealed class DeliveryWorker
             while (true)
             {
                 await _term.WaitUntilMaySend(_closed.Token);
-                var page = await _ports.Backlog.After(Handled, _closed.Token);
+                var page = await _ports.Backlog.ReadAfter(Handled, _closed.Token);
                 if (!page.IsComplete)
                 {
                     RecordLoss("this node's history lacks events that may not have been told; see: ha events");

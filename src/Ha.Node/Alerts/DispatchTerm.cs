@@ -69,21 +69,21 @@ internal sealed class DispatchTerm
     {
         get
         {
-            var ways = _workers.Select(way => (way.Key, way.Value.Handled)).ToList();
-            return DeliveryCursor.Of(ways.Max(way => way.Handled), ways);
+            var positions = _workers.Select(pair => (pair.Key, pair.Value.Handled)).ToList();
+            return DeliveryCursor.Of(positions.Max(position => position.Handled), positions);
         }
     }
 
     /// <summary>Applies a new cluster state, which must still have alerts configured.</summary>
     /// <param name="view">The new state.</param>
-    /// <param name="known">The event number after which delivery starts for newly added recipients.</param>
-    public void Update(ReplicaView view, long known)
+    /// <param name="startAfter">The event number after which delivery starts for newly added recipients.</param>
+    public void Update(ReplicaView view, long startAfter)
     {
-        var isOther = !ReferenceEquals(view.Cib.Configuration, Cib.Configuration);
+        var isConfigurationChanged = !ReferenceEquals(view.Cib.Configuration, Cib.Configuration);
         _view = view;
-        if (isOther)
+        if (isConfigurationChanged)
         {
-            ReconcileWorkers(view.Cib.Configuration, new DeliveryCursor(known, default));
+            ReconcileWorkers(view.Cib.Configuration, new DeliveryCursor(startAfter, default));
         }
 
         // Without an active epoch, another node may have become coordinator, so delivery pauses until this node is in
@@ -103,19 +103,19 @@ internal sealed class DispatchTerm
 
     /// <summary>Handles a delivery cursor that a node committed. If that node is the previous coordinator, the workers
     /// skip the events that it has already delivered.</summary>
-    public void OnCursor(string node, DeliveryCursor mark)
+    public void OnCursor(string node, DeliveryCursor cursor)
     {
         if (node != _predecessor)
         {
             return;
         }
 
-        foreach (var (name, way) in _workers)
+        foreach (var (name, worker) in _workers)
         {
-            way.AdvanceTo(mark.HandledBy(name));
+            worker.AdvanceTo(cursor.PositionOf(name));
         }
 
-        if (mark.IsLast)
+        if (cursor.IsFinal)
         {
             _finalCursor.TrySetResult();
         }
@@ -143,9 +143,9 @@ internal sealed class DispatchTerm
     public void Close()
     {
         _isClosed = true;
-        foreach (var way in Workers)
+        foreach (var worker in Workers)
         {
-            way.Close();
+            worker.Close();
         }
     }
 
@@ -153,33 +153,33 @@ internal sealed class DispatchTerm
     public async Task HandOver()
     {
         Close();
-        await Task.WhenAll(Workers.Select(way => way.Ended)).WaitAsync(HandoverTimeout, _ports.Time)
+        await Task.WhenAll(Workers.Select(worker => worker.Ended)).WaitAsync(HandoverTimeout, _ports.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        await _ports.SaveCursor((Cursor with { IsLast = true }).ToString());
+        await _ports.SaveCursor((Cursor with { IsFinal = true }).ToString());
     }
 
     // Starts and stops workers to match the configured recipients. Existing workers get the new alert settings, because
     // the old settings may be why their deliveries were failing.
     private void ReconcileWorkers(Configuration configuration, DeliveryCursor from)
     {
-        var ways = ImmutableDictionary.CreateBuilder<string, DeliveryWorker>();
+        var workers = ImmutableDictionary.CreateBuilder<string, DeliveryWorker>();
         foreach (var alert in configuration.Alerts)
         {
             foreach (var recipient in alert.Recipients.DefaultIfEmpty("").Distinct())
             {
                 var name = DeliveryCursor.NameOf(alert, recipient);
-                ways[name] = _workers.GetValueOrDefault(name)
-                    ?? new DeliveryWorker(alert, recipient, from.HandledBy(name), _ports, this);
-                ways[name].Alert = alert;
+                workers[name] = _workers.GetValueOrDefault(name)
+                    ?? new DeliveryWorker(alert, recipient, from.PositionOf(name), _ports, this);
+                workers[name].Alert = alert;
             }
         }
 
-        foreach (var (_, way) in _workers.Where(way => !ways.ContainsKey(way.Key)))
+        foreach (var (_, worker) in _workers.Where(worker => !workers.ContainsKey(worker.Key)))
         {
-            way.Close();
+            worker.Close();
         }
 
-        _workers = ways.ToImmutable();
+        _workers = workers.ToImmutable();
     }
 
     private async Task SaveCursorSoon()

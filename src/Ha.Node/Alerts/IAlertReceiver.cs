@@ -73,7 +73,7 @@ internal sealed record DeliveryResult(string Error, bool IsFinal)
 internal interface IAlertReceiver
 {
     /// <summary>Delivers one notification.</summary>
-    /// <param name="notice">The notification.</param>
+    /// <param name="notification">The notification.</param>
     /// <param name="cancel">Cancels the delivery, at the latest after <see cref="Alert.Timeout"/>.</param>
-    Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel);
+    Task<DeliveryResult> Send(AlertNotification notification, CancellationToken cancel);
 }

@@ -16,12 +16,12 @@ internal sealed class MailReceiver : IAlertReceiver
     private const int TlsPort = 465;
 
     /// <inheritdoc/>
-    public async Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel)
+    public async Task<DeliveryResult> Send(AlertNotification notification, CancellationToken cancel)
     {
-        string Setting(string name) => notice.Alert.Parameters.GetValueOrDefault(name) ?? "";
+        string Setting(string name) => notification.Alert.Parameters.GetValueOrDefault(name) ?? "";
         var (host, port) = ParseServer(Setting("server"));
-        var tls = Setting("tls") is { Length: > 0 } said ? said : Setting("password").Length > 0 ? "always" : "auto";
-        if (!MailboxAddress.TryParse(notice.Recipient, out var to)
+        var tls = Setting("tls") is { Length: > 0 } configured ? configured : Setting("password").Length > 0 ? "always" : "auto";
+        if (!MailboxAddress.TryParse(notification.Recipient, out var to)
             || !MailboxAddress.TryParse(
                 Setting("from") is { Length: > 0 } own ? own : $"ha@{Environment.MachineName}", out var from))
         {
@@ -49,7 +49,7 @@ internal sealed class MailReceiver : IAlertReceiver
                 await client.AuthenticateAsync(Setting("user"), Setting("password"), cancel);
             }
 
-            await client.SendAsync(MessageOf(notice, from, to), cancel);
+            await client.SendAsync(MessageOf(notification, from, to), cancel);
         }
         catch (SmtpCommandException e)
         {
@@ -73,26 +73,26 @@ internal sealed class MailReceiver : IAlertReceiver
             : (server.Length == 0 ? "localhost" : server, Port);
     }
 
-    private static MimeMessage MessageOf(AlertNotification notice, MailboxAddress from, MailboxAddress to)
+    private static MimeMessage MessageOf(AlertNotification notification, MailboxAddress from, MailboxAddress to)
     {
-        var what = AlertText.Of(notice.Event);
+        var what = AlertText.Of(notification.Event);
         var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"{notice.At.ToLocalTime():yyyy-MM-dd HH:mm:ss zzz}  {what}\n\n");
-        foreach (var (name, value) in notice.Event.Details)
+        text.Append(CultureInfo.InvariantCulture, $"{notification.At.ToLocalTime():yyyy-MM-dd HH:mm:ss zzz}  {what}\n\n");
+        foreach (var (name, value) in notification.Event.Details)
         {
             text.Append(CultureInfo.InvariantCulture, $"{name,-16} {PlainText.Line(value)}\n");
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"\nWhat now:  ha status;  {AlertText.NextCommand(notice.Event)}\n");
-        var cluster = PlainText.Line(notice.Cluster);
+        text.Append(CultureInfo.InvariantCulture, $"\nWhat now:  ha status;  {AlertText.NextCommand(notification.Event)}\n");
+        var cluster = PlainText.Line(notification.Cluster);
         return new MimeMessage([from], [to], $"[ha{(cluster.Length > 0 ? $" {cluster}" : "")}] {what}", new TextPart("plain")
         {
             Text = text.ToString(),
         })
         {
-            Date = notice.At,
+            Date = notification.At,
             // A repeated delivery has the same Message-ID, so many mailboxes show it only once.
-            MessageId = $"{string.Join('.', notice.Id.Split('-', 3))}@ha",
+            MessageId = $"{string.Join('.', notification.Id.Split('-', 3))}@ha",
         };
     }
 }

@@ -16,31 +16,31 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
     /// <inheritdoc/>
     /// <remarks>If the server closes the connection without a response, the request is retried once immediately. The
     /// Idempotency-Key header lets the server detect duplicates.</remarks>
-    public async Task<DeliveryResult> Send(AlertNotification notice, CancellationToken cancel) =>
-        await TryPost(notice, cancel) ?? await TryPost(notice, cancel)
+    public async Task<DeliveryResult> Send(AlertNotification notification, CancellationToken cancel) =>
+        await TryPost(notification, cancel) ?? await TryPost(notification, cancel)
             ?? new DeliveryResult("it ends the connection without an answer", IsFinal: false);
 
-    private async Task<DeliveryResult?> TryPost(AlertNotification notice, CancellationToken cancel)
+    private async Task<DeliveryResult?> TryPost(AlertNotification notification, CancellationToken cancel)
     {
-        if (!Uri.TryCreate(notice.Recipient, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
+        if (!Uri.TryCreate(notification.Recipient, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
         {
             return new DeliveryResult("its recipient is no address of the web", IsFinal: true);
         }
 
         using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(
-            ReplyOf(notice), ReplyJson.Compact.AlertReply));
+            ReplyOf(notification), ReplyJson.Compact.AlertReply));
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = content };
-        request.Headers.Add("Idempotency-Key", notice.Id);
+        request.Headers.Add("Idempotency-Key", notification.Id);
 
         // Do not reuse connections: simple servers close them silently after each response, which would fail the next
         // request.
         request.Headers.ConnectionClose = true;
-        if (notice.Alert.Parameters.GetValueOrDefault("header") is { Length: > 0 } name)
+        if (notification.Alert.Parameters.GetValueOrDefault("header") is { Length: > 0 } name)
         {
             try
             {
-                request.Headers.Add(name, notice.Alert.Parameters.GetValueOrDefault("secret") ?? "");
+                request.Headers.Add(name, notification.Alert.Parameters.GetValueOrDefault("secret") ?? "");
             }
             catch (Exception e) when (e is FormatException or InvalidOperationException)
             {
@@ -76,15 +76,15 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
         }
     }
 
-    internal static AlertReply ReplyOf(AlertNotification notice) => new()
+    internal static AlertReply ReplyOf(AlertNotification notification) => new()
     {
-        Id = notice.Id,
-        Cluster = notice.Cluster,
-        At = ReplyTime.Of(notice.At),
-        Kind = notice.Event.Kind,
-        Node = notice.Event.Node,
-        Text = AlertText.Of(notice.Event),
-        Details = notice.Event.Details.ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal),
-        Next = AlertText.NextCommand(notice.Event),
+        Id = notification.Id,
+        Cluster = notification.Cluster,
+        At = ReplyTime.Of(notification.At),
+        Kind = notification.Event.Kind,
+        Node = notification.Event.Node,
+        Text = AlertText.Of(notification.Event),
+        Details = notification.Event.Details.ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal),
+        Next = AlertText.NextCommand(notification.Event),
     };
 }

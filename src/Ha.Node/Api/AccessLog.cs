@@ -22,7 +22,7 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
 
     /// <summary>Logs a requested change and its outcome. Changes made by resource agents are logged at debug
     /// level.</summary>
-    public void Changed(string principal, CibChange change, ChangeOutcome outcome, bool isAgent) => log(
+    public void LogChange(string principal, CibChange change, ChangeOutcome outcome, bool isAgent) => log(
         isAgent ? LogLevel.DebugLevel : LogLevel.InfoLevel,
         PlainText.Line($"{EventLog.Describe(principal, change)}: " + outcome switch
         {
@@ -33,7 +33,7 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
 
     /// <summary>Logs a denial, at most once a minute for each user. The message includes the number of denials
     /// suppressed since the previous one.</summary>
-    public void Refused(string principal, string text)
+    public void LogDenial(string principal, string text)
     {
         var more = 0;
         lock (_gate)

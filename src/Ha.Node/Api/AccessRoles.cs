@@ -52,7 +52,7 @@ internal static class AccessRoles
     }
 
     /// <summary>Returns the role required for a change. Changes that are not listed require an admin.</summary>
-    public static AccessRole Needed(CibChange change) => change switch
+    public static AccessRole RequiredFor(CibChange change) => change switch
     {
         CibChange.RequestMove or CibChange.Cleanup or CibChange.ConfirmOff => AccessRole.Operator,
         CibChange.SetMeta { Name: "target-role" } => AccessRole.Operator,

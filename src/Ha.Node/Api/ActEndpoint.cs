@@ -18,7 +18,7 @@ namespace Ha.Node.Api;
 internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<long> now)
 {
     /// <summary>Responds with the plan for a dry run, and otherwise with the outcome of the change.</summary>
-    public Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxShortBodyBytes, Run);
+    public Task Run(HttpContext context) => ApiBodies.WithBody(context, ApiLimits.MaxShortBodyBytes, Run);
 
     private async Task Run(HttpContext context, byte[] body)
     {
@@ -34,10 +34,10 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
         using var error = new StringWriter(CultureInfo.InvariantCulture);
         var caught = new ChangeInterceptor { Output = output, Error = error };
         var code = await CommandTree.RunInProcess(words, caught);
-        if (caught.Wanted is not { } wanted)
+        if (caught.Captured is not { } wanted)
         {
-            var said = error.ToString() + output;
-            await Refuse(context, code, said.Replace("ha: ", "", StringComparison.Ordinal).Trim());
+            var message = error.ToString() + output;
+            await Refuse(context, code, message.Replace("ha: ", "", StringComparison.Ordinal).Trim());
             return;
         }
 
@@ -47,14 +47,14 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
     private async Task CheckAndPropose(HttpContext context, RequestedChange wanted)
     {
         var (cib, time) = (node.View.Cib, now());
-        if (wanted.Check(cib) is { } mistake)
+        if (wanted.Check(cib) is { } nameError)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, mistake);
+            await ApiServer.Refuse(context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, nameError);
             return;
         }
 
         var change = wanted.Make(time);
-        if (await changes.IsRefused(context, wanted.IsDryRun ? AccessRole.Viewer : AccessRoles.Needed(change)))
+        if (await changes.IsRefused(context, wanted.IsDryRun ? AccessRole.Viewer : AccessRoles.RequiredFor(change)))
         {
             return;
         }
@@ -70,7 +70,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 context, ExitCode.Refused,
                 $"this would also stop or move {string.Join(", ", disturbed)}; add --allow {string.Join(' ', disturbed)}, or --yes"),
             GuardVerdict.Unreachable unreachable => Refuse(
-                context, ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes"),
+                context, ExitCode.Infeasible, $"{unreachable.Reason}; to ask for it all the same: --yes"),
             _ => changes.Propose(context, change),
         });
     }

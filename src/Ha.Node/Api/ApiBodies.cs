@@ -15,7 +15,7 @@ internal static class ApiBodies
     /// <param name="context">The request.</param>
     /// <param name="maxBytes">The maximum body size in bytes.</param>
     /// <param name="work">The handler.</param>
-    public static async Task With(HttpContext context, long maxBytes, Func<HttpContext, byte[], Task> work)
+    public static async Task WithBody(HttpContext context, long maxBytes, Func<HttpContext, byte[], Task> work)
     {
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
         {

@@ -46,7 +46,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        if (await IsRefused(context, AccessRoles.Needed(change!)))
+        if (await IsRefused(context, AccessRoles.RequiredFor(change!)))
         {
             return;
         }
@@ -75,7 +75,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             principal, ApiServer.RoleOf(context, node.View.Cib.Configuration), needed);
         if (refusal is not null)
         {
-            log.Refused(principal, $"refused: {refusal}");
+            log.LogDenial(principal, $"refused: {refusal}");
         }
 
         return refusal;
@@ -114,7 +114,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             var cib = node.View.Cib;
             var preview = PreviewView.Of(cib, change, now());
             await (preview.Refusal.Length > 0
-                ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.RevisionMoved, preview.Refusal)
+                ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.RevisionConflict, preview.Refusal)
                 : ApiServer.Write(
                     context,
                     preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, configuration)] },
@@ -137,7 +137,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 
         try
         {
-            await ApiBodies.With(context, ApiLimits.MaxBodyBytes, work);
+            await ApiBodies.WithBody(context, ApiLimits.MaxBodyBytes, work);
         }
         finally
         {
@@ -163,19 +163,19 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     {
         for (var tries = 1; ; tries++)
         {
-            var mistake = ChangeStamping.Stamp(node.View.Cib, change, principal, now(), out var signed);
-            var whole = WithCibadminEdits(signed);
-            var moved = node.NextChange(cancel);
-            var outcome = mistake is not null
-                ? new ChangeOutcome.Fail(mistake)
+            var stampError = ChangeStamping.Stamp(node.View.Cib, change, principal, now(), out var stamped);
+            var whole = WithCibadminEdits(stamped);
+            var nextChange = node.NextChange(cancel);
+            var outcome = stampError is not null
+                ? new ChangeOutcome.Fail(stampError)
                 : await ValidateAndPropose(whole, principal, cancel);
             while (outcome is ChangeOutcome.Fail { Reason: var reason }
                 && reason.StartsWith(CibChanges.RevisionMoved, StringComparison.Ordinal)
                 && whole is CibChange.SetConfiguration { ExpectedRevision: { } seen } && node.View.Cib.Revision == seen)
             {
                 // The cluster has a newer revision than this node. Wait for it to arrive.
-                await moved;
-                moved = node.NextChange(cancel);
+                await nextChange;
+                nextChange = node.NextChange(cancel);
             }
 
             // Merging the cibadmin constraints made the change conditional on a revision, and that revision is
@@ -187,7 +187,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
                 continue;
             }
 
-            log.Changed(principal, signed, outcome, isAgent);
+            log.LogChange(principal, stamped, outcome, isAgent);
             return outcome;
         }
     }
@@ -214,7 +214,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         PolicyEngine.Plan(applied.Cib, now(), withReasons: change is CibChange.SetConfiguration);
         return view.IsActive && applied.IsRefused
             ? new ChangeOutcome.Fail(applied.Refusal)
-            : NodeBuild.TooOld(change, view.Cib) is { } old ? new ChangeOutcome.Fail(old)
+            : NodeBuild.VersionError(change, view.Cib) is { } old ? new ChangeOutcome.Fail(old)
             : !view.IsActive && change is CibChange.ConfirmOff off && view.LinkMembers.Contains(off.Node)
             ? new ChangeOutcome.Fail($"the engine sees {off.Node}: it is not off")
             : view.Epoch is EpochState.Inactive { IsQuorate: false } alone && change is not CibChange.ConfirmOff

@@ -13,7 +13,7 @@ namespace Ha.Node.Api;
 /// and ha-front then runs <c>ha</c> itself.</summary>
 internal static class ApiCommands
 {
-    public static Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxToolBytes, Run);
+    public static Task Run(HttpContext context) => ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, Run);
 
     private static async Task Run(HttpContext context, byte[] body)
     {

@@ -66,14 +66,14 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 
     private async Task Run(string text, int runs)
     {
-        var folder = Directory.CreateTempSubdirectory("ha-rehearsal-").FullName;
+        var directory = Directory.CreateTempSubdirectory("ha-rehearsal-").FullName;
         try
         {
-            var file = Path.Combine(folder, "cluster.conf");
-            var trouble = PrivateFile.Write(file, text);
-            var (report, said) = trouble.Length > 0
-                ? (null, trouble) : await Rehearse(file, runs);
-            End(report, said);
+            var file = Path.Combine(directory, "cluster.conf");
+            var writeError = PrivateFile.Write(file, text);
+            var (report, error) = writeError.Length > 0
+                ? (null, writeError) : await Rehearse(file, runs);
+            End(report, error);
         }
         catch (Exception e) when (e is Win32Exception or IOException or JsonException)
         {
@@ -81,15 +81,15 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
     }
 
-    private void End(RehearsalReply? report, string trouble)
+    private void End(RehearsalReply? report, string error)
     {
         lock (_gate)
         {
-            _state = _state with { Running = false, Trouble = trouble, Report = report };
+            _state = _state with { Running = false, Trouble = error, Report = report };
         }
     }
 
@@ -105,10 +105,10 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
             var output = process.StandardOutput.ReadToEndAsync(limit.Token);
             var error = process.StandardError.ReadToEndAsync(limit.Token);
             await process.WaitForExitAsync(limit.Token);
-            var said = await output;
-            return process.ExitCode == ExitCode.Ok && said.Length > 0
-                ? (JsonSerializer.Deserialize(said, ReplyJson.Default.RehearsalReply), "")
-                : (null, ErrorMessageOf(said, await error, process.ExitCode));
+            var json = await output;
+            return process.ExitCode == ExitCode.Ok && json.Length > 0
+                ? (JsonSerializer.Deserialize(json, ReplyJson.Default.RehearsalReply), "")
+                : (null, ErrorMessageOf(json, await error, process.ExitCode));
         }
         catch (OperationCanceledException)
         {

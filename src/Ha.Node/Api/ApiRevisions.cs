@@ -25,7 +25,7 @@ internal sealed class ApiRevisions(INodeGateway node)
                     .. found.Items.OfType<PastRevision>().Select(item => new RevisionReply(
                         item.Number, ReplyTime.Of(item.At), item.Who, item.From, item.Why)),
                 ],
-                Trouble = found.Trouble.Length > 0 ? found.Trouble : null,
+                Trouble = found.Error.Length > 0 ? found.Error : null,
             },
             ReplyJson.Default.RevisionsReply);
     }
@@ -42,8 +42,8 @@ internal sealed class ApiRevisions(INodeGateway node)
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                found.Trouble.Length > 0
-                    ? $"revision '{UserText.Printable(name)}' cannot be looked for: {found.Trouble}"
+                found.Error.Length > 0
+                    ? $"revision '{UserText.Printable(name)}' cannot be looked for: {found.Error}"
                     : $"{node.View.Self} has no revision '{UserText.Printable(name)}'; those that it has: ha history");
             return;
         }

@@ -200,11 +200,11 @@ internal sealed class ApiRoutes
         limit.CancelAfter(ApiLimits.MaxLongPoll);
         try
         {
-            var moved = _node.NextChange(limit.Token);
+            var nextChange = _node.NextChange(limit.Token);
             while (!condition())
             {
-                await moved;
-                moved = _node.NextChange(limit.Token);
+                await nextChange;
+                nextChange = _node.NextChange(limit.Token);
             }
         }
         catch (OperationCanceledException)

@@ -129,7 +129,7 @@ internal sealed class ApiServer : IAsyncDisposable
         options.Limits.MaxConcurrentConnections = ApiLimits.MaxConnections;
         options.Limits.RequestHeadersTimeout = ApiLimits.HeadersTimeout;
         options.Limits.KeepAliveTimeout = ApiLimits.IdleTimeout;
-        var slowest = new MinDataRate(ApiLimits.MinBodyBytesPerSecond, ApiLimits.SlownessGrace);
+        var slowest = new MinDataRate(ApiLimits.MinBodyBytesPerSecond, ApiLimits.MinRateGracePeriod);
         options.Limits.MinRequestBodyDataRate = slowest;
         options.Limits.MinResponseDataRate = slowest;
     }
@@ -181,17 +181,17 @@ internal sealed class ApiServer : IAsyncDisposable
     /// socket.</summary>
     internal static void PrepareDirectory(string socket)
     {
-        var folder = Path.GetDirectoryName(socket) ?? "/";
-        if (!Directory.Exists(folder))
+        var directory = Path.GetDirectoryName(socket) ?? "/";
+        if (!Directory.Exists(directory))
         {
-            Directory.CreateDirectory(folder, DirectoryMode);
+            Directory.CreateDirectory(directory, DirectoryMode);
         }
 
         // systemd creates the directory with group root, which would keep haclient members from reaching the socket. A
         // directory with any other mode was set up by the administrator and is left unchanged.
-        if (File.GetUnixFileMode(folder) == DirectoryMode)
+        if (File.GetUnixFileMode(directory) == DirectoryMode)
         {
-            SetClientGroup(folder);
+            SetClientGroup(directory);
         }
 
         File.Delete(socket);

@@ -15,7 +15,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 {
     private readonly PendingAttributes _pending = new(node, changes);
 
-    public Task Run(HttpContext context) => ApiBodies.With(context, ApiLimits.MaxToolBytes, Run);
+    public Task Run(HttpContext context) => ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, Run);
 
     private async Task Run(HttpContext context, byte[] body)
     {
@@ -28,13 +28,13 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         }
 
         var (known, decide) = AgentTools.Find(name);
-        if (!ToolOptions.TryParse(words, known, out var options, out var mistake))
+        if (!ToolOptions.TryParse(words, known, out var options, out var usageError))
         {
-            await Respond(context, name, new ToolStep.Fail(ExitCode.Usage, mistake));
+            await Respond(context, name, new ToolOutcome.Fail(ExitCode.Usage, usageError));
             return;
         }
 
-        if (ToolFiles.AreNeeded(name, options) || ToolFencing.IsLong(name, options))
+        if (ToolFiles.AreNeeded(name, options) || ToolFencing.IsLongRunning(name, options))
         {
             // This call reads files or may block for a long time, so the daemon refuses it. The client (ha-front) then
             // runs the full ha executable, which has the caller's file permissions.
@@ -47,12 +47,12 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         await Respond(context, name, step);
     }
 
-    private async Task<ToolStep> Decide(HttpContext context, string resource, Func<ToolContext, ToolStep> decide)
+    private async Task<ToolOutcome> Decide(HttpContext context, string resource, Func<ToolContext, ToolOutcome> decide)
     {
         for (var tries = 1; ; tries++)
         {
             var view = node.View;
-            var scene = new ToolContext(
+            var toolContext = new ToolContext(
                 EncodedCibCache.For(ApiServer.RoleOf(context, view.Cib.Configuration), _pending.ApplyTo(view.Cib)),
                 view.Self,
                 view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true },
@@ -61,24 +61,24 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
                 Agents = () => BuiltInAgents.Catalog,
                 Now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds(),
             };
-            var step = decide(scene);
-            if (step is ToolStep.Dampen dampen)
+            var step = decide(toolContext);
+            if (step is ToolOutcome.Dampen dampen)
             {
                 step = await Dampen(context, dampen);
             }
 
-            if (step is not ToolStep.Change { Wanted: var wanted })
+            if (step is not ToolOutcome.Change { Wanted: var wanted })
             {
                 return step;
             }
 
-            if (changes.Refusal(context, AccessRoles.Needed(wanted)) is { } refusal)
+            if (changes.Refusal(context, AccessRoles.RequiredFor(wanted)) is { } refusal)
             {
-                return new ToolStep.Fail(ExitCode.NotPermitted, refusal);
+                return new ToolOutcome.Fail(ExitCode.NotPermitted, refusal);
             }
 
             var end = await Commit(wanted, ApiServer.PrincipalOf(context), context.RequestAborted);
-            if (end is not ToolStep.Fail || !AgentTools.IsRevisionConflict(wanted, node.View.Cib.Revision)
+            if (end is not ToolOutcome.Fail || !AgentTools.IsRevisionConflict(wanted, node.View.Cib.Revision)
                 || tries == AgentTools.MaxAttempts)
             {
                 return end;
@@ -88,82 +88,82 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 
     // Implements attribute dampening: stores the value in a separate attribute that all nodes can see, and copies it to
     // the real attribute when the delay expires.
-    private async Task<ToolStep> Dampen(HttpContext context, ToolStep.Dampen step)
+    private async Task<ToolOutcome> Dampen(HttpContext context, ToolOutcome.Dampen step)
     {
-        var later = DampenedValues.Prefix + step.Name;
+        var pendingName = DampenedValues.Prefix + step.Name;
         var principal = ApiServer.PrincipalOf(context);
         if (changes.Refusal(
-            context, AccessRoles.Needed(new CibChange.SetAttribute(step.Node, step.Name, step.Value, false, ""))) is { } refusal)
+            context, AccessRoles.RequiredFor(new CibChange.SetAttribute(step.Node, step.Name, step.Value, false, ""))) is { } refusal)
         {
-            return new ToolStep.Fail(ExitCode.NotPermitted, refusal);
+            return new ToolOutcome.Fail(ExitCode.NotPermitted, refusal);
         }
 
         // Set the value immediately if there is no delay or the attribute is being deleted. Also do so if any node runs
         // the first release of ha, which ignores dampened values when it is the coordinator.
-        if (step is not { Seconds: > 0, Value: { } value } || NodeBuild.OfFirstRelease(node.View.Cib) is not null)
+        if (step is not { Seconds: > 0, Value: { } value } || NodeBuild.FirstReleaseMember(node.View.Cib) is not null)
         {
-            var forgotten = await Set(later, null);
-            return forgotten is ToolStep.Fail ? forgotten : await Set(step.Name, step.Value);
+            var forgotten = await Set(pendingName, null);
+            return forgotten is ToolOutcome.Fail ? forgotten : await Set(step.Name, step.Value);
         }
 
         var due = DampenedValues.DueOf(node.View.Cib.Status, step.Name, step.Seconds, changes.Now);
         var entry = DampenedValues.Entry(value, due);
-        var kept = await Set(later, entry);
-        if (kept is not ToolStep.Fail)
+        var kept = await Set(pendingName, entry);
+        if (kept is not ToolOutcome.Fail)
         {
             _ = Settle();
         }
 
         return kept;
 
-        Task<ToolStep> Set(string name, string? to) =>
+        Task<ToolOutcome> Set(string name, string? to) =>
             Commit(new CibChange.SetAttribute(step.Node, name, to, IsPermanent: false, "an agent"), principal, default);
 
         async Task Settle()
         {
             var wait = TimeSpan.FromSeconds(Math.Max(0, due - changes.Now));
             await Task.Delay(wait, TimeProvider.System);
-            if (node.View.Cib.Status.Find(step.Node)?.Attributes.Winner(later) == entry
-                && await Set(step.Name, value) is not ToolStep.Fail)
+            if (node.View.Cib.Status.Find(step.Node)?.Attributes.EffectiveValue(pendingName) == entry
+                && await Set(step.Name, value) is not ToolOutcome.Fail)
             {
-                _ = await Set(later, null);
+                _ = await Set(pendingName, null);
             }
         }
     }
 
-    private async Task<ToolStep> Commit(CibChange wanted, string principal, CancellationToken cancel)
+    private async Task<ToolOutcome> Commit(CibChange wanted, string principal, CancellationToken cancel)
     {
         if (_pending.ShouldBuffer(wanted))
         {
             _pending.Add((CibChange.SetAttribute)wanted, principal);
-            return new ToolStep.Print("");
+            return new ToolOutcome.Print("");
         }
 
         switch (await changes.Propose(wanted, principal, isAgent: true, cancel))
         {
             case ChangeOutcome.Ok ok:
                 // Wait until the change is visible locally, because agents read values back immediately.
-                var moved = node.NextChange(cancel);
+                var nextChange = node.NextChange(cancel);
                 while (node.View.CommitIndex < ok.Index)
                 {
-                    await moved;
-                    moved = node.NextChange(cancel);
+                    await nextChange;
+                    nextChange = node.NextChange(cancel);
                 }
 
-                return new ToolStep.Print("");
+                return new ToolOutcome.Print("");
             case ChangeOutcome.Fail fail:
-                return new ToolStep.Fail(ExitCode.Failed, fail.Reason);
+                return new ToolOutcome.Fail(ExitCode.Failed, fail.Reason);
             default:
-                return new ToolStep.Fail(ExitCode.TimedOut, "it is not known whether it was committed");
+                return new ToolOutcome.Fail(ExitCode.TimedOut, "it is not known whether it was committed");
         }
     }
 
-    private static Task Respond(HttpContext context, string name, ToolStep step)
+    private static Task Respond(HttpContext context, string name, ToolOutcome step)
     {
         var (code, output, error) = step switch
         {
-            ToolStep.Fail fail => (fail.ExitCode, "", $"{name}: {fail.Text}\n"),
-            ToolStep.Print { Text.Length: > 0 } say => (say.Code, say.Text + "\n", ""),
+            ToolOutcome.Fail fail => (fail.ExitCode, "", $"{name}: {fail.Text}\n"),
+            ToolOutcome.Print { Text.Length: > 0 } print => (print.Code, print.Text + "\n", ""),
             _ => (ExitCode.Ok, "", ""),
         };
         return ApiCommands.Send(context, code, output, error);

@@ -56,20 +56,20 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
         HttpContext context, ReplicaView view, Plan plan, Question asked, IReadOnlyList<EventReply> events, string? at)
     {
         var (name, on, isPromoted, now) = asked;
-        var mistake = on is null ? null : NameLookup.UnknownNode(view.Cib, on);
-        var why = mistake is null
+        var nodeError = on is null ? null : NameLookup.UnknownNode(view.Cib, on);
+        var why = nodeError is null
             ? isPromoted && WhyView.NotPromotable(view, name) is null
                 ? WhyView.OfPromotion(view, plan, name)
                 : WhyView.Of(view, plan, name, on, events)
             : null;
         why = why is null ? null : WhyView.WithNextRuleChange(
-            AgentNotes.With(why, view.Cib, MemberOf(view.Cib, name), on), view.Cib, now);
+            AgentNotes.AppendTo(why, view.Cib, MemberOf(view.Cib, name), on), view.Cib, now);
         return why is null
             ? ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                mistake ?? NameLookup.UnknownResourceOrNode(view.Cib, name))
+                nodeError ?? NameLookup.UnknownResourceOrNode(view.Cib, name))
             : isPromoted && WhyView.NotPromotable(view, name) is { } reason
-            ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.CannotBeReached, reason)
+            ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.Infeasible, reason)
             // Suggested commands are omitted for a past state, since they no longer apply.
             : ApiServer.Write(
                 context, at is null ? why : why with { At = at, Next = [] }, ReplyJson.Default.WhyReply);

@@ -13,22 +13,22 @@ internal static class ChangeStamping
     /// <summary>Stamps a change with its author and time, and validates the names in it.</summary>
     /// <param name="cib">The CIB, used to check node names.</param>
     /// <param name="change">The change as received.</param>
-    /// <param name="person">The authenticated user.</param>
+    /// <param name="user">The authenticated user.</param>
     /// <param name="now">The current time in Unix seconds.</param>
-    /// <param name="signed">The stamped change.</param>
+    /// <param name="stamped">The stamped change.</param>
     /// <returns>The reason for rejecting the change, or null if it is valid.</returns>
-    public static string? Stamp(Cib cib, CibChange change, string person, long now, out CibChange signed)
+    public static string? Stamp(Cib cib, CibChange change, string user, long now, out CibChange stamped)
     {
-        signed = change switch
+        stamped = change switch
         {
-            CibChange.ConfirmOff off => off with { Person = person, At = now, Reason = PlainText.Line(off.Reason) },
+            CibChange.ConfirmOff off => off with { Person = user, At = now, Reason = PlainText.Line(off.Reason) },
             CibChange.RequestFencing fencing => new CibChange.RequestFencing(new FencingRecord
             {
                 Id = fencing.Record.Id,
                 Target = fencing.Record.Target,
                 Action = fencing.Record.Action,
                 Reason = PlainText.Line(fencing.Record.Reason),
-                Origin = person,
+                Origin = user,
                 RequestedAt = now,
             }),
             CibChange.RequestMove move => move with { At = now, Reason = PlainText.Line(move.Reason) },
@@ -40,7 +40,7 @@ internal static class ChangeStamping
             CibChange.Cleanup cleanup => cleanup with { Reason = PlainText.Line(cleanup.Reason) },
             _ => change,
         };
-        return signed switch
+        return stamped switch
         {
             CibChange.SetConfiguration set => NameChecks.FirstProblem(set.Configuration),
             CibChange.ConfirmOff off => ValidateNode(cib, off.Node),

@@ -14,15 +14,15 @@ internal static class ConcurrencyLimiter
     /// progress.</summary>
     public static async Task WithSlot(HttpContext context, Func<Task> answer)
     {
-        var places = ApiServer.PeerOf(context) is { UserId: 0 } ? s_ofRoot : s_ofOthers;
-        await places.WaitAsync(context.RequestAborted);
+        var slots = ApiServer.PeerOf(context) is { UserId: 0 } ? s_ofRoot : s_ofOthers;
+        await slots.WaitAsync(context.RequestAborted);
         try
         {
             await answer();
         }
         finally
         {
-            places.Release();
+            slots.Release();
         }
     }
 }

@@ -40,7 +40,7 @@ internal sealed record EventFilter(
         {
             Last = latest.Count > 0 ? latest[^1].Number : all.Count > 0 ? all[^1].Number : after,
             Events = all,
-            Trouble = before.Trouble.Length > 0 ? before.Trouble : null,
+            Trouble = before.Error.Length > 0 ? before.Error : null,
         };
     }
 

@@ -63,10 +63,10 @@ internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
     {
         while (true)
         {
-            var moved = node.NextChange(default);
+            var nextChange = node.NextChange(default);
             if (node.View.Epoch is not EpochState.Active)
             {
-                await moved;
+                await nextChange;
                 continue;
             }
 
@@ -98,7 +98,7 @@ internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
     }
 
     private static string? PermanentValue(Cib cib, CibChange.SetAttribute set) =>
-        cib.Configuration.Nodes.FirstOrDefault(known => known.Name == set.Node)?.Attributes.Winner(set.Name);
+        cib.Configuration.Nodes.FirstOrDefault(known => known.Name == set.Node)?.Attributes.EffectiveValue(set.Name);
 
     /// <summary>A buffered change.</summary>
     /// <param name="Set">The change that the agent requested.</param>

@@ -38,7 +38,7 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
     {
         var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
         var peer = socket is null ? null : PeerCredentials.Of(socket);
-        if (peer is null || !peer.MayUse(ownUserId, accounts))
+        if (peer is null || !peer.MayUseApi(ownUserId, accounts))
         {
             await Refuse(connection, peer, 403, "Forbidden", ExitCode.NotPermitted,
                 $"{peer?.Principal(accounts) ?? "nobody known"} may not use this node: "
@@ -98,7 +98,7 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
     private async Task Refuse(
         ConnectionContext connection, PeerCredentials? peer, int status, string word, int code, string text)
     {
-        log?.Refused($"{peer?.UserId}", $"refused process {peer?.ProcessId} of user {peer?.UserId}: {text}");
+        log?.LogDenial($"{peer?.UserId}", $"refused process {peer?.ProcessId} of user {peer?.UserId}: {text}");
         var body = JsonSerializer.SerializeToUtf8Bytes(
             new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply);
         var head = $"HTTP/1.1 {status} {word}\r\nContent-Type: application/json\r\nConnection: close\r\n"

@@ -114,7 +114,7 @@ internal static class AgentInspection
         foreach (var chunk in primitives.Select(primitive => primitive.Agent!).Distinct().Chunk(MaxConcurrentQueries))
         {
             var answers = await Task.WhenAll(chunk.Select(agent =>
-                descriptions.Of(agent, AgentDescriptions.DefaultTimeout, cancel)));
+                descriptions.Describe(agent, AgentDescriptions.DefaultTimeout, cancel)));
             foreach (var (agent, answer) in chunk.Zip(answers))
             {
                 known[agent] = answer;

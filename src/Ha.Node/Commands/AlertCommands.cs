@@ -35,7 +35,7 @@ internal static class AlertCommands
         var alerts = cib.Configuration.Alerts;
         if (name is not null && !alerts.Any(alert => alert.Id == name))
         {
-            return call.Fail(ExitCode.NoSuchObject, NameLookup.Missing("alert", name, [.. alerts.Select(alert => alert.Id)]));
+            return call.Fail(ExitCode.NoSuchObject, NameLookup.NotFoundMessage("alert", name, [.. alerts.Select(alert => alert.Id)]));
         }
 
         if (alerts.IsEmpty)

@@ -148,11 +148,11 @@ internal static class BackupCommands
     {
         try
         {
-            var folder = Path.GetDirectoryName(path)!;
-            if (!Directory.Exists(folder))
+            var directory = Path.GetDirectoryName(path)!;
+            if (!Directory.Exists(directory))
             {
                 Directory.CreateDirectory(
-                    folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+                    directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             }
 
             if (PrivateFile.Write(path, file.Bytes) is { Length: > 0 } error)

@@ -26,11 +26,11 @@ internal static class BackupFile
 
     /// <summary>Creates the archive.</summary>
     /// <param name="cib">The current CIB.</param>
-    /// <param name="hostFolder">The configuration directory, /etc/ha.</param>
-    /// <param name="stateFolder">The state directory, /var/lib/ha, which holds the secrets and the web UI's
+    /// <param name="configDirectory">The configuration directory, /etc/ha.</param>
+    /// <param name="stateDirectory">The state directory, /var/lib/ha, which holds the secrets and the web UI's
     /// files.</param>
     /// <param name="now">The modification time of the entries.</param>
-    public static byte[] Of(Cib cib, string hostFolder, string stateFolder, DateTimeOffset now)
+    public static byte[] Of(Cib cib, string configDirectory, string stateDirectory, DateTimeOffset now)
     {
         using var bytes = new MemoryStream();
         using (var archive = new TarWriter(bytes, leaveOpen: true))
@@ -38,12 +38,12 @@ internal static class BackupFile
             var change = new CibChange.SetConfiguration(cib.Configuration, cib.SourceText, null, "");
             Add(archive, ConfigurationEntry, CibCodec.Encode(change), OwnerOnly, now);
             Add(archive, SourceEntry, Encoding.UTF8.GetBytes(cib.SourceText), OwnerOnly, now);
-            var secrets = Path.Combine(stateFolder, "secrets");
-            foreach (var (folder, prefix, files) in (ReadOnlySpan<(string, string, IEnumerable<string>)>)
+            var secrets = Path.Combine(stateDirectory, "secrets");
+            foreach (var (directory, prefix, files) in (ReadOnlySpan<(string, string, IEnumerable<string>)>)
             [
-                (hostFolder, HostPrefix, Files(hostFolder)), (secrets, SecretsPrefix, Files(secrets)),
-                (stateFolder, StatePrefix,
-                    s_stateFiles.Select(name => Path.Combine(stateFolder, name)).Where(File.Exists)),
+                (configDirectory, HostPrefix, Files(configDirectory)), (secrets, SecretsPrefix, Files(secrets)),
+                (stateDirectory, StatePrefix,
+                    s_stateFiles.Select(name => Path.Combine(stateDirectory, name)).Where(File.Exists)),
             ])
             {
                 foreach (var path in files)
@@ -51,7 +51,7 @@ internal static class BackupFile
                     // Store a symlink's content, because the link may point elsewhere on another host.
                     if (RegularFile.Read(path, HoconDocument.MaxBytes, out var file).Length == 0)
                     {
-                        Add(archive, prefix + Path.GetRelativePath(folder, path), file!.Bytes, file.Mode, now);
+                        Add(archive, prefix + Path.GetRelativePath(directory, path), file!.Bytes, file.Mode, now);
                     }
                 }
             }
@@ -124,9 +124,9 @@ internal static class BackupFile
                 ? new BackedUpFile(place, name, [], OwnerOnly) : null;
     }
 
-    private static IEnumerable<string> Files(string folder) =>
-        Directory.Exists(folder)
-            ? Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal) : [];
+    private static IEnumerable<string> Files(string directory) =>
+        Directory.Exists(directory)
+            ? Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal) : [];
 
     private static void Add(TarWriter archive, string name, byte[] content, UnixFileMode mode, DateTimeOffset now) =>
         archive.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name)

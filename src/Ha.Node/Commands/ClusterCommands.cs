@@ -53,7 +53,7 @@ internal static class ClusterCommands
 
     /// <summary>Creates invitations for nodes and prints the join command to run on each.</summary>
     public static int Invite(
-        Invocation call, NodeSettings settings, NodeList list, EngineNode here, IEnumerable<EngineNode> guests)
+        Invocation call, NodeSettings settings, NodeList list, EngineNode here, IEnumerable<EngineNode> invitees)
     {
         using var key = EngineFiles.Of(settings).ReadKey(out var error);
         if (key is null)
@@ -62,7 +62,7 @@ internal static class ClusterCommands
         }
 
         var invited = new List<InvitationReply>();
-        foreach (var guest in guests)
+        foreach (var guest in invitees)
         {
             (var token, error) = EngineFiles.InvitationsOf(settings).Invite(list, guest, here, key);
             if (token is null)
@@ -80,7 +80,8 @@ internal static class ClusterCommands
     public static int PrintMembership(Invocation call, NodeList list, IReadOnlyList<InvitationReply> invited)
     {
         var reply = new MembershipReply { Nodes = [.. list.Nodes.Select(node => node.Name)], Invited = invited };
-        call.Print(reply, ReplyJson.Default.MembershipReply, told => string.Concat(told.Invited.Select(guest =>
+        call.Print(
+            reply, ReplyJson.Default.MembershipReply, membership => string.Concat(membership.Invited.Select(guest =>
             $"# on {guest.Node}, within an hour:\nha cluster join {guest.Token}\n")));
         return ExitCode.Ok;
     }
@@ -152,9 +153,9 @@ internal static class ClusterCommands
     private static async Task<int> Make(
         Invocation call, NodeSettings settings, string config, NodeList list, CancellationToken cancel)
     {
-        if (NodeListChecks.FirstError(list) is { Length: > 0 } mistake)
+        if (NodeListChecks.FirstError(list) is { Length: > 0 } listError)
         {
-            return call.Fail(ExitCode.Usage, mistake);
+            return call.Fail(ExitCode.Usage, listError);
         }
 
         var own = OwnAddresses();
@@ -199,13 +200,13 @@ internal static class ClusterCommands
             var error = Refusal(settings);
             var path = parsed.GetValue(config) ?? NodeFile.DefaultPath;
             var joined = new NodeList();
-            string Take(JoinData gift)
+            string SaveJoinData(JoinData data)
             {
-                joined = gift.Nodes;
-                return SaveFiles(settings, path, token.Node, gift.Nodes, gift.Key);
+                joined = data.Nodes;
+                return SaveFiles(settings, path, token.Node, data.Nodes, data.Key);
             }
 
-            error = error.Length > 0 ? error : await JoinProtocol.Join(token, Take, cancel);
+            error = error.Length > 0 ? error : await JoinProtocol.Join(token, SaveJoinData, cancel);
             if (error.Length > 0)
             {
                 return call.Fail(ExitCode.Refused, error);
@@ -245,10 +246,10 @@ internal static class ClusterCommands
             return "";
         }
 
-        var folder = Path.GetDirectoryName(Path.GetFullPath(config))!;
+        var directory = Path.GetDirectoryName(Path.GetFullPath(config))!;
         try
         {
-            Directory.CreateDirectory(folder);
+            Directory.CreateDirectory(directory);
             var before = File.Exists(config) ? File.ReadAllText(config).TrimEnd() + "\n" : "";
             return PrivateFile.Write(config, before.TrimStart('\n') + text);
         }
@@ -259,6 +260,6 @@ internal static class ClusterCommands
     }
 
     private static HashSet<IPAddress> OwnAddresses() =>
-        [.. NetworkInterface.GetAllNetworkInterfaces().SelectMany(card => card.GetIPProperties().UnicastAddresses)
+        [.. NetworkInterface.GetAllNetworkInterfaces().SelectMany(nic => nic.GetIPProperties().UnicastAddresses)
             .Select(address => address.Address)];
 }

@@ -28,7 +28,7 @@ internal static class CommandTree
 
     /// <summary>Runs a command line inside the daemon, on behalf of an API client.</summary>
     public static Task<int> RunInProcess(string[] args, InProcessInvocation call) =>
-        CommandRunner.Answer(s_inProcessTree.Value, args, call);
+        CommandRunner.RunInProcess(s_inProcessTree.Value, args, call);
 
     /// <summary>Builds the tree. <c>ha --help</c> lists the commands in this order.</summary>
     public static CommandRoot Build()

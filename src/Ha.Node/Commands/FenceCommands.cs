@@ -108,8 +108,8 @@ internal static class FenceCommands
             : await LoadFromCluster(call, cancel);
         var only = parsed.GetValue(node);
         return found is null ? code
-            : only is not null && NameLookup.UnknownNode(found.Cib, only) is { } mistake
-            ? call.Fail(ExitCode.NoSuchObject, mistake)
+            : only is not null && NameLookup.UnknownNode(found.Cib, only) is { } nameError
+            ? call.Fail(ExitCode.NoSuchObject, nameError)
             : await work(call, found, only);
     }
 
@@ -123,7 +123,7 @@ internal static class FenceCommands
 
         if (read.Configuration is not { } configuration)
         {
-            DiagnosticsText.Print(call, path, read.Diagnostics, always: true);
+            DiagnosticsText.Print(call, path, read.Diagnostics, withSummary: true);
             return (null, ExitCode.BadConfiguration);
         }
 

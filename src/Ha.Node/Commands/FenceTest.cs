@@ -61,12 +61,12 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         }
 
         var probes = new List<FenceProbeReply> { await RunAction(device, "monitor", "", cancel) };
-        var description = await descriptions.Of(device.Agent!, AgentDescriptions.DefaultTimeout, cancel);
-        var canSay = description is not AgentDescription.Known { Metadata.Actions: { IsEmpty: false } actions }
+        var description = await descriptions.Describe(device.Agent!, AgentDescriptions.DefaultTimeout, cancel);
+        var supportsStatus = description is not AgentDescription.Known { Metadata.Actions: { IsEmpty: false } actions }
             || actions.Any(action => action.Name == "status");
         foreach (var node in nodes)
         {
-            probes.Add(canSay
+            probes.Add(supportsStatus
                 ? await RunAction(device, "status", node, cancel)
                 : Reply(device, node, "unasked", TimeSpan.Zero, "its agent cannot say whether a node is on"));
         }

@@ -93,7 +93,7 @@ internal static class FileCommands
         }
 
         var (settings, diagnostics) = NodeFile.Read(Path.GetFileName(path), bytes, new NodeSettings());
-        DiagnosticsText.Print(call, path, diagnostics, always: true, "; next: systemctl restart ha");
+        DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "; next: systemctl restart ha");
         return settings is null ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
 
@@ -185,7 +185,7 @@ internal static class FileCommands
             var preview = PreviewView.Of(cib, change, now);
             if (preview.Refusal.Length > 0)
             {
-                return call.Fail(ExitCode.RevisionMoved, preview.Refusal);
+                return call.Fail(ExitCode.RevisionConflict, preview.Refusal);
             }
 
             var reply = preview.Reply with { Changes = [.. lines] };

@@ -121,9 +121,9 @@ internal static class MembershipCommands
     // which prevents split brain.
     private static int SaveNodeList(Invocation call, NodeSettings settings, NodeList list, StatusReply status)
     {
-        if (NodeListChecks.FirstError(list) is { Length: > 0 } mistake)
+        if (NodeListChecks.FirstError(list) is { Length: > 0 } listError)
         {
-            return call.Fail(ExitCode.Usage, mistake);
+            return call.Fail(ExitCode.Usage, listError);
         }
 
         if (!status.Quorate || status.Epoch == 0)

@@ -73,9 +73,9 @@ internal static class SecretCommands
     private static int WithStore(ParseResult parsed, Option<string> state, Func<Invocation, SecretStore, int> work)
     {
         var call = CommandRoot.InvocationOf(parsed);
-        if (parsed.GetValue(state) is { } folder)
+        if (parsed.GetValue(state) is { } directory)
         {
-            return work(call, new NodeSettings { StateDirectory = folder }.OpenSecrets());
+            return work(call, new NodeSettings { StateDirectory = directory }.OpenSecrets());
         }
 
         var (code, settings) = RunCommand.ReadSettings(call, null);

@@ -138,8 +138,8 @@ internal static class TokenCommands
         ParseResult parsed, Option<string> state, Func<Invocation, WebTokenStore, int> work)
     {
         var call = CommandRoot.InvocationOf(parsed);
-        var folder = parsed.GetValue(state);
-        if (folder is null)
+        var directory = parsed.GetValue(state);
+        if (directory is null)
         {
             var (code, settings) = RunCommand.ReadSettings(call, null);
             if (settings is null)
@@ -147,13 +147,13 @@ internal static class TokenCommands
                 return code;
             }
 
-            folder = settings.StateDirectory;
+            directory = settings.StateDirectory;
         }
 
         try
         {
-            Directory.CreateDirectory(folder);
-            return work(call, WebTokenStore.Of(folder));
+            Directory.CreateDirectory(directory);
+            return work(call, WebTokenStore.Of(directory));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -27,18 +27,18 @@ internal static class WebCommand
                 result.AddError("--port is a number from 1 to 65535");
             }
         });
-        var stays = new Option<bool>("--no-browser") { Description = "Only print the address" };
+        var noBrowser = new Option<bool>("--no-browser") { Description = "Only print the address" };
         var fingerprint = new Option<bool>("--fingerprint")
         {
             Description = "Print the fingerprint of the certificate that this node shows over the network, and end",
         };
-        var command = new Command("web", "Open the cluster's page in a browser, until Ctrl-C") { port, stays, fingerprint };
+        var command = new Command("web", "Open the cluster's page in a browser, until Ctrl-C") { port, noBrowser, fingerprint };
         command.SetAction((parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
             return parsed.GetValue(fingerprint)
                 ? Task.FromResult(PrintFingerprint(call))
-                : Serve(call, parsed.GetValue(port), parsed.GetValue(stays), cancel);
+                : Serve(call, parsed.GetValue(port), parsed.GetValue(noBrowser), cancel);
         });
         root.Add(command);
     }
@@ -69,7 +69,7 @@ internal static class WebCommand
         }
     }
 
-    private static async Task<int> Serve(Invocation call, int port, bool staysHere, CancellationToken cancel)
+    private static async Task<int> Serve(Invocation call, int port, bool noBrowser, CancellationToken cancel)
     {
         using var client = call.ConnectForWait();
         var who = await client.Get("v1/access", ReplyJson.Default.AccessReply, cancel);
@@ -102,7 +102,7 @@ internal static class WebCommand
             }
         }
 
-        if (call.Interactive && !staysHere)
+        if (call.Interactive && !noBrowser)
         {
             OpenBrowser(entrance.Address);
         }

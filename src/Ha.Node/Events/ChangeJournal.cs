@@ -25,9 +25,9 @@ internal sealed class ChangeJournal
     /// <param name="view">The state after the changes.</param>
     /// <param name="changes">The changes, in log order.</param>
     /// <param name="at">The current wall-clock time.</param>
-    /// <param name="behind">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
+    /// <param name="clockOffset">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
     public void Add(
-        ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset at, TimeSpan behind = default)
+        ReplicaView view, ValueList<CommittedChange> changes, DateTimeOffset at, TimeSpan clockOffset = default)
     {
         lock (_gate)
         {
@@ -41,7 +41,7 @@ internal sealed class ChangeJournal
 
             foreach (var committed in changes)
             {
-                var happened = _times.Of(committed.Change, at, behind);
+                var happened = _times.Of(committed.Change, at, clockOffset);
                 _steps.Enqueue(new Step(committed.Index * 2, happened, committed.Change, null));
             }
 

@@ -11,34 +11,34 @@ internal static class EventConverter
     public const int MaxTextLength = 2000;
 
     /// <summary>Converts an event to its stored form, truncating long texts.</summary>
-    public static PastEvent Of(EventReply told) => new()
+    public static PastEvent Of(EventReply reply) => new()
     {
-        Number = told.Number,
+        Number = reply.Number,
         At = DateTimeOffset.ParseExact(
-            told.At, ReplyTime.Format, CultureInfo.InvariantCulture,
+            reply.At, ReplyTime.Format, CultureInfo.InvariantCulture,
             DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal),
-        Kind = told.Kind,
-        Transition = told.Transition,
-        Node = told.Node,
-        Resource = told.Resource,
-        Text = Truncate(told.Text),
-        Who = told.Who,
-        Why = Truncate(told.Why),
+        Kind = reply.Kind,
+        Transition = reply.Transition,
+        Node = reply.Node,
+        Resource = reply.Resource,
+        Text = Truncate(reply.Text),
+        Who = reply.Who,
+        Why = Truncate(reply.Why),
     };
 
     /// <summary>Converts a stored event to its API form.</summary>
-    public static EventReply Of(PastEvent kept) => new()
+    public static EventReply Of(PastEvent stored) => new()
     {
-        Number = kept.Number,
-        At = ReplyTime.Of(kept.At),
-        Kind = kept.Kind,
-        Transition = kept.Transition,
-        Node = kept.Node,
-        Resource = kept.Resource,
-        Text = kept.Text,
+        Number = stored.Number,
+        At = ReplyTime.Of(stored.At),
+        Kind = stored.Kind,
+        Transition = stored.Transition,
+        Node = stored.Node,
+        Resource = stored.Resource,
+        Text = stored.Text,
         Cause = "",
-        Who = kept.Who,
-        Why = kept.Why,
+        Who = stored.Who,
+        Why = stored.Why,
     };
 
     // Truncates a long text without splitting a surrogate pair.

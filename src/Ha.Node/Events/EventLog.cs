@@ -48,16 +48,16 @@ internal sealed class EventLog
     /// <param name="at">The current wall-clock time. Old changes that are replayed at startup keep their own
     /// timestamps.</param>
     /// <param name="before">The status before the changes; null if unknown.</param>
-    /// <param name="behind">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
+    /// <param name="clockOffset">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
     public void Add(
-        ValueList<CommittedChange> changes, DateTimeOffset at, Status? before = null, TimeSpan behind = default)
+        ValueList<CommittedChange> changes, DateTimeOffset at, Status? before = null, TimeSpan clockOffset = default)
     {
         lock (_gate)
         {
             _members.Begin(before ?? Status.Empty, changes);
             foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
             {
-                var happened = _times.Of(committed.Change, at, behind);
+                var happened = _times.Of(committed.Change, at, clockOffset);
                 _last = Math.Max(_last, (committed.Index * NumbersPerChange) - 1);
                 var items = EventsOf(committed)
                     .Concat(_members.Of(committed.Change).Select(news => New("member", news.Text) with { Node = news.Node }));
@@ -107,12 +107,12 @@ internal sealed class EventLog
 
     /// <summary>Inserts events that this node missed while it was offline and has since received from its peers. Events
     /// outside the range held in memory are ignored.</summary>
-    public void Backfill(IEnumerable<EventReply> told)
+    public void Backfill(IEnumerable<EventReply> received)
     {
         lock (_gate)
         {
             var known = _events.Select(item => item.Number).ToHashSet();
-            var missing = told.Where(item => _events.TryPeek(out var first) && item.Number > first.Number
+            var missing = received.Where(item => _events.TryPeek(out var first) && item.Number > first.Number
                 && item.Number < _last && !known.Contains(item.Number)).ToList();
             if (missing.Count > 0)
             {
@@ -137,24 +137,24 @@ internal sealed class EventLog
 
     private static IEnumerable<EventReply> EventsOf(CommittedChange committed) => committed.Change switch
     {
-        CibChange.SetConfiguration set => [New("config", $"{committed.Principal} applied a configuration{Because(set.Reason)}")],
+        CibChange.SetConfiguration set => [New("config", $"{committed.Principal} applied a configuration{ReasonSuffix(set.Reason)}")],
         CibChange.SetAttribute set when set.IsPermanent =>
-            [New("config", $"{committed.Principal} {Describe(set)}{Because(set.Reason)}") with { Node = set.Node }],
-        CibChange.SetAttribute { Value: { } said } set
+            [New("config", $"{committed.Principal} {Describe(set)}{ReasonSuffix(set.Reason)}") with { Node = set.Node }],
+        CibChange.SetAttribute { Value: { } text } set
             when AgentAttributes.ResourceOfFailover(set.Name, BuiltInAgents.Catalog.Types) is { } resource =>
-            [New("op", $"{resource} on {set.Node} {said}") with { Node = set.Node, Resource = resource }],
+            [New("op", $"{resource} on {set.Node} {text}") with { Node = set.Node, Resource = resource }],
         CibChange.SetMeta set =>
-            [New("config", $"{committed.Principal} set {set.Name} of {set.ResourceId} to {Shown(set.Name, set.Value) ?? "its default"}{Because(set.Reason)}")
+            [New("config", $"{committed.Principal} set {set.Name} of {set.ResourceId} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")
                 with { Resource = set.ResourceId }],
         CibChange.SetProperty set =>
-            [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{Because(set.Reason)}")],
+            [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")],
         CibChange.SetTicket set =>
-            [New("config", $"{committed.Principal} set of ticket {set.Id}: {Shown(set.Attributes)}{Because(set.Reason)}")],
+            [New("config", $"{committed.Principal} set of ticket {set.Id}: {Shown(set.Attributes)}{ReasonSuffix(set.Reason)}")],
         CibChange.RequestMove move =>
-            [New("config", $"{committed.Principal} moves {move.ResourceId}{(move.ToNode is null ? " away" : $" to {move.ToNode}")}{Because(move.Reason)}")
+            [New("config", $"{committed.Principal} moves {move.ResourceId}{(move.ToNode is null ? " away" : $" to {move.ToNode}")}{ReasonSuffix(move.Reason)}")
                 with { Resource = move.ResourceId }],
         CibChange.Cleanup cleanup =>
-            [New("config", $"{committed.Principal} cleaned up {cleanup.ResourceId ?? "all failures"}{Because(cleanup.Reason)}")
+            [New("config", $"{committed.Principal} cleaned up {cleanup.ResourceId ?? "all failures"}{ReasonSuffix(cleanup.Reason)}")
                 with { Resource = cleanup.ResourceId ?? "" }],
         CibChange.ForgetFailures forget => [OfForgotten(forget)],
         CibChange.StartEpoch start =>
@@ -245,7 +245,7 @@ internal sealed class EventLog
     private static string? Shown(string name, string? value) =>
         value is null ? null : SecretChecks.Masked(name, value);
 
-    private static string Because(string reason) => reason.Length == 0 ? "" : $" \"{reason}\"";
+    private static string ReasonSuffix(string reason) => reason.Length == 0 ? "" : $" \"{reason}\"";
 
     private static EventReply New(string kind, string text) => new()
     {

@@ -19,7 +19,7 @@ internal static class EventOrigin
 
     /// <summary>True if this incarnation of the daemon is a member of the epoch. A restarted daemon also replays epochs
     /// that belonged to its earlier incarnations.</summary>
-    public static bool IsIn(CibChange.StartEpoch start, string incarnation) =>
+    public static bool IsMemberOf(CibChange.StartEpoch start, string incarnation) =>
         start.Members.Any(member => member.Incarnation.Split('.')[0] == incarnation);
 
     /// <summary>Returns the reason given for a change, or an empty string.</summary>

@@ -17,13 +17,13 @@ internal sealed class EventTimes
     /// <summary>Returns the time of a new or replayed change.</summary>
     /// <param name="change">The change.</param>
     /// <param name="at">The current wall-clock time.</param>
-    /// <param name="behind">This host's wall clock minus the cluster clock, which timestamps the changes. The offset
-    /// grows slightly with each epoch.</param>
-    public DateTimeOffset Of(CibChange change, DateTimeOffset at, TimeSpan behind = default)
+    /// <param name="clockOffset">This host's wall clock minus the cluster clock, which timestamps the changes. The
+    /// offset grows slightly with each epoch.</param>
+    public DateTimeOffset Of(CibChange change, DateTimeOffset at, TimeSpan clockOffset = default)
     {
         if (SecondsOf(change) is { } seconds)
         {
-            var own = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, at.ToUnixTimeSeconds())) + behind;
+            var own = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, at.ToUnixTimeSeconds())) + clockOffset;
             _replayTime = at - own > s_replayThreshold ? own : null;
         }
 

@@ -37,11 +37,11 @@ internal static class HistoryBackfill
     {
         foreach (var revision in revisions.OfType<PastRevision>())
         {
-            var isStrange = revision is { Who: "", From: "" };
-            if (revision.Number > last + 1 || isStrange)
+            var isAuthorUnknown = revision is { Who: "", From: "" };
+            if (revision.Number > last + 1 || isAuthorUnknown)
             {
                 yield return new HistoryGap(
-                    HistoryStreams.Revisions, last, revision.Number + (isStrange ? 1 : 0), []);
+                    HistoryStreams.Revisions, last, revision.Number + (isAuthorUnknown ? 1 : 0), []);
             }
 
             last = revision.Number;
@@ -55,7 +55,7 @@ internal static class HistoryBackfill
     {
         var all = view.Cib.Configuration.Nodes.Select(node => node.Name).Where(name => name != view.Self).ToList();
         return new HistoryPeers(
-            view.Epoch is EpochState.Active active && NodeBuild.OfFirstRelease(view.Cib) is null
+            view.Epoch is EpochState.Active active && NodeBuild.FirstReleaseMember(view.Cib) is null
                 ? [.. all.Where(active.Members.Contains)] : [],
             all);
     }

@@ -22,21 +22,21 @@ internal static class HistoryProcess
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Starts the child process for a write request and waits for it to exit.</summary>
-    public static HistoryWriteResult Run(HistoryWriteJob order, CancellationToken cancel)
+    public static HistoryWriteResult Run(HistoryWriteJob job, CancellationToken cancel)
     {
         string[] words =
         [
             Verb,
-            .. order.Server is { } server ? (string[])[ServerOption, server.Address.OriginalString, server.Owner] : [],
-            order.Path, order.Spool,
-            .. order.Limits.Select(limit => string.Create(CultureInfo.InvariantCulture, $"{limit.Key}={limit.Value}")),
+            .. job.Server is { } server ? (string[])[ServerOption, server.Address.OriginalString, server.Owner] : [],
+            job.Path, job.Spool,
+            .. job.Limits.Select(limit => string.Create(CultureInfo.InvariantCulture, $"{limit.Key}={limit.Value}")),
         ];
         try
         {
             using var process = Process.Start(BackgroundProcess.Of(words))!;
             ResetOomScore(process.Id);
             // Pass the password on stdin, because a process's arguments are visible to all users.
-            process.StandardInput.Write(order.Password);
+            process.StandardInput.Write(job.Password);
             process.StandardInput.Close();
             return Wait(process, cancel);
         }
@@ -83,10 +83,10 @@ internal static class HistoryProcess
         try
         {
             var note = process.StandardOutput.ReadToEndAsync(limit.Token);
-            var trouble = process.StandardError.ReadToEndAsync(limit.Token);
+            var errorText = process.StandardError.ReadToEndAsync(limit.Token);
             process.WaitForExitAsync(limit.Token).GetAwaiter().GetResult();
             return new HistoryWriteResult(
-                process.ExitCode == 0 ? "" : ErrorMessageOf(trouble.GetAwaiter().GetResult(), process.ExitCode),
+                process.ExitCode == 0 ? "" : ErrorMessageOf(errorText.GetAwaiter().GetResult(), process.ExitCode),
                 note.GetAwaiter().GetResult().Trim());
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -114,7 +114,7 @@ internal static class HistoryProcess
         }
     }
 
-    private static string ErrorMessageOf(string text, int exitCode) => text.Trim() is { Length: > 0 } told
-        ? told.Split('\n')[0]
+    private static string ErrorMessageOf(string text, int exitCode) => text.Trim() is { Length: > 0 } trimmed
+        ? trimmed.Split('\n')[0]
         : string.Create(CultureInfo.InvariantCulture, $"its process ended with {exitCode}");
 }

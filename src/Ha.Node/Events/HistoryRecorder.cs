@@ -13,7 +13,7 @@ internal sealed class HistoryRecorder : IDisposable
 {
     private readonly RevisionLog _revisions = new();
     private readonly ChangeJournal _changes = new();
-    private readonly HistoryStore? _keeper;
+    private readonly HistoryStore? _store;
     private readonly HistoryExchange? _exchange;
 
     /// <summary>Starts the history, unless node.conf disables it.</summary>
@@ -37,23 +37,23 @@ internal sealed class HistoryRecorder : IDisposable
             Password = () => settings.HistoryPassword is { } reference
                 ? (secrets.Find(reference, out var secret), secret) : ("", ""),
         };
-        _keeper = new HistoryStore(
+        _store = new HistoryStore(
             database, HistoryStreams.Of(Events, _revisions, _changes, settings, view), HistoryProcess.Run, report);
         _exchange = new HistoryExchange(
-            _keeper, new ExchangePace(), () => HistoryBackfill.PeersOf(view()),
+            _store, new BackfillTiming(), () => HistoryBackfill.PeersOf(view()),
             (node, content) => send(new ReplicaMessage.SendDirect(node, content)));
     }
 
     public EventLog Events { get; } = new();
 
     /// <summary>True if the history is written to a database.</summary>
-    public bool IsPersistent => _keeper is not null;
+    public bool IsPersistent => _store is not null;
 
     public void OnCommitted(CommitBatch batch)
     {
         Events.Add(batch.Changes, batch.Now, batch.Before.Status, batch.ClockOffset);
         _revisions.Add(batch.View, batch.Changes, batch.Now);
-        if (_keeper is null)
+        if (_store is null)
         {
             return;
         }
@@ -61,7 +61,7 @@ internal sealed class HistoryRecorder : IDisposable
         _changes.Add(batch.View, batch.Changes, batch.Now, batch.ClockOffset);
         if (!batch.Changes.IsEmpty)
         {
-            _keeper.NotifyNewItems();
+            _store.NotifyNewItems();
         }
 
         // A new epoch can bring nodes that have the part of the history that this node missed.
@@ -78,13 +78,13 @@ internal sealed class HistoryRecorder : IDisposable
     /// <see cref="HistoryStreams"/>.</summary>
     public async Task<HistoryAnswer> Read(string stream, HistoryQuery query, CancellationToken cancel)
     {
-        var stored = _keeper is null ? new HistoryAnswer([], "") : await _keeper.Read(stream, query, cancel);
+        var stored = _store is null ? new HistoryAnswer([], "") : await _store.Read(stream, query, cancel);
         return stream == HistoryStreams.Revisions ? _revisions.With(stored, query) : stored;
     }
 
     public void Dispose()
     {
         _exchange?.Dispose();
-        _keeper?.Dispose();
+        _store?.Dispose();
     }
 }

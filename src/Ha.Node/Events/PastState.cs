@@ -28,16 +28,16 @@ internal sealed record PastState(Cib? Cib, string Error)
 
         if (found.Items is not [PastStep { IsWhole: true } whole])
         {
-            return new PastState(null, found.Trouble.Length > 0
-                ? found.Trouble
+            return new PastState(null, found.Error.Length > 0
+                ? found.Error
                 : $"the history of {node.View.Self} does not go back to {ReplyTime.Of(moment)}; ask another node, "
                     + "which may have been there");
         }
 
         var changes = await node.QueryHistory(
             HistoryStreams.Steps, new HistoryQuery { Max = int.MaxValue, Above = whole.Number, Below = below }, cancel);
-        return changes.Trouble.Length > 0
-            ? new PastState(null, changes.Trouble)
+        return changes.Error.Length > 0
+            ? new PastState(null, changes.Error)
             : Play(whole, changes.Items.OfType<PastStep>());
     }
 

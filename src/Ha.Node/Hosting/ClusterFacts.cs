@@ -21,7 +21,7 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
     public ValueList<string> Members => node.View.Epoch is EpochState.Active active ? active.Members : [];
 
     /// <inheritdoc/>
-    public bool HasHost(string name) => node.View.Cib.Status.Find(name) is { IsMember: true };
+    public bool IsHostUp(string name) => node.View.Cib.Status.Find(name) is { IsMember: true };
 
     /// <inheritdoc/>
     public bool IsOff(string name) =>

@@ -38,15 +38,15 @@ internal static class ConnectionListCodec
 
     /// <summary>Decodes a connection list.</summary>
     /// <returns>The connections by address; null if the message is malformed or of another type.</returns>
-    public static IReadOnlyDictionary<IPAddress, IReadOnlyList<ClientConnection>>? Decode(ReadOnlySpan<byte> letter)
+    public static IReadOnlyDictionary<IPAddress, IReadOnlyList<ClientConnection>>? Decode(ReadOnlySpan<byte> message)
     {
-        if (!letter.StartsWith(Magic))
+        if (!message.StartsWith(Magic))
         {
             return null;
         }
 
         var found = new Dictionary<IPAddress, IReadOnlyList<ClientConnection>>();
-        for (var rest = letter[Magic.Length..]; rest.Length >= 2;)
+        for (var rest = message[Magic.Length..]; rest.Length >= 2;)
         {
             int size = BinaryPrimitives.ReadUInt16BigEndian(rest);
             if (size is not (4 or 16) || rest.Length < size + 4)

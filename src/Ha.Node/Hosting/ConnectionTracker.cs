@@ -58,7 +58,7 @@ internal sealed class ConnectionTracker : IDisposable
         try
         {
             return [.. ((string[])["/proc/net/tcp", "/proc/net/tcp6"]).Where(File.Exists)
-                .SelectMany(table => ClientConnection.In(File.ReadLines(table), addresses))];
+                .SelectMany(table => ClientConnection.ParseTable(File.ReadLines(table), addresses))];
         }
         catch (IOException)
         {
@@ -88,9 +88,9 @@ internal sealed class ConnectionTracker : IDisposable
 
     /// <summary>Stores a peer's connection list.</summary>
     /// <returns>False if the message is of another type.</returns>
-    public bool TryHandleMessage(ReadOnlyMemory<byte> letter)
+    public bool TryHandleMessage(ReadOnlyMemory<byte> message)
     {
-        if (ConnectionListCodec.Decode(letter.Span) is not { } found)
+        if (ConnectionListCodec.Decode(message.Span) is not { } found)
         {
             return false;
         }
@@ -142,16 +142,16 @@ internal sealed class ConnectionTracker : IDisposable
             return;
         }
 
-        var letter = ConnectionListCodec.Encode(held, lasting);
+        var message = ConnectionListCodec.Encode(held, lasting);
         foreach (var peer in peers)
         {
-            _post(peer, letter);
+            _post(peer, message);
         }
 
         _lastSent = lasting;
         Volatile.Write(
             ref _quietUntil,
-            _time.GetTimestamp() + (_time.TimestampFrequency * letter.Length * peers.Count / BytesPerSecond));
+            _time.GetTimestamp() + (_time.TimestampFrequency * message.Length * peers.Count / BytesPerSecond));
     }
 
     private async Task SendTickles(IReadOnlyList<ClientConnection> clients)

@@ -60,8 +60,8 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
             return null;
         }
 
-        var read = ClusterKey.Read(System.Text.Encoding.UTF8.GetString(bytes), out var mistake);
-        error = read is null ? $"{key}: {mistake}" : "";
+        var read = ClusterKey.Read(System.Text.Encoding.UTF8.GetString(bytes), out var keyError);
+        error = read is null ? $"{key}: {keyError}" : "";
         return read;
     }
 
@@ -77,7 +77,7 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
             ? new JoinData(list, System.Text.Encoding.UTF8.GetString(text)) : null;
 
     /// <inheritdoc/>
-    public void Accepted(byte[] publicKey) => invitations.Accepted(publicKey);
+    public void MarkUsed(byte[] publicKey) => invitations.Accepted(publicKey);
 
     public static EngineFiles Of(NodeSettings settings) =>
         new(settings.NodesFile, settings.KeyFile, InvitationsOf(settings));

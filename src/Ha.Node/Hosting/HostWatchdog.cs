@@ -33,7 +33,7 @@ internal static class HostWatchdog
                 "HA2147", at, $"{settings.Name} has no watchdog in {NodeFile.DefaultPath}: when it is lost, {option.Name} frees nothing of it",
                 "write watchdog = /dev/watchdog there, or take a fencing device that reaches it");
         }
-        else if (WatchdogPromise.Wanted(
+        else if (WatchdogPromise.Desired(
             Cib.Empty with { Configuration = configuration }, settings.WatchdogTimeout, out var why) is null)
         {
             diagnostics.Warning(

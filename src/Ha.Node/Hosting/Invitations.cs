@@ -9,8 +9,8 @@ namespace Ha.Node.Hosting;
 
 /// <summary>The join invitations issued on this host. Each is a small file, named by the hash of the invitee's public
 /// key, that contains its expiry time.</summary>
-/// <param name="folder">The directory of the files.</param>
-internal sealed class Invitations(string folder)
+/// <param name="directory">The directory of the files.</param>
+internal sealed class Invitations(string directory)
 {
     /// <summary>How long a join token is valid.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
@@ -19,13 +19,13 @@ internal sealed class Invitations(string folder)
 
     /// <summary>Creates a token with which a host can join as the given node.</summary>
     /// <returns>The token, or an error.</returns>
-    public (JoinToken? Token, string Error) Invite(NodeList list, EngineNode guest, EngineNode here, ClusterKey key)
+    public (JoinToken? Token, string Error) Invite(NodeList list, EngineNode invitee, EngineNode here, ClusterKey key)
     {
         var secret = ClusterKey.Generate();
         try
         {
             Directory.CreateDirectory(
-                folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+                directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             DeleteExpired();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -36,7 +36,7 @@ internal sealed class Invitations(string folder)
         var until = (Now + (long)Lifetime.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         var error = PrivateFile.Write(PathOf(ClusterKey.PublicKeyOf(secret)!), until);
         return error.Length > 0 ? (null, error) : (new JoinToken(
-            guest.Name, secret, JoinToken.FingerprintOf(key.PublicKey),
+            invitee.Name, secret, JoinToken.FingerprintOf(key.PublicKey),
             here.Addresses.Select(address => new System.Net.IPEndPoint(address, list.Port)).ToValueList()), "");
     }
 
@@ -62,12 +62,12 @@ internal sealed class Invitations(string folder)
 
     private void DeleteExpired()
     {
-        foreach (var old in Directory.GetFiles(folder).Where(path => ExpiryOf(path) < Now))
+        foreach (var old in Directory.GetFiles(directory).Where(path => ExpiryOf(path) < Now))
         {
             File.Delete(old);
         }
     }
 
     private string PathOf(byte[] publicKey) =>
-        Path.Combine(folder, Convert.ToHexStringLower(SHA256.HashData(publicKey)));
+        Path.Combine(directory, Convert.ToHexStringLower(SHA256.HashData(publicKey)));
 }

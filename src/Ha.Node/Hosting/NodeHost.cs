@@ -83,7 +83,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private bool _isPublishingVersion;
     private TaskCompletionSource _stateChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ApiServer? _api;
-    private WebUiServer? _page;
+    private WebUiServer? _webUi;
     private long _requests;
 
     public NodeHost(NodeSettings settings)
@@ -94,7 +94,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         var started = StartRecordFile.Open(settings.StateDirectory, _system.Scheduler.Now);
         var watchdog = HostWatchdog.Of(settings, started.Boot, cib => !_isAllStopped
             && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun));
-        _watchdog = watchdog?.Keeper;
+        _watchdog = watchdog?.Feeder;
         _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db"));
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
         _link = EngineChoice.LinkOf(settings, Log);
@@ -114,7 +114,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         _commitListeners = CreateCommitListeners();
         _clients = new ConnectionTracker(
             ConnectionTracker.OfHost, () => HistoryBackfill.PeersOf(View).Present,
-            (node, letter) => _node?.Tell(new ReplicaMessage.SendDirect(node, letter)), TickleAck.Send,
+            (node, content) => _node?.Tell(new ReplicaMessage.SendDirect(node, content)), TickleAck.Send,
             TimeProvider.System,
             text => Log(LogLevel.InfoLevel, text));
         _addresses = new AddressWatch(MonitorNow) { OnAddressesChanged = _clients.SetLocalAddresses,
@@ -169,12 +169,12 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     /// <summary>Starts the API server and, if configured, the metrics endpoint and the web UI.</summary>
     public async Task Start(CancellationToken cancel)
     {
-        foreach (var trouble in (string[])
+        foreach (var error in (string[])
             [ToolLinks.Create(_settings.ToolDirectory), AgentDirectories.Create(_settings.RunDirectory)])
         {
-            if (trouble.Length > 0)
+            if (error.Length > 0)
             {
-                _log.Warning(trouble);
+                _log.Warning(error);
             }
         }
 
@@ -184,7 +184,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         var routes = new ApiRoutes(this, access, _plans, _metrics);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);
         _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), LogInfoOrWarning);
-        _page = _settings.Page.Listen is null
+        _webUi = _settings.Page.Listen is null
             ? null : new WebUiServer(_settings, routes, access, TimeProvider.System, LogInfoOrWarning);
     }
 
@@ -252,9 +252,9 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     {
         await _mallocTrimTimer.DisposeAsync();
         await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClrExitReason.Instance);
-        if (_page is not null)
+        if (_webUi is not null)
         {
-            await _page.DisposeAsync();
+            await _webUi.DisposeAsync();
         }
 
         if (_metrics is not null)
@@ -363,8 +363,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
     private void MonitorNow(string resource) =>
         _node?.Tell(new ExecutorMessage.MonitorNow(InstanceId.ResourceOf(resource)));
 
-    private void LogInfoOrWarning(bool isTrouble, string text) =>
-        Log(isTrouble ? LogLevel.WarningLevel : LogLevel.InfoLevel, text);
+    private void LogInfoOrWarning(bool isWarning, string text) =>
+        Log(isWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, text);
 
     private void Warn(string text) => Log(LogLevel.WarningLevel, text);
 
@@ -391,9 +391,9 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     private void OnReplica(object happened)
     {
-        if (happened is ReplicaEvent.DirectMessageReceived letter && !_clients.TryHandleMessage(letter.Content))
+        if (happened is ReplicaEvent.DirectMessageReceived direct && !_clients.TryHandleMessage(direct.Content))
         {
-            _history.OnDirectMessage(letter);
+            _history.OnDirectMessage(direct);
         }
 
         if (happened is ReplicaEvent.LogReplayed past)
@@ -402,19 +402,19 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             _alerts.OnCommitted(past.Before, past.View, past.Changes, _system.Scheduler.Now);
         }
 
-        if (happened is not ReplicaEvent.StateChanged moved)
+        if (happened is not ReplicaEvent.StateChanged changed)
         {
             return;
         }
 
         var before = View.Cib;
-        View = moved.View;
+        View = changed.View;
         Volatile.Write(
             ref _inactiveAt,
             View.IsActive ? 0 : _inactiveAt != 0 ? _inactiveAt : TimeProvider.System.GetTimestamp());
         var now = _system.Scheduler.Now;
-        var behind = now - DateTimeOffset.FromUnixTimeSeconds(View.Seconds(_system.Scheduler.MonotonicClock, now));
-        var batch = new CommitBatch(before, View, moved.Changes, now, behind);
+        var clockOffset = now - DateTimeOffset.FromUnixTimeSeconds(View.Seconds(_system.Scheduler.MonotonicClock, now));
+        var batch = new CommitBatch(before, View, changed.Changes, now, clockOffset);
         foreach (var listener in _commitListeners)
         {
             listener(batch);
@@ -433,8 +433,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
     private void OnHistory(HistoryStatusMessage news)
     {
-        Log(news.IsTrouble ? LogLevel.WarningLevel : LogLevel.InfoLevel, news.Text);
-        _history.Events.Add(PastEvent.OfHistory, $"{_settings.Name}: {news.Text}", _system.Scheduler.Now);
+        Log(news.IsError ? LogLevel.WarningLevel : LogLevel.InfoLevel, news.Text);
+        _history.Events.Add(PastEvent.HistoryKind, $"{_settings.Name}: {news.Text}", _system.Scheduler.Now);
         SignalChange();
     }
 

@@ -12,7 +12,7 @@ internal static class ToolLinks
 
     /// <summary>Creates the links, pointing to ha-front if it is installed and otherwise to ha.</summary>
     /// <returns>An error message; empty on success.</returns>
-    public static string Create(string folder)
+    public static string Create(string directory)
     {
         // Use the application's base directory, because on a shared .NET runtime the process path may be the dotnet
         // host.
@@ -25,11 +25,11 @@ internal static class ToolLinks
                 return $"{program} is not there: agents that call helper commands will not find them";
             }
 
-            Directory.CreateDirectory(folder);
+            Directory.CreateDirectory(directory);
             var target = File.Exists(front) ? front : program;
             foreach (var name in AgentTools.Names)
             {
-                var link = Path.Combine(folder, name);
+                var link = Path.Combine(directory, name);
                 if (new FileInfo(link).LinkTarget != target)
                 {
                     File.Delete(link);

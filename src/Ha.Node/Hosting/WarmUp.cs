@@ -20,11 +20,11 @@ internal sealed class WarmUp(Func<ReplicaView> view, Func<long> now)
         var latest = view();
         if (latest.IsActive && !latest.Cib.Configuration.Resources.IsEmpty && Interlocked.Exchange(ref _begun, 1) == 0)
         {
-            _ = Play();
+            _ = RunAfterDelay();
         }
     }
 
-    private async Task Play()
+    private async Task RunAfterDelay()
     {
         await Task.Delay(s_delay, TimeProvider.System);
         WarmUpFailover.Simulate(view(), now());

@@ -74,7 +74,7 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
             foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
             {
                 _isOwnEpoch = committed.Change is CibChange.StartEpoch start
-                    ? EventOrigin.IsIn(start, incarnation) : _isOwnEpoch;
+                    ? EventOrigin.IsMemberOf(start, incarnation) : _isOwnEpoch;
                 if (_isOwnEpoch)
                 {
                     Count(committed.Change, view.Cib.Status, now);
@@ -97,12 +97,12 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
     }
 
     /// <summary>Adds the counters to a metrics snapshot.</summary>
-    /// <param name="board">The snapshot.</param>
+    /// <param name="snapshot">The snapshot.</param>
     /// <param name="cib">The current CIB. Configured resources and nodes are reported even if their count is zero, and
     /// removed ones are omitted.</param>
     /// <param name="isSettled">True if the cluster is idle, which ends the current transition.</param>
     /// <param name="now">The current wall-clock time.</param>
-    public void AddTo(MetricsSnapshot board, Cib cib, bool isSettled, DateTimeOffset now)
+    public void AddTo(MetricsSnapshot snapshot, Cib cib, bool isSettled, DateTimeOffset now)
     {
         lock (_gate)
         {
@@ -111,44 +111,44 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
                 EndTransition();
             }
 
-            AddResources(board, now);
+            AddResources(snapshot, now);
 
             foreach (var node in cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member))
             {
                 foreach (var result in (string[])["ok", "failed"])
                 {
-                    board.Add(
+                    snapshot.Add(
                         ClusterMetrics.Fencing, _fencings.GetValueOrDefault((node.Name, result)), ("target", node.Name), ("result", result));
                 }
             }
 
             foreach (var (result, count) in _transitions)
             {
-                board.Add(ClusterMetrics.Transitions, count, ("result", result));
+                snapshot.Add(ClusterMetrics.Transitions, count, ("result", result));
             }
         }
     }
 
-    private void AddResources(MetricsSnapshot board, DateTimeOffset now)
+    private void AddResources(MetricsSnapshot snapshot, DateTimeOffset now)
     {
         foreach (var resource in _downtime.Resources)
         {
-            board.Add(ClusterMetrics.Failures, _failures.GetValueOrDefault(resource), ("resource", resource));
-            board.Add(ClusterMetrics.Unavailable, _downtime.DowntimeOf(resource, now).TotalSeconds, ("resource", resource));
+            snapshot.Add(ClusterMetrics.Failures, _failures.GetValueOrDefault(resource), ("resource", resource));
+            snapshot.Add(ClusterMetrics.Unavailable, _downtime.DowntimeOf(resource, now).TotalSeconds, ("resource", resource));
         }
 
         foreach (var resource in _downtime.Movable)
         {
             foreach (var cause in Causes)
             {
-                board.Add(
+                snapshot.Add(
                     ClusterMetrics.Moves, _moves.GetValueOrDefault((resource, cause)), ("resource", resource), ("cause", cause));
             }
         }
 
         foreach (var (key, count) in _operations.Where(pair => _downtime.IsKnown(pair.Key.Resource)))
         {
-            board.Add(
+            snapshot.Add(
                 ClusterMetrics.Operations, count, ("resource", key.Resource), ("node", key.Node), ("op", key.Operation),
                 ("result", key.Result));
         }
@@ -156,7 +156,7 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
         foreach (var (key, last) in _ratios.Where(pair =>
             now - pair.Value.At < s_ratioRetention && _downtime.IsKnown(pair.Key.Resource)))
         {
-            board.Add(ClusterMetrics.TimeoutRatio, last.Ratio, ("resource", key.Resource), ("op", key.Operation));
+            snapshot.Add(ClusterMetrics.TimeoutRatio, last.Ratio, ("resource", key.Resource), ("op", key.Operation));
         }
     }
 

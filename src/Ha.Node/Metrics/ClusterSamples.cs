@@ -22,10 +22,10 @@ internal static class ClusterSamples
 
     /// <summary>Adds the cluster's state metrics. Without an active epoch only quorum and health are reported, because
     /// other values may be stale.</summary>
-    public static void AddTo(MetricsSnapshot board, ReplicaView view, Plan plan, StatusReply status)
+    public static void AddTo(MetricsSnapshot snapshot, ReplicaView view, Plan plan, StatusReply status)
     {
-        board.Add(ClusterMetrics.Quorate, status.Quorate);
-        board.Add(ClusterMetrics.State, status.State switch
+        snapshot.Add(ClusterMetrics.Quorate, status.Quorate);
+        snapshot.Add(ClusterMetrics.State, status.State switch
         {
             "HEALTHY" => 0,
             "DEGRADED" => 1,
@@ -37,32 +37,32 @@ internal static class ClusterSamples
             return;
         }
 
-        board.Add(ClusterMetrics.Revision, status.Revision);
-        board.Add(ClusterMetrics.FencingEnabled, status.FencingEnabled);
-        board.Add(ClusterMetrics.Paused, StatusView.IsInMaintenance(view.Cib));
-        board.Add(ClusterMetrics.TransitionRunning, status.Transition != "settled");
-        AddVotes(board, view.Cib);
+        snapshot.Add(ClusterMetrics.Revision, status.Revision);
+        snapshot.Add(ClusterMetrics.FencingEnabled, status.FencingEnabled);
+        snapshot.Add(ClusterMetrics.Paused, StatusView.IsInMaintenance(view.Cib));
+        snapshot.Add(ClusterMetrics.TransitionRunning, status.Transition != "settled");
+        AddVotes(snapshot, view.Cib);
         foreach (var node in status.Nodes)
         {
             var isMember = view.Cib.Status.Find(node.Name) is { IsMember: true };
-            board.Add(ClusterMetrics.MemberUp, isMember, ("node", node.Name));
-            board.Add(ClusterMetrics.NodeDrained, node.State == "drained", ("node", node.Name));
-            board.Add(ClusterMetrics.NodeUnclean, node.State == "unclean", ("node", node.Name));
-            board.Add(
+            snapshot.Add(ClusterMetrics.MemberUp, isMember, ("node", node.Name));
+            snapshot.Add(ClusterMetrics.NodeDrained, node.State == "drained", ("node", node.Name));
+            snapshot.Add(ClusterMetrics.NodeUnclean, node.State == "unclean", ("node", node.Name));
+            snapshot.Add(
                 ClusterMetrics.NodeInfo, 1, ("node", node.Name), ("state", node.State), ("version", node.Version));
         }
 
         foreach (var resource in status.Resources)
         {
-            AddStates(board, resource, resource.Members.Count > 0 ? resource.Id : "");
+            AddStates(snapshot, resource, resource.Members.Count > 0 ? resource.Id : "");
         }
 
-        AddPlanned(board, plan, view.Cib.Configuration);
+        AddPlanned(snapshot, plan, view.Cib.Configuration);
         foreach (var node in view.Cib.Status.Nodes)
         {
             foreach (var count in FailCounts(node))
             {
-                board.Add(ClusterMetrics.FailCount, count.Sum(), ("resource", count.Key), ("node", node.Name));
+                snapshot.Add(ClusterMetrics.FailCount, count.Sum(), ("resource", count.Key), ("node", node.Name));
             }
         }
     }
@@ -71,26 +71,26 @@ internal static class ClusterSamples
     public static double FailCountOf(NodeState node, string resource) =>
         FailCounts(node).FirstOrDefault(count => count.Key == resource)?.Sum() ?? 0;
 
-    private static void AddVotes(MetricsSnapshot board, Cib cib)
+    private static void AddVotes(MetricsSnapshot snapshot, Cib cib)
     {
         var voters = cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
         var expected = voters.Sum(node => node.Votes);
         if (expected > 0)
         {
-            board.Add(ClusterMetrics.Votes, expected, ("type", "expected"));
-            board.Add(ClusterMetrics.Votes, (expected / 2) + 1, ("type", "needed"));
-            board.Add(
+            snapshot.Add(ClusterMetrics.Votes, expected, ("type", "expected"));
+            snapshot.Add(ClusterMetrics.Votes, (expected / 2) + 1, ("type", "needed"));
+            snapshot.Add(
                 ClusterMetrics.Votes,
                 voters.Where(node => cib.Status.Find(node.Name) is { IsMember: true }).Sum(node => node.Votes),
                 ("type", "present"));
         }
     }
 
-    private static void AddStates(MetricsSnapshot board, ResourceReply resource, string group)
+    private static void AddStates(MetricsSnapshot snapshot, ResourceReply resource, string group)
     {
         foreach (var member in resource.Members)
         {
-            AddStates(board, member, group);
+            AddStates(snapshot, member, group);
         }
 
         if (resource.Members.Count > 0)
@@ -101,13 +101,13 @@ internal static class ClusterSamples
         foreach (var node in resource.On.DefaultIfEmpty(""))
         {
             var state = resource.State == "promoted" && !resource.PromotedOn.Contains(node) ? "unpromoted" : resource.State;
-            board.Add(
+            snapshot.Add(
                 ClusterMetrics.ResourceState, 1, ("resource", resource.Id), ("node", node), ("state", state),
                 ("agent", resource.Agent), ("group", group));
         }
     }
 
-    private static void AddPlanned(MetricsSnapshot board, Plan plan, Configuration configuration)
+    private static void AddPlanned(MetricsSnapshot snapshot, Plan plan, Configuration configuration)
     {
         var devices = configuration.Resources.OfType<Primitive>().Where(one => one.IsFencingDevice)
             .Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
@@ -121,7 +121,7 @@ internal static class ClusterSamples
             resource => ready.Where(node => !IsBannedFrom(resource, node)).ToList());
         foreach (var resource in plan.Resources)
         {
-            board.Add(ClusterMetrics.ResourceWanted, resource.IsWanted, ("resource", resource.Id));
+            snapshot.Add(ClusterMetrics.ResourceWanted, resource.IsWanted, ("resource", resource.Id));
             if (!resource.IsWanted)
             {
                 continue;
@@ -129,7 +129,7 @@ internal static class ClusterSamples
 
             if (resource.Code.Length > 0)
             {
-                board.Add(ClusterMetrics.ResourceNotRunning, 1, ("resource", resource.Id), ("code", resource.Code));
+                snapshot.Add(ClusterMetrics.ResourceNotRunning, 1, ("resource", resource.Id), ("code", resource.Code));
             }
 
             // A node counts as a spare (failover target) only if it can run every resource of the same group or clone.
@@ -137,7 +137,7 @@ internal static class ClusterSamples
             {
                 var together = places[resource.Collective.Length > 0 ? resource.Collective : resource.Id];
                 var fit = ready.Count(node => together.All(nodes => nodes.Contains(node)));
-                board.Add(ClusterMetrics.SpareNodes, Math.Max(0, fit - 1), ("resource", resource.Id));
+                snapshot.Add(ClusterMetrics.SpareNodes, Math.Max(0, fit - 1), ("resource", resource.Id));
             }
         }
     }

@@ -47,7 +47,7 @@ internal sealed class DowntimeTracker
                 place.MoveId = isFirstOfAll && top is not Clone { IsPromotable: false } ? top.Id : null;
                 place.IsWanted = !isAllStopped && !string.Equals(
                     Role([primitive, .. above], configuration), "Stopped", StringComparison.OrdinalIgnoreCase);
-                place.Mark(now);
+                place.UpdateDowntime(now);
                 isFirstOfAll = false;
             }
         }
@@ -99,10 +99,10 @@ internal sealed class DowntimeTracker
         switch (change)
         {
             case CibChange.StartEpoch start:
-                Leave(node => !start.Ring.Contains(node));
+                RemoveNodes(node => !start.Ring.Contains(node));
                 return null;
             case CibChange.LeaveNode leave:
-                Leave(node => node == leave.Node);
+                RemoveNodes(node => node == leave.Node);
                 return null;
             case CibChange.TakeRole take when Find(take.ResourceId) is { } place:
                 return place.ActivateOn(take.Node);
@@ -120,7 +120,7 @@ internal sealed class DowntimeTracker
     {
         foreach (var place in _touched)
         {
-            place.Mark(now);
+            place.UpdateDowntime(now);
         }
 
         _touched.Clear();
@@ -151,8 +151,8 @@ internal sealed class DowntimeTracker
     }
 
     private static string? Role(IEnumerable<Resource> chain, Configuration configuration) =>
-        chain.Select(resource => resource.Meta.Winner("target-role")).FirstOrDefault(role => role is not null)
-            ?? configuration.ResourceDefaults.Winner("target-role");
+        chain.Select(resource => resource.Meta.EffectiveValue("target-role")).FirstOrDefault(role => role is not null)
+            ?? configuration.ResourceDefaults.EffectiveValue("target-role");
 
     private static IEnumerable<(Primitive Primitive, IReadOnlyList<Resource> Above)> Primitives(
         Resource resource, IReadOnlyList<Resource> above) => resource switch
@@ -163,7 +163,7 @@ internal sealed class DowntimeTracker
             _ => [],
         };
 
-    private void Leave(Func<string, bool> isGone)
+    private void RemoveNodes(Func<string, bool> isGone)
     {
         foreach (var place in _places.Values)
         {
@@ -193,7 +193,7 @@ internal sealed class DowntimeTracker
         /// group, and for clones that are not promotable.</summary>
         public string? MoveId { get; set; }
 
-        public void Mark(DateTimeOffset now)
+        public void UpdateDowntime(DateTimeOffset now)
         {
             _downtime = Downtime(now);
             _downSince = IsWanted && On.Count == 0 ? now : null;

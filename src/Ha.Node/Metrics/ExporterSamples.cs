@@ -53,29 +53,29 @@ internal static class ExporterSamples
     /// <param name="changedAt">The time of the last configuration change; null if unknown.</param>
     public static MetricsSnapshot Of(ReplicaView view, Plan plan, DateTimeOffset? changedAt)
     {
-        var (board, cib) = (new MetricsSnapshot(), view.Cib);
-        board.Add(s_quorate, view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true });
+        var (snapshot, cib) = (new MetricsSnapshot(), view.Cib);
+        snapshot.Add(s_quorate, view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true });
         if (!view.IsActive)
         {
-            return board;
+            return snapshot;
         }
 
-        board.Add(s_fencing, cib.Configuration.IsFencingEnabled);
-        board.Add(s_maintenance, Ha.Api.Views.StatusView.IsInMaintenance(cib));
+        snapshot.Add(s_fencing, cib.Configuration.IsFencingEnabled);
+        snapshot.Add(s_maintenance, Ha.Api.Views.StatusView.IsInMaintenance(cib));
         if (changedAt is { } at)
         {
-            board.Add(s_changed, at.ToUnixTimeSeconds());
+            snapshot.Add(s_changed, at.ToUnixTimeSeconds());
         }
 
-        AddVotes(board, view);
+        AddVotes(snapshot, view);
         foreach (var node in plan.Nodes)
         {
-            AddNode(board, node, cib);
+            AddNode(snapshot, node, cib);
         }
 
         foreach (var resource in cib.Configuration.Resources)
         {
-            AddResource(board, resource, plan, cib);
+            AddResource(snapshot, resource, plan, cib);
         }
 
         foreach (var location in cib.Configuration.Constraints.OfType<LocationConstraint>())
@@ -83,35 +83,35 @@ internal static class ExporterSamples
             if (location is { Resource: { } resource, Node: { } node, Score: { } text }
                 && Score.TryParse(text, out var score))
             {
-                board.Add(
+                snapshot.Add(
                     s_constraints, NumberOf(score), ("constraint", location.Id), ("node", node), ("resource", resource),
                     ("role", location.Role?.ToLowerInvariant() ?? ""));
             }
         }
 
-        return board;
+        return snapshot;
     }
 
     private static double NumberOf(Score score) =>
         score.IsBan ? double.NegativeInfinity : score.IsInfinity ? double.PositiveInfinity : score.Value;
 
-    private static void AddVotes(MetricsSnapshot board, ReplicaView view)
+    private static void AddVotes(MetricsSnapshot snapshot, ReplicaView view)
     {
         var voters = view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
         var members = voters.Where(node => ClusterTools.IsMember(view.Cib, node.Name)).ToList();
         var expected = voters.Sum(node => node.Votes);
-        board.Add(s_votes, expected, ("type", "expected_votes"));
-        board.Add(s_votes, expected, ("type", "highest_expected"));
-        board.Add(s_votes, members.Sum(node => node.Votes), ("type", "total_votes"));
-        board.Add(s_votes, (expected / 2) + 1, ("type", "quorum"));
+        snapshot.Add(s_votes, expected, ("type", "expected_votes"));
+        snapshot.Add(s_votes, expected, ("type", "highest_expected"));
+        snapshot.Add(s_votes, members.Sum(node => node.Votes), ("type", "total_votes"));
+        snapshot.Add(s_votes, (expected / 2) + 1, ("type", "quorum"));
         foreach (var node in members)
         {
-            board.Add(
+            snapshot.Add(
                 s_memberVotes, node.Votes, ("node_id", node.Id), ("node", node.Name), ("local", node.Name == view.Self ? "true" : "false"));
         }
     }
 
-    private static void AddNode(MetricsSnapshot board, NodePlan node, Cib cib)
+    private static void AddNode(MetricsSnapshot snapshot, NodePlan node, Cib cib)
     {
         var state = cib.Status.Find(node.Name);
         foreach (var (status, isSo) in ((string, bool)[])
@@ -122,7 +122,7 @@ internal static class ExporterSamples
             ("dc", cib.FindCoordinator()?.Name == node.Name),
         ])
         {
-            board.Add(
+            snapshot.Add(
                 s_nodes, isSo, ("node", node.Name), ("type", state?.IsRemote is true ? "remote" : "member"), ("status", status));
         }
 
@@ -133,16 +133,16 @@ internal static class ExporterSamples
                 && !pair.Name.StartsWith("last-failure-", StringComparison.Ordinal))
             .DistinctBy(pair => pair.Name))
         {
-            board.Add(s_attributes, 1, ("node", node.Name), ("name", pair.Name), ("value", pair.Value ?? ""));
+            snapshot.Add(s_attributes, 1, ("node", node.Name), ("name", pair.Name), ("value", pair.Value ?? ""));
         }
     }
 
-    private static void AddResource(MetricsSnapshot board, Resource top, Plan plan, Cib cib)
+    private static void AddResource(MetricsSnapshot snapshot, Resource top, Plan plan, Cib cib)
     {
         var all = ResourceTree.Of(top).ToList();
-        var threshold = all.Select(one => one.Meta.Winner("migration-threshold"))
+        var threshold = all.Select(one => one.Meta.EffectiveValue("migration-threshold"))
             .FirstOrDefault(value => value is not null)
-            ?? cib.Configuration.ResourceDefaults.Winner("migration-threshold") ?? "INFINITY";
+            ?? cib.Configuration.ResourceDefaults.EffectiveValue("migration-threshold") ?? "INFINITY";
         foreach (var primitive in all.OfType<Primitive>())
         {
             if (plan.Resources.FirstOrDefault(found => found.Id == primitive.Id) is not { } known)
@@ -152,23 +152,24 @@ internal static class ExporterSamples
 
             foreach (var node in known.ActiveOn.DefaultIfEmpty(""))
             {
-                AddStates(board, primitive, known, node, (top is Group ? top.Id : "", top is Clone ? top.Id : ""));
+                AddStates(snapshot, primitive, known, node, (top is Group ? top.Id : "", top is Clone ? top.Id : ""));
             }
 
             foreach (var state in cib.Status.Nodes.Where(state => state.History.Any(history =>
                 InstanceId.ResourceOf(history.ResourceId) == primitive.Id)))
             {
-                board.Add(
+                snapshot.Add(
                     s_thresholds, Score.TryParse(threshold, out var limit) ? limit.Value : 0, ("node", state.Name),
                     ("resource", primitive.Id));
-                board.Add(
+                snapshot.Add(
                     s_failCounts, ClusterSamples.FailCountOf(state, primitive.Id), ("node", state.Name), ("resource", primitive.Id));
             }
         }
     }
 
     private static void AddStates(
-        MetricsSnapshot board, Primitive primitive, ResourcePlan known, string node, (string Group, string Clone) whole)
+        MetricsSnapshot snapshot, Primitive primitive, ResourcePlan known, string node,
+        (string Group, string Clone) whole)
     {
         var role = node.Length == 0 ? "stopped"
             : known.PromotedOn.Contains(node) ? "promoted"
@@ -179,7 +180,7 @@ internal static class ExporterSamples
             ("failed", known.FailedOn.Contains(node)), ("failure_ignored", false),
         ])
         {
-            board.Add(
+            snapshot.Add(
                 s_resources, isSo, ("node", node), ("resource", primitive.Id), ("role", role),
                 ("managed", known.IsManaged ? "true" : "false"), ("status", status),
                 ("agent", primitive.Agent?.ToString() ?? ""), ("group", whole.Group), ("clone", whole.Clone));

@@ -26,21 +26,21 @@ internal sealed class MetricExport(
 
     /// <summary>Makes a snapshot the meter's current values and returns the provider that exports them. The provider is
     /// recreated if the cluster name changed or a cardinality limit would be exceeded.</summary>
-    /// <param name="board">The snapshot to export next.</param>
+    /// <param name="snapshot">The snapshot to export next.</param>
     /// <param name="cluster">The cluster name.</param>
-    public MeterProvider For(MetricsSnapshot board, string cluster)
+    public MeterProvider ProviderFor(MetricsSnapshot snapshot, string cluster)
     {
-        meter.Snapshot = board;
-        if (_provider is not null && _cluster == cluster && board.Names.All(name => Fits(name, board.Of(name))))
+        meter.Snapshot = snapshot;
+        if (_provider is not null && _cluster == cluster && snapshot.Names.All(name => Fits(name, snapshot.Of(name))))
         {
             return _provider;
         }
 
         _provider?.Dispose();
         _series.Clear();
-        foreach (var name in board.Names)
+        foreach (var name in snapshot.Names)
         {
-            var seen = board.Of(name).Select(HashOf).ToHashSet();
+            var seen = snapshot.Of(name).Select(HashOf).ToHashSet();
             _series.Add(name, (seen, Math.Max(MinCardinality, 2 * seen.Count)));
         }
 

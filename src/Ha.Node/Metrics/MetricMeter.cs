@@ -5,7 +5,7 @@ namespace Ha.Node.Metrics;
 /// <summary>Exposes the latest metrics snapshot as observable instruments of a .NET meter.</summary>
 internal sealed class MetricMeter : IDisposable
 {
-    private volatile MetricsSnapshot _board = new();
+    private volatile MetricsSnapshot _snapshot = new();
 
     /// <summary>Creates the meter with one observable instrument for each metric.</summary>
     public MetricMeter(string name, IEnumerable<Metric> metrics)
@@ -15,8 +15,8 @@ internal sealed class MetricMeter : IDisposable
         {
             _ = metric.IsCounter
                 ? (Instrument)Meter.CreateObservableCounter(
-                    metric.Name, () => _board.Of(metric.Name), metric.Unit, metric.Help)
-                : Meter.CreateObservableGauge(metric.Name, () => _board.Of(metric.Name), metric.Unit, metric.Help);
+                    metric.Name, () => _snapshot.Of(metric.Name), metric.Unit, metric.Help)
+                : Meter.CreateObservableGauge(metric.Name, () => _snapshot.Of(metric.Name), metric.Unit, metric.Help);
         }
     }
 
@@ -26,8 +26,8 @@ internal sealed class MetricMeter : IDisposable
     /// <summary>The latest snapshot.</summary>
     public MetricsSnapshot Snapshot
     {
-        get => _board;
-        set => _board = value;
+        get => _snapshot;
+        set => _snapshot = value;
     }
 
     /// <inheritdoc/>

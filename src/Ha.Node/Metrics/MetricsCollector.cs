@@ -81,9 +81,9 @@ internal sealed class MetricsCollector : IAsyncDisposable
             var page = format == ExporterFormat ? _exporterPage : _ownPage;
             if (page.Bytes.Length == 0 || _time.GetElapsedTime(page.MadeAt) >= s_cacheLifetime)
             {
-                var board = page == _ownPage ? await Measure(cancel) : ExporterSamples.Of(
+                var snapshot = page == _ownPage ? await Measure(cancel) : ExporterSamples.Of(
                     _node.View, _plans.Of(_node.View, Seconds), await ConfiguredAt(cancel));
-                page.Bytes = await page.Text.Of(board, ClusterName);
+                page.Bytes = await page.Text.Of(snapshot, ClusterName);
                 page.MadeAt = _time.GetTimestamp();
             }
 
@@ -115,9 +115,9 @@ internal sealed class MetricsCollector : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var way in _outputs)
+        foreach (var output in _outputs)
         {
-            await way.DisposeAsync();
+            await output.DisposeAsync();
         }
 
         _ownPage.Text.Dispose();
@@ -144,35 +144,35 @@ internal sealed class MetricsCollector : IAsyncDisposable
 
     private async Task<MetricsSnapshot> Measure(CancellationToken cancel)
     {
-        var board = new MetricsSnapshot();
+        var snapshot = new MetricsSnapshot();
         var (view, now) = (_node.View, _time.GetUtcNow());
         var plan = _plans.Of(view, Seconds);
-        ClusterSamples.AddTo(board, view, plan, StatusView.Of(view, plan, Seconds));
-        board.Add(ClusterMetrics.SchedulerDuration, _plans.LastDuration.TotalSeconds);
+        ClusterSamples.AddTo(snapshot, view, plan, StatusView.Of(view, plan, Seconds));
+        snapshot.Add(ClusterMetrics.SchedulerDuration, _plans.LastDuration.TotalSeconds);
         if (view.IsActive)
         {
-            _tally.AddTo(board, view.Cib, plan.IsSettled, now);
+            _tally.AddTo(snapshot, view.Cib, plan.IsSettled, now);
             if (await ConfiguredAt(cancel) is { } at)
             {
-                board.Add(ClusterMetrics.ConfigurationChanged, at.ToUnixTimeSeconds());
+                snapshot.Add(ClusterMetrics.ConfigurationChanged, at.ToUnixTimeSeconds());
             }
         }
 
         foreach (var alert in Alerts())
         {
             (string, string) id = ("alert", alert.Alert), by = ("node", view.Self);
-            board.Add(ClusterMetrics.Alerts, alert.Delivered, id, by, ("result", "told"));
-            board.Add(ClusterMetrics.Alerts, alert.Lost, id, by, ("result", "lost"));
-            board.Add(ClusterMetrics.AlertsWaiting, alert.Waiting, id, by);
+            snapshot.Add(ClusterMetrics.Alerts, alert.Delivered, id, by, ("result", "told"));
+            snapshot.Add(ClusterMetrics.Alerts, alert.Lost, id, by, ("result", "lost"));
+            snapshot.Add(ClusterMetrics.AlertsWaiting, alert.Waiting, id, by);
         }
 
-        await _routers.AddTo(board, view.Self, cancel);
-        board.Add(ClusterMetrics.Build, 1, ("node", view.Self), ("version", NodeBuild.Version));
+        await _routers.AddTo(snapshot, view.Self, cancel);
+        snapshot.Add(ClusterMetrics.Build, 1, ("node", view.Self), ("version", NodeBuild.Version));
         using var program = Process.GetCurrentProcess();
-        board.Add(ClusterMetrics.Memory, program.WorkingSet64, ("node", view.Self));
-        board.Add(ClusterMetrics.Processor, program.TotalProcessorTime.TotalSeconds, ("node", view.Self));
-        board.Add(ClusterMetrics.Pauses, GC.GetTotalPauseDuration().TotalSeconds, ("node", view.Self));
-        return board;
+        snapshot.Add(ClusterMetrics.Memory, program.WorkingSet64, ("node", view.Self));
+        snapshot.Add(ClusterMetrics.Processor, program.TotalProcessorTime.TotalSeconds, ("node", view.Self));
+        snapshot.Add(ClusterMetrics.Pauses, GC.GetTotalPauseDuration().TotalSeconds, ("node", view.Self));
+        return snapshot;
     }
 
     // Returns when the current revision was applied, or null if unknown. The time is read from the history, because the

@@ -57,8 +57,9 @@ internal sealed class MetricsPush : IAsyncDisposable
         {
             while (true)
             {
-                var board = await source.Collect(_end.Token);
-                var isSent = _export.For(board, source.ClusterName).ForceFlush((int)s_timeout.TotalMilliseconds);
+                var snapshot = await source.Collect(_end.Token);
+                var isSent = _export.ProviderFor(snapshot, source.ClusterName).ForceFlush(
+                    (int)s_timeout.TotalMilliseconds);
                 if (isSent == hasFailed)
                 {
                     hasFailed = !isSent;

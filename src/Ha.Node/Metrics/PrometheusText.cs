@@ -35,9 +35,9 @@ internal sealed class PrometheusText : IDisposable
         }));
 
     /// <summary>Renders a snapshot. Must not be called concurrently.</summary>
-    public async Task<byte[]> Of(MetricsSnapshot board, string cluster)
+    public async Task<byte[]> Of(MetricsSnapshot snapshot, string cluster)
     {
-        var provider = _export.For(board, cluster);
+        var provider = _export.ProviderFor(snapshot, cluster);
         if (provider != _provider || _write is null)
         {
             var app = new ApplicationBuilder(_services);

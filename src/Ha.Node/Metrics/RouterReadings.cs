@@ -4,26 +4,26 @@ using Ha.Vrrp.Daemon;
 namespace Ha.Node.Metrics;
 
 /// <summary>Reads the counters of this host's VRRP processes through their control sockets.</summary>
-/// <param name="folder">The directory of the sockets of cluster-managed routers.</param>
-/// <param name="single">The socket of the standalone <c>ha vrrp run</c> process.</param>
-internal sealed class RouterReadings(string folder, string single) : IDisposable
+/// <param name="directory">The directory of the sockets of cluster-managed routers.</param>
+/// <param name="standaloneSocket">The socket of the standalone <c>ha vrrp run</c> process.</param>
+internal sealed class RouterReadings(string directory, string standaloneSocket) : IDisposable
 {
     private readonly Dictionary<string, ControlClient> _clients = new(StringComparer.Ordinal);
 
     /// <summary>Creates a reader for the VRRP sockets that are located next to the daemon's API socket.</summary>
     public static RouterReadings Of(string socket)
     {
-        var folder = Path.GetDirectoryName(socket) ?? "/run/ha";
-        return new RouterReadings(Path.Combine(folder, "vrrp"), Path.Combine(folder, "vrrp.sock"));
+        var directory = Path.GetDirectoryName(socket) ?? "/run/ha";
+        return new RouterReadings(Path.Combine(directory, "vrrp"), Path.Combine(directory, "vrrp.sock"));
     }
 
     /// <summary>Adds the metrics of each virtual router. A process that does not respond is skipped.</summary>
-    public async Task AddTo(MetricsSnapshot board, string node, CancellationToken cancel)
+    public async Task AddTo(MetricsSnapshot snapshot, string node, CancellationToken cancel)
     {
         string[] sockets =
         [
-            .. File.Exists(single) ? [single] : Array.Empty<string>(),
-            .. Directory.Exists(folder) ? Directory.GetFiles(folder, "*.sock") : [],
+            .. File.Exists(standaloneSocket) ? [standaloneSocket] : Array.Empty<string>(),
+            .. Directory.Exists(directory) ? Directory.GetFiles(directory, "*.sock") : [],
         ];
         foreach (var gone in _clients.Keys.Except(sockets).ToList())
         {
@@ -35,7 +35,7 @@ internal sealed class RouterReadings(string folder, string single) : IDisposable
         {
             foreach (var router in reply?.Routers ?? [])
             {
-                Add(board, router, node);
+                Add(snapshot, router, node);
             }
         }
     }
@@ -49,19 +49,19 @@ internal sealed class RouterReadings(string folder, string single) : IDisposable
         }
     }
 
-    internal static void Add(MetricsSnapshot board, VrrpRouterReply router, string node)
+    internal static void Add(MetricsSnapshot snapshot, VrrpRouterReply router, string node)
     {
         (string, string) id = ("router", router.Id), host = ("node", node);
-        board.Add(ClusterMetrics.RouterState, 1, id, host, ("state", router.Role));
-        board.Add(ClusterMetrics.RouterPriority, router.Priority, id, host);
-        board.Add(
+        snapshot.Add(ClusterMetrics.RouterState, 1, id, host, ("state", router.Role));
+        snapshot.Add(ClusterMetrics.RouterPriority, router.Priority, id, host);
+        snapshot.Add(
             ClusterMetrics.RouterTransitions,
             router.Counters.GetValueOrDefault("became-active") + router.Counters.GetValueOrDefault("left-active"), id, host);
-        board.Add(ClusterMetrics.AdvertsSent, router.Counters.GetValueOrDefault("adverts-sent"), id, host);
-        board.Add(ClusterMetrics.AdvertsReceived, router.Counters.GetValueOrDefault("adverts-received"), id, host);
+        snapshot.Add(ClusterMetrics.AdvertsSent, router.Counters.GetValueOrDefault("adverts-sent"), id, host);
+        snapshot.Add(ClusterMetrics.AdvertsReceived, router.Counters.GetValueOrDefault("adverts-received"), id, host);
         foreach (var (reason, count) in router.Discarded)
         {
-            board.Add(ClusterMetrics.AdvertErrors, count, id, host, ("kind", reason));
+            snapshot.Add(ClusterMetrics.AdvertErrors, count, id, host, ("kind", reason));
         }
     }
 

@@ -44,9 +44,10 @@ internal static class NodesFile
                     root.Get("last-id"), "last-id", nodes.Select(node => node.Id).DefaultIfEmpty().Max()),
                 Nodes = nodes,
             };
-            if (!reading.HasErrors && !document.HasErrors && NodeListChecks.FirstError(list) is { Length: > 0 } mistake)
+            if (!reading.HasErrors && !document.HasErrors && NodeListChecks.FirstError(
+                list) is { Length: > 0 } listError)
             {
-                reading.Error(root.Get("nodes")?.At ?? root.At, mistake);
+                reading.Error(root.Get("nodes")?.At ?? root.At, listError);
             }
         }
         else if (!document.HasErrors)

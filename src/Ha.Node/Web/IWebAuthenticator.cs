@@ -19,7 +19,7 @@ internal interface IWebAuthenticator
     WebUser? Authenticate(string credential);
 
     /// <summary>True if the signed-in user still has access.</summary>
-    bool IsStillAuthorized(WebUser guest);
+    bool IsStillAuthorized(WebUser user);
 
     /// <summary>The message for an unauthenticated user, which explains how to get access.</summary>
     string Help { get; }

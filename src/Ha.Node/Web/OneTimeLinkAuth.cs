@@ -43,5 +43,5 @@ internal sealed class OneTimeLinkAuth(TimeProvider time) : IWebAuthenticator
     }
 
     /// <inheritdoc/>
-    public bool IsStillAuthorized(WebUser guest) => true;
+    public bool IsStillAuthorized(WebUser user) => true;
 }

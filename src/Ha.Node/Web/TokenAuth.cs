@@ -27,8 +27,8 @@ internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<
         : null;
 
     /// <inheritdoc/>
-    public bool IsStillAuthorized(WebUser guest) =>
-        TryFind(() => tokens.FindByHash(guest.TokenHash, time.GetUtcNow())) is { } token && token.Role == guest.Role;
+    public bool IsStillAuthorized(WebUser user) =>
+        TryFind(() => tokens.FindByHash(user.TokenHash, time.GetUtcNow())) is { } token && token.Role == user.Role;
 
     private WebToken? TryFind(Func<WebToken?> find)
     {

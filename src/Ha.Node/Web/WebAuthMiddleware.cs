@@ -43,9 +43,9 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
     {
         var (request, path) = (context.Request, context.Request.Path.Value ?? "/");
         AddSecurityHeaders(context.Response.Headers);
-        if (authenticator.CheckHost(request.Host) is { } stray)
+        if (authenticator.CheckHost(request.Host) is { } hostError)
         {
-            await ApiServer.Refuse(context, StatusCodes.Status421MisdirectedRequest, ExitCode.NotPermitted, stray);
+            await ApiServer.Refuse(context, StatusCodes.Status421MisdirectedRequest, ExitCode.NotPermitted, hostError);
         }
         else if ((HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
             && WebFiles.Find(path) is { } file)
@@ -60,7 +60,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         }
         else if (path == SessionPath)
         {
-            await Session(context);
+            await HandleSessionRequest(context);
         }
         else if (!s_allowedPaths.Any(open => path == open || path.StartsWith(open.TrimEnd('/') + "/", StringComparison.Ordinal)))
         {
@@ -70,7 +70,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         }
         else
         {
-            await Enter(context, next);
+            await AuthorizeAndForward(context, next);
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         && (request.Headers.Origin.Count == 0 || request.Headers.Origin == $"{request.Scheme}://{request.Host}")
         && request.Headers["Sec-Fetch-Site"].ToString() is "" or "same-origin";
 
-    private async Task Enter(HttpContext context, RequestDelegate next)
+    private async Task AuthorizeAndForward(HttpContext context, RequestDelegate next)
     {
         var id = context.Request.Cookies[authenticator.Cookie];
         if (_sessions.Find(id) is not { } session || !authenticator.IsStillAuthorized(session.User))
@@ -100,7 +100,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
             return;
         }
 
-        if (!session.Enter())
+        if (!session.TryBeginRequest())
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status429TooManyRequests, ExitCode.Unreachable,
@@ -115,11 +115,11 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         }
         finally
         {
-            session.Leave();
+            session.EndRequest();
         }
     }
 
-    private Task Session(HttpContext context)
+    private Task HandleSessionRequest(HttpContext context)
     {
         if (HttpMethods.IsPost(context.Request.Method))
         {
@@ -148,14 +148,14 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
 
         using var reader = new StreamReader(context.Request.Body, Encoding.UTF8);
         var credential = await reader.ReadToEndAsync(context.RequestAborted);
-        if (authenticator.Authenticate(credential) is { } guest)
+        if (authenticator.Authenticate(credential) is { } user)
         {
-            context.Response.Cookies.Append(authenticator.Cookie, _sessions.Begin(guest), CookieFor(context.Request));
+            context.Response.Cookies.Append(authenticator.Cookie, _sessions.Begin(user), CookieFor(context.Request));
             context.Response.StatusCode = StatusCodes.Status204NoContent;
             return;
         }
 
-        log.Refused("page", $"somebody at {context.Connection.RemoteIpAddress} has no token that is good for the page");
+        log.LogDenial("page", $"somebody at {context.Connection.RemoteIpAddress} has no token that is good for the page");
         if (!await _failedSignIns.WaitAsync(TimeSpan.Zero, context.RequestAborted))
         {
             context.Response.Headers.RetryAfter =
@@ -189,14 +189,14 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
 
     // The API reads the caller's identity from the connection items. Replace them, so that the identity is the
     // signed-in user and not the socket peer.
-    private sealed class UserConnectionItems(WebUser guest) : IConnectionItemsFeature
+    private sealed class UserConnectionItems(WebUser user) : IConnectionItemsFeature
     {
         public IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>
         {
-            ["principal"] = guest.Name,
+            ["principal"] = user.Name,
             [SocketAuthorizer.PeerItem] = null,
             [SocketAuthorizer.SocketItem] = null,
-            [SocketAuthorizer.RoleItem] = (Configuration _) => guest.Role,
+            [SocketAuthorizer.RoleItem] = (Configuration _) => user.Role,
         };
     }
 }

@@ -12,7 +12,7 @@ internal sealed class WebSessions(TimeProvider time)
     private readonly Dictionary<string, Session> _sessions = new(StringComparer.Ordinal);
 
     /// <summary>Creates a session and returns its secret ID.</summary>
-    public string Begin(WebUser guest)
+    public string Begin(WebUser user)
     {
         var id = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(32));
         lock (_gate)
@@ -22,7 +22,7 @@ internal sealed class WebSessions(TimeProvider time)
                 _sessions.Remove(_sessions.MinBy(pair => pair.Value.UsedAt).Key);
             }
 
-            _sessions[KeyOf(id)] = new Session(guest) { UsedAt = time.GetTimestamp() };
+            _sessions[KeyOf(id)] = new Session(user) { UsedAt = time.GetTimestamp() };
         }
 
         return id;
@@ -69,30 +69,30 @@ internal sealed class WebSessions(TimeProvider time)
     private static string KeyOf(string id) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
 
     /// <summary>The session of one browser.</summary>
-    internal sealed class Session(WebUser guest)
+    internal sealed class Session(WebUser user)
     {
         private int _open;
 
         /// <summary>The signed-in user.</summary>
-        public WebUser User => guest;
+        public WebUser User => user;
 
         /// <summary>The monotonic timestamp of the last use.</summary>
         public long UsedAt { get; set; }
 
         /// <summary>Counts the start of a request. Returns false if the session has too many concurrent
         /// requests.</summary>
-        public bool Enter()
+        public bool TryBeginRequest()
         {
             if (Interlocked.Increment(ref _open) <= WebLimits.MaxRequestsOfSession)
             {
                 return true;
             }
 
-            Leave();
+            EndRequest();
             return false;
         }
 
         /// <summary>Counts the end of a request.</summary>
-        public void Leave() => Interlocked.Decrement(ref _open);
+        public void EndRequest() => Interlocked.Decrement(ref _open);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class WebTokenStore(string path)
     private (DateTime WrittenAt, IReadOnlyList<WebToken> Tokens) _read = (DateTime.MinValue, []);
 
     /// <summary>Returns the store in a node's state directory.</summary>
-    public static WebTokenStore Of(string stateFolder) => new(Path.Combine(stateFolder, "page-tokens.json"));
+    public static WebTokenStore Of(string stateDirectory) => new(Path.Combine(stateDirectory, "page-tokens.json"));
 
     /// <summary>Generates a token of 125 random bits, in dash-separated groups that are easy to type.</summary>
     public static string Generate() => string.Join('-', Enumerable.Range(0, Groups).Select(_ => string.Concat(

@@ -25,15 +25,15 @@ internal static class WebUiApp
     public static async Task<(WebApplication App, OneTimeLinkAuth Entrance)> StartOnLoopback(
         NodeClient node, int port, TimeProvider time, CancellationToken cancel)
     {
-        var entrance = new OneTimeLinkAuth(time);
+        var linkAuth = new OneTimeLinkAuth(time);
         var app = Build(
-            new WebAuthMiddleware(entrance, time, AccessLog.None), options => options.Listen(IPAddress.Loopback, port),
+            new WebAuthMiddleware(linkAuth, time, AccessLog.None), options => options.Listen(IPAddress.Loopback, port),
             built => built.Run(new SocketProxy(node).Forward));
         try
         {
             await app.StartAsync(cancel);
-            entrance.Port = new Uri(app.Urls.First()).Port;
-            return (app, entrance);
+            linkAuth.Port = new Uri(app.Urls.First()).Port;
+            return (app, linkAuth);
         }
         catch
         {

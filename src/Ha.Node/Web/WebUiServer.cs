@@ -43,10 +43,10 @@ internal sealed class WebUiServer : IAsyncDisposable
             while (true)
             {
                 var certificate = new WebCertificate(settings, time);
-                var entrance = new TokenAuth(
-                    WebTokenStore.Of(settings.StateDirectory), time, text => access.Refused("page", text));
+                var tokenAuth = new TokenAuth(
+                    WebTokenStore.Of(settings.StateDirectory), time, text => access.LogDenial("page", text));
                 await using var app = Build(
-                    settings, routes, new WebAuthMiddleware(entrance, time, access), certificate);
+                    settings, routes, new WebAuthMiddleware(tokenAuth, time, access), certificate);
                 try
                 {
                     certificate.Prepare();
@@ -74,8 +74,8 @@ internal sealed class WebUiServer : IAsyncDisposable
     }
 
     private static WebApplication Build(
-        NodeSettings settings, ApiRoutes routes, WebAuthMiddleware door, WebCertificate certificate) => WebUiApp.Build(
-        door,
+        NodeSettings settings, ApiRoutes routes, WebAuthMiddleware auth, WebCertificate certificate) => WebUiApp.Build(
+        auth,
         options => options.Listen(settings.Page.Listen!, listen => listen.UseHttps(certificate.Handshake())),
         app =>
         {

@@ -31,7 +31,7 @@ internal static class FenceLoopGuard
         var count = 0;
         foreach (var record in run.Cib.Status.Fencing.Reverse())
         {
-            if (record.Target != node.Name || record.Action == "on" || !CameBack(record))
+            if (record.Target != node.Name || record.Action == "on" || !HasRestartedOrRejoined(record))
             {
                 continue;
             }
@@ -51,7 +51,7 @@ internal static class FenceLoopGuard
 
     // True if the node restarted or rejoined after this fencing request. A request that no device carried out changed
     // nothing and is retried, so it does not count toward a fencing loop.
-    private static bool CameBack(FencingRecord record) =>
+    private static bool HasRestartedOrRejoined(FencingRecord record) =>
         record.State == FencingState.Succeeded
         || (record.State == FencingState.Failed && record.Error == FencingRecord.JoinedAgain);
 

@@ -62,7 +62,7 @@ internal static class LiveGraph
 
     private static string ReasonOf(PolicyRun run, PolicyAction action) =>
         action.Is(Tasks.Fence) && !action.IsPseudo && action.Meta?.GetValueOrDefault("stonith_action") != "on"
-            ? NodeCauses.Unclean(run, action.Node!)
+            ? NodeCauses.UncleanText(run, action.Node!)
             : action.Reason ?? "";
 
     private static GraphAction ActionOf(

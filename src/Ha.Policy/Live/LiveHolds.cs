@@ -23,10 +23,10 @@ internal sealed class LiveHolds
         {
             // Find recently joined nodes that are still probing. Planned and running probes both appear as actions in
             // the run.
-            if (action is { IntervalMs: 0, IsOptional: false, IsRunnable: true, Node: { State: { } seen } looked }
+            if (action is { IntervalMs: 0, IsOptional: false, IsRunnable: true, Node: { State: { } seen } probedNode }
                 && action.Is(Tasks.Monitor) && run.Now < seen.ProcessSince + LiveInput.DaemonGraceSeconds)
             {
-                _probingNodes.Add(looked);
+                _probingNodes.Add(probedNode);
             }
         }
 
@@ -157,7 +157,7 @@ internal sealed class LiveHolds
     {
         if (_uncleanNode is not null)
         {
-            return new Why(Cause.NodeUnclean, $"{_uncleanNode.Name} is unclean: {NodeCauses.Unclean(_run, _uncleanNode)}");
+            return new Why(Cause.NodeUnclean, $"{_uncleanNode.Name} is unclean: {NodeCauses.UncleanText(_run, _uncleanNode)}");
         }
 
         foreach (var node in _pendingNodes)

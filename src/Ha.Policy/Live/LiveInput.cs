@@ -29,7 +29,7 @@ internal static class LiveInput
             if (NodeOf(MarkIncompleteShutdown(cib, DampenedValues.At(state, now)), configured, isStartupFencing,
                 now) is { } node)
             {
-                nodes.Add(IsToBeFenced(cib, state) ? WithTermination(node) : node);
+                nodes.Add(IsToBeFenced(cib, state) ? WithTerminateAttribute(node) : node);
             }
         }
 
@@ -40,7 +40,7 @@ internal static class LiveInput
             {
                 Constraints = ConstraintsOf(cib),
                 Properties = WatchdogPromise.ConfiguredTimeout(cib.Configuration) is null
-                    ? cib.Configuration.Properties : cib.Configuration.Properties.Add(Watchdogs(cib)),
+                    ? cib.Configuration.Properties : cib.Configuration.Properties.Add(HaveWatchdogProperty(cib)),
             },
             // A coordinator exists only after the cluster has had quorum. This attribute records that fact, which
             // no-quorum-policy=fence requires before it fences nodes.
@@ -56,7 +56,7 @@ internal static class LiveInput
 
     // Derives Pacemaker's have-watchdog property from what the nodes report. One node with a watchdog is enough to let
     // resources start; a node without one stays unclean if it fails.
-    private static AttributeSet Watchdogs(Cib cib)
+    private static AttributeSet HaveWatchdogProperty(Cib cib)
     {
         var isThere = cib.Status.Nodes.Any(state => WatchdogPromise.Of(state) is not null);
         return new AttributeSet
@@ -125,7 +125,7 @@ internal static class LiveInput
     // may still be running. Unmanaged resources do not count.
     private static NodeState MarkIncompleteShutdown(Cib cib, NodeState state) =>
         state is { IsMember: true, IsProcessUp: true } || !IsStopping(state)
-        || !ActivityChecks.MayRun(state).Any(id => !MaintenanceRules.IsUnmanaged(cib, id, state.Name))
+        || !ActivityChecks.PossiblyRunning(state).Any(id => !MaintenanceRules.IsUnmanaged(cib, id, state.Name))
             ? state
             : state with
             {
@@ -173,7 +173,7 @@ internal static class LiveInput
         return false;
     }
 
-    private static NodeState WithTermination(NodeState state) => state with
+    private static NodeState WithTerminateAttribute(NodeState state) => state with
     {
         Attributes = state.Attributes.Add(new AttributeSet { Values = [new NameValue("terminate", "true")] }),
     };
@@ -183,13 +183,13 @@ internal static class LiveInput
         var known = new List<ResourceHistory>(state.History.Count);
         foreach (var history in state.History)
         {
-            var isForgotten = false;
+            var hasClearedFailure = false;
             foreach (var entry in history.Entries)
             {
-                isForgotten |= IsClearedFailure(state, history.ResourceId, entry);
+                hasClearedFailure |= IsClearedFailure(state, history.ResourceId, entry);
             }
 
-            known.Add(isForgotten
+            known.Add(hasClearedFailure
                 ? history with
                 {
                     Entries = history.Entries

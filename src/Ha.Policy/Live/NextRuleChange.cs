@@ -146,14 +146,14 @@ public static class NextRuleChange
     // if the rule refers to them.
     private static List<RuleInput> RuleInputs(Cib cib, Rule rule, IReadOnlyList<Primitive> resources)
     {
-        var looksAtOperation = Has<OperationExpression>(rule);
+        var dependsOnOperation = Has<OperationExpression>(rule);
         IReadOnlyList<string?> nodes = RuleEvaluator.DependsOnNode(rule)
             ? [.. cib.Configuration.Nodes.Select(node => node.Name)] : [null];
         return
         [
             .. from node in nodes
                from one in resources.Count == 0 ? [null] : resources.Cast<Primitive?>()
-               from operation in !looksAtOperation || one is null || one.Operations.IsEmpty
+               from operation in !dependsOnOperation || one is null || one.Operations.IsEmpty
                    ? [null] : one.Operations.Cast<OperationDefinition?>()
                select new RuleInput
                {
@@ -162,8 +162,8 @@ public static class NextRuleChange
                    Agent = one?.Agent,
                    Operation = operation?.Name,
                    Interval = operation?.Interval ?? TimeSpan.Zero,
-                   Parameter = name => one?.Parameters.Winner(name),
-                   Meta = name => one?.Meta.Winner(name),
+                   Parameter = name => one?.Parameters.EffectiveValue(name),
+                   Meta = name => one?.Meta.EffectiveValue(name),
                },
         ];
     }
@@ -175,7 +175,7 @@ public static class NextRuleChange
         "#id" => cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node)?.Id,
         "#is_dc" => cib.FindCoordinator()?.Name == node ? "true" : "false",
         "#cluster-name" => cib.Configuration.ClusterName,
-        _ => cib.Status.Find(node)?.Attributes.Winner(name)
-            ?? cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node)?.Attributes.Winner(name),
+        _ => cib.Status.Find(node)?.Attributes.EffectiveValue(name)
+            ?? cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node)?.Attributes.EffectiveValue(name),
     };
 }

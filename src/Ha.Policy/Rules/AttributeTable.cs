@@ -6,7 +6,7 @@ namespace Ha.Policy.Rules;
 /// Intended for use within one scheduler stage.</summary>
 public sealed class AttributeTable
 {
-    private const string RemovingValue = "#default";
+    private const string ResetToDefaultValue = "#default";
     private readonly Dictionary<string, NameValue> _values = new(StringComparer.Ordinal);
 
     /// <summary>The Unix time at which a rule of one of the sets may change its result; null for never.</summary>
@@ -48,7 +48,7 @@ public sealed class AttributeTable
             return;
         }
 
-        if (pair.Value.Equals(RemovingValue, StringComparison.OrdinalIgnoreCase))
+        if (pair.Value.Equals(ResetToDefaultValue, StringComparison.OrdinalIgnoreCase))
         {
             _values.Remove(pair.Name);
         }

@@ -140,7 +140,7 @@ internal sealed class PostgresClient(PrimaryConnector connector, WorkloadPlan pl
         try
         {
             var connection = await opening.WaitAsync(either.Token);
-            connection.Notice += (_, told) => _notice = told.Notice.MessageText;
+            connection.Notice += (_, args) => _notice = args.Notice.MessageText;
             return connection;
         }
         catch (OperationCanceledException)

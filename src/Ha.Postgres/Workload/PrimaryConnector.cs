@@ -51,7 +51,7 @@ internal sealed class PrimaryConnector(NpgsqlConnectionStringBuilder connect, Wo
                 {
                     return await Connect(host, cancel);
                 }
-                catch (PostgresException turnedAway) when (IsClosed(turnedAway))
+                catch (PostgresException turnedAway) when (IsNotAcceptingConnections(turnedAway))
                 {
                     Forget(looking);
                 }
@@ -64,7 +64,7 @@ internal sealed class PrimaryConnector(NpgsqlConnectionStringBuilder connect, Wo
     public static void Close(NpgsqlConnection connection) => _ = Task.Factory.StartNew(
         connection.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private static bool IsClosed(PostgresException turnedAway) =>
+    private static bool IsNotAcceptingConnections(PostgresException turnedAway) =>
         turnedAway.SqlState == PostgresErrorCodes.CannotConnectNow;
 
     private Task<(string Host, int Port)?> StartOrJoinSearch(Task<(string Host, int Port)?> mine)
@@ -200,7 +200,7 @@ internal sealed class PrimaryConnector(NpgsqlConnectionStringBuilder connect, Wo
                 // Retry, because the virtual IP may have moved. Npgsql wraps a cancellation during the TLS handshake in
                 // an NpgsqlException.
             }
-            catch (PostgresException turnedAway) when (IsClosed(turnedAway))
+            catch (PostgresException turnedAway) when (IsNotAcceptingConnections(turnedAway))
             {
                 await Task.Delay(s_retryInterval, time, cancel);
             }
@@ -209,8 +209,9 @@ internal sealed class PrimaryConnector(NpgsqlConnectionStringBuilder connect, Wo
 
     private async Task<NpgsqlConnection> Connect((string Host, int Port) host, CancellationToken cancel)
     {
-        var words = new NpgsqlConnectionStringBuilder(connect.ConnectionString) { Host = host.Host, Port = host.Port };
-        var connection = new NpgsqlConnection(words.ConnectionString);
+        var builder = new NpgsqlConnectionStringBuilder(
+            connect.ConnectionString) { Host = host.Host, Port = host.Port };
+        var connection = new NpgsqlConnection(builder.ConnectionString);
         var isOpen = false;
         try
         {

@@ -61,7 +61,7 @@ internal sealed class RedisClient(
             var (_, replies, _) = await Query(cancel, commands);
             if (replies is [.., RespReply.Items { Values: [RespReply.Text info, ..] } all])
             {
-                if (histories.Of(info.Value) is var timeline and > 0)
+                if (histories.TimelineOf(info.Value) is var timeline and > 0)
                 {
                     var highest = all.Values.OfType<RespReply.Number>().Select((length, index) =>
                         new KeyValuePair<string, int>(TextOf(index + 1), Math.Max(0, (int)length.Value - 1)));
@@ -101,11 +101,11 @@ internal sealed class RedisClient(
 
         if (waited is RespReply.Number { Value: > 0 })
         {
-            return (AttemptOutcome.Acknowledged, histories.Of(info.Value), made.Value > 0, "");
+            return (AttemptOutcome.Acknowledged, histories.TimelineOf(info.Value), made.Value > 0, "");
         }
 
         CloseSession();
-        return (AttemptOutcome.Unknown, 0, false, waited is RespReply.Error told ? told.Reason : "no replica had it in time");
+        return (AttemptOutcome.Unknown, 0, false, waited is RespReply.Error waitError ? waitError.Reason : "no replica had it in time");
     }
 
     private async Task<(bool IsSent, RespReply[] Replies, string Error)> Query(

@@ -24,7 +24,7 @@ internal sealed class RedisTimelines
     }
 
     /// <summary>Returns the timeline number for a server's INFO output, or 0 if the server is not a primary.</summary>
-    public int Of(string info)
+    public int TimelineOf(string info)
     {
         var lines = info.Split('\n', StringSplitOptions.TrimEntries);
         const string name = "master_replid:";

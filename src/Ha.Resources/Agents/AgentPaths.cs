@@ -14,11 +14,11 @@ internal static partial class AgentPaths
     private const UnixFileMode OthersMayWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 
     /// <summary>Returns the agent's path, or an error message and an OCF exit code.</summary>
-    /// <param name="folder">The directory that holds the agents of this class.</param>
+    /// <param name="directory">The directory that holds the agents of this class.</param>
     /// <param name="names">The provider and the type, or only the type.</param>
-    public static (string Path, string Error, int ExitCode) Find(string folder, params ReadOnlySpan<string> names)
+    public static (string Path, string Error, int ExitCode) Find(string directory, params ReadOnlySpan<string> names)
     {
-        var path = folder;
+        var path = directory;
         foreach (var name in names)
         {
             if (!SafeName().IsMatch(name))

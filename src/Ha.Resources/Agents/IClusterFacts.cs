@@ -17,7 +17,7 @@ public interface IClusterFacts
 
     /// <summary>True if a node's host is still up, even if its daemon is not responding. Its resources then keep
     /// running.</summary>
-    bool HasHost(string node);
+    bool IsHostUp(string node);
 
     /// <summary>True if a node is known to run nothing, because it was fenced or shut down cleanly.</summary>
     bool IsOff(string node);

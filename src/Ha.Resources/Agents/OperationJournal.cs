@@ -10,9 +10,9 @@ namespace Ha.Resources.Agents;
 /// <remarks>Agents keep running when the daemon is killed. The restarted daemon finds them here, and runs no operation
 /// on their resource until they have exited or have been killed at their timeout. Otherwise its first probe could miss
 /// a start that is still in progress.</remarks>
-/// <param name="folder">The journal directory, which is created on first use.</param>
+/// <param name="directory">The journal directory, which is created on first use.</param>
 /// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
-public sealed class OperationJournal(string folder, ResourceCgroups? groups = null)
+public sealed class OperationJournal(string directory, ResourceCgroups? groups = null)
 {
     private const int PollSliceMs = 500;
 
@@ -28,12 +28,12 @@ public sealed class OperationJournal(string folder, ResourceCgroups? groups = nu
         try
         {
             _ = Leftovers();
-            var path = Path.Combine(folder, $"{pid}");
+            var path = Path.Combine(directory, $"{pid}");
             var text = string.Create(
                 CultureInfo.InvariantCulture, $"{StartOf(pid)} {Now + (long)timeout.TotalMilliseconds} {resource}");
             if (!KernelFile.TryCreate(path, text))
             {
-                Directory.CreateDirectory(folder);
+                Directory.CreateDirectory(directory);
                 _ = KernelFile.TryCreate(path, text);
             }
         }
@@ -48,7 +48,7 @@ public sealed class OperationJournal(string folder, ResourceCgroups? groups = nu
     {
         try
         {
-            File.Delete(Path.Combine(folder, $"{pid}"));
+            File.Delete(Path.Combine(directory, $"{pid}"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -95,7 +95,7 @@ public sealed class OperationJournal(string folder, ResourceCgroups? groups = nu
             }
 
             _leftovers = new Dictionary<string, List<Leftover>>(StringComparer.Ordinal);
-            foreach (var path in Directory.Exists(folder) ? Directory.GetFiles(folder) : [])
+            foreach (var path in Directory.Exists(directory) ? Directory.GetFiles(directory) : [])
             {
                 if (Read(path) is { } leftover && StartOf(leftover.Pid) == leftover.Start)
                 {

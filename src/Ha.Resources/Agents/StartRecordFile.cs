@@ -34,15 +34,15 @@ public sealed class StartRecordFile : StartRecord
     /// <remarks>If there is no record for this boot, nothing counts as started. The exception is a replicated log that
     /// was written during this boot: a daemon then ran without keeping a record, so any resource may be
     /// running.</remarks>
-    /// <param name="folder">The directory of the replicated log.</param>
+    /// <param name="directory">The directory of the replicated log.</param>
     /// <param name="now">The current wall-clock time.</param>
-    public static StartRecordFile Open(string folder, DateTimeOffset now)
+    public static StartRecordFile Open(string directory, DateTimeOffset now)
     {
         var boot = HostBoot.Read(now);
-        var path = Path.Combine(folder, FileName);
+        var path = Path.Combine(directory, FileName);
         return Read(path) is [var of, AllButKeyword or OnlyKeyword, ..] lines && of == boot.Name && boot.Name.Length > 0
             ? new StartRecordFile(path, boot.Name, lines[1] == AllButKeyword, lines[2..].Select(Uri.UnescapeDataString))
-            : new StartRecordFile(path, boot.Name, boot.Name.Length == 0 || IsWrittenSince(folder, boot.At), []);
+            : new StartRecordFile(path, boot.Name, boot.Name.Length == 0 || IsWrittenSince(directory, boot.At), []);
     }
 
     /// <inheritdoc/>
@@ -103,8 +103,8 @@ public sealed class StartRecordFile : StartRecord
         }
     }
 
-    private static bool IsWrittenSince(string folder, DateTimeOffset boot) => Directory.Exists(folder)
-        && Directory.EnumerateFiles(folder, "log.db*").Any(file => File.GetLastWriteTimeUtc(file) >= boot.UtcDateTime);
+    private static bool IsWrittenSince(string directory, DateTimeOffset boot) => Directory.Exists(directory)
+        && Directory.EnumerateFiles(directory, "log.db*").Any(file => File.GetLastWriteTimeUtc(file) >= boot.UtcDateTime);
 
     /// <summary>One boot of the host, or one start of the container that acts as the host. No process survives from an
     /// earlier boot.</summary>

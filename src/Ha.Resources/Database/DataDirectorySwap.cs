@@ -11,19 +11,19 @@ internal static class DataDirectorySwap
     /// <summary>Replaces a directory's contents with those of one of its subdirectories. It deletes the old entries,
     /// renames the subdirectory, and then moves the new entries up. The current step can be inferred from what exists,
     /// so an interrupted call can be repeated.</summary>
-    /// <param name="folder">The directory whose contents are replaced.</param>
+    /// <param name="directory">The directory whose contents are replaced.</param>
     /// <param name="newName">The name of the subdirectory with the new contents.</param>
     /// <param name="isOld">Selects the entries to delete.</param>
     /// <param name="last">The entry that marks the data as valid, which is moved last.</param>
-    public static void ReplaceContents(string folder, string newName, Func<string, bool> isOld, string last)
+    public static void ReplaceContents(string directory, string newName, Func<string, bool> isOld, string last)
     {
-        var (fresh, moving) = (Path.Combine(folder, newName), Path.Combine(folder, MovingName));
+        var (fresh, moving) = (Path.Combine(directory, newName), Path.Combine(directory, MovingName));
         if (Directory.Exists(fresh))
         {
             Delete(moving);
-            foreach (var name in Entries(folder).Where(name => name != newName && isOld(name)))
+            foreach (var name in Entries(directory).Where(name => name != newName && isOld(name)))
             {
-                Delete(Path.Combine(folder, name));
+                Delete(Path.Combine(directory, name));
             }
 
             Directory.Move(fresh, moving);
@@ -33,7 +33,7 @@ internal static class DataDirectorySwap
         {
             foreach (var name in Entries(moving).OrderBy(name => name == last))
             {
-                Directory.Move(Path.Combine(moving, name), Path.Combine(folder, name));
+                Directory.Move(Path.Combine(moving, name), Path.Combine(directory, name));
             }
 
             Delete(moving);
@@ -41,7 +41,7 @@ internal static class DataDirectorySwap
     }
 
     /// <summary>Returns the names of a directory's entries, except lost+found and dot files.</summary>
-    public static List<string> Entries(string folder) => Directory.GetFileSystemEntries(folder)
+    public static List<string> Entries(string directory) => Directory.GetFileSystemEntries(directory)
         .Select(path => Path.GetFileName(path))
         .Where(name => name != "lost+found" && !name.StartsWith('.'))
         .ToList();

@@ -62,6 +62,6 @@ internal sealed record FileStatus(ulong Device, ulong Inode, uint Owner, int Mod
         return IsRootOnly(at);
     }
 
-    private static bool IsRootOnly(string folder) =>
-        Of(folder, follow: false) is { Owner: 0, Mode: var mode } && (mode & WritableByOthers) == 0;
+    private static bool IsRootOnly(string directory) =>
+        Of(directory, follow: false) is { Owner: 0, Mode: var mode } && (mode & WritableByOthers) == 0;
 }

@@ -132,8 +132,8 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
                 return false;
             }
 
-            var heirs = facts.Members.Count(node => record.Voters.Contains(node) && ScoreOf(node) > 0);
-            return heirs > record.Needed && heirs + record.Needed > record.Voters.Count;
+            var heirs = facts.Members.Count(node => record.SyncStandbys.Contains(node) && ScoreOf(node) > 0);
+            return heirs > record.Needed && heirs + record.Needed > record.SyncStandbys.Count;
         }
     }
 
@@ -167,7 +167,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     private async Task<string> SetIfChanged(string name, string? value, CancellationToken cancel)
     {
         if (facts.Attribute(facts.Self, name) == value
-            && (!_published.TryGetValue(name, out var told) || told == value))
+            && (!_published.TryGetValue(name, out var published) || published == value))
         {
             return "";
         }

@@ -39,11 +39,11 @@ public abstract record PromotionAnswer
     public sealed record Yes(string Reason) : PromotionAnswer;
 
     /// <summary>The node may be promoted once it has caught up with <paramref name="Node"/>.</summary>
-    public sealed record After(string Node, WalPosition Position) : PromotionAnswer;
+    public sealed record AfterCatchUp(string Node, WalPosition Position) : PromotionAnswer;
 
     /// <summary>The node may not be promoted, based on the positions that the other nodes have reported so far.
-    /// <paramref name="Next"/> is advice for the administrator.</summary>
-    public sealed record No(string Reason, string Next) : PromotionAnswer;
+    /// <paramref name="Advice"/> is advice for the administrator.</summary>
+    public sealed record No(string Reason, string Advice) : PromotionAnswer;
 }
 
 /// <summary>Pure logic that decides whether a standby may be promoted without losing acknowledged transactions. Two
@@ -55,7 +55,7 @@ public static class PromotionChecks
     public const string AcceptLossOption = "postgresql-accept-loss";
 
     /// <summary>Decides whether the candidate may be promoted.</summary>
-    public static PromotionAnswer May(PromotionView view)
+    public static PromotionAnswer Decide(PromotionView view)
     {
         if (view.Record is not { } record)
         {
@@ -78,41 +78,41 @@ public static class PromotionChecks
             .Append(view.Own)
             .ToList();
         if (reports.Find(report => report.Node == record.Primary && report.IsAtRest) is { } last
-            && record.Voters.Contains(view.Self)
+            && record.SyncStandbys.Contains(view.Self)
             && (view.Own.Position >= last.Position || record.Needed == 0))
         {
             return view.Own.Position >= last.Position
                 ? new PromotionAnswer.Yes($"it has all that {last.Node} had when it stopped")
-                : new PromotionAnswer.After(last.Node, last.Position);
+                : new PromotionAnswer.AfterCatchUp(last.Node, last.Position);
         }
 
-        if (!record.Voters.Contains(view.Self))
+        if (!record.SyncStandbys.Contains(view.Self))
         {
             return new PromotionAnswer.No(
-                $"it is not among the standbys that have every transaction ({Names(record.Voters)})",
+                $"it is not among the standbys that have every transaction ({Names(record.SyncStandbys)})",
                 $"bring back {record.Primary} or one of them");
         }
 
-        var voters = reports.Where(report => record.Voters.Contains(report.Node)).ToList();
+        var voters = reports.Where(report => record.SyncStandbys.Contains(report.Node)).ToList();
         return record.Needed == 0 ? DecideAsynchronous(view, record, voters) : DecideSynchronous(view, record, voters);
     }
 
     private static PromotionAnswer DecideSynchronous(PromotionView view, SyncRecord record, List<DataReport> voters)
     {
-        var isCertain = voters.Count + record.Needed > record.Voters.Count;
+        var isCertain = voters.Count + record.Needed > record.SyncStandbys.Count;
         if (!isCertain && view.AcceptedSerial != record.Serial)
         {
             return new PromotionAnswer.No(
                 $"a transaction may be acknowledged that only {record.Primary} and one of "
-                + $"{Names(record.Voters.Except(voters.Select(report => report.Node), StringComparer.Ordinal))} has",
+                + $"{Names(record.SyncStandbys.Except(voters.Select(report => report.Node), StringComparer.Ordinal))} has",
                 $"bring one of them back; or accept that loss: crm_attribute -n {view.AcceptLossOption} -v {record.Serial}");
         }
 
         return Best(voters) is { } best && best.Position > view.Own.Position
-            ? new PromotionAnswer.After(best.Node, best.Position)
+            ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
             : new PromotionAnswer.Yes(!isCertain
                 ? $"a person accepted that transactions may be lost (record {record.Serial})"
-                : $"{record.Needed} of {Names(record.Voters)} has each transaction, and it has the most of the "
+                : $"{record.Needed} of {Names(record.SyncStandbys)} has each transaction, and it has the most of the "
                 + $"{voters.Count} that answered");
     }
 
@@ -120,7 +120,7 @@ public static class PromotionChecks
     {
         if (Best(voters) is { } best && best.Position > view.Own.Position)
         {
-            return new PromotionAnswer.After(best.Node, best.Position);
+            return new PromotionAnswer.AfterCatchUp(best.Node, best.Position);
         }
 
         if (view.MaxLoss is not { } bound)
@@ -168,7 +168,7 @@ public static class PromotionChecks
 
         var best = Best([.. view.Reports.Where(report => report.SystemId != 0), view.Own])!;
         return best.Position > view.Own.Position
-            ? new PromotionAnswer.After(best.Node, best.Position)
+            ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
             : new PromotionAnswer.Yes("nobody was promoted here before, and nobody has more");
     }
 

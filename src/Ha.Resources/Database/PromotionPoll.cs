@@ -33,10 +33,10 @@ internal interface ICandidate
 
     /// <summary>Decides whether the server may be promoted, based on the positions that the other nodes have reported
     /// so far.</summary>
-    PromotionAnswer May(PromotionView view) => PromotionChecks.May(view);
+    PromotionAnswer Decide(PromotionView view) => PromotionChecks.Decide(view);
 
     /// <summary>Catches up with a more advanced node. Returns an error message, or empty on success.</summary>
-    Task<string> Fetch(PromotionAnswer.After after, CancellationToken cancel);
+    Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel);
 }
 
 /// <summary>Runs the promotion poll: asks all nodes to detach from the old primary and report their replication
@@ -52,7 +52,7 @@ internal sealed class PromotionPoll(ICandidate server)
 
     // The maximum age at which a poll that Prepare started ahead of the promote action is still used. It must be far
     // below StandbyPromise.Length, after which the other nodes may reconnect to the old primary.
-    private static readonly TimeSpan s_preparedFor = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_maxEarlyPollAge = TimeSpan.FromSeconds(10);
 
     private long _pollCount;
     private (string Question, long At)? _prepared;
@@ -71,9 +71,9 @@ internal sealed class PromotionPoll(ICandidate server)
     {
         var (facts, cluster) = (server.Facts, server.Facts.Cluster);
         var isLost = facts.Record is { } record && !cluster.Members.IsEmpty
-            && ((!cluster.Members.Contains(record.Primary) && !cluster.HasHost(record.Primary))
+            && ((!cluster.Members.Contains(record.Primary) && !cluster.IsHostUp(record.Primary))
                 || HasEnded(record.Primary))
-            && record.Primary != cluster.Self && record.Voters.Contains(cluster.Self)
+            && record.Primary != cluster.Self && record.SyncStandbys.Contains(cluster.Self)
             && PromotionScoreRules.IsNext(cluster.Self, cluster.Members, facts.ScoreOf);
         if (!isLost)
         {
@@ -130,7 +130,7 @@ internal sealed class PromotionPoll(ICandidate server)
         var (facts, cluster) = (server.Facts, server.Facts.Cluster);
         var began = server.Time.GetTimestamp();
         var isAsked = _prepared is { } early && server.MustStayDetached
-            && server.Time.GetElapsedTime(early.At) < s_preparedFor;
+            && server.Time.GetElapsedTime(early.At) < s_maxEarlyPollAge;
         var pollId = isAsked ? _prepared!.Value.Question : NewPollId();
         var last = "";
         while (server.Time.GetElapsedTime(began) < s_timeout)
@@ -148,7 +148,7 @@ internal sealed class PromotionPoll(ICandidate server)
                 continue;
             }
 
-            var answer = server.May(new PromotionView(
+            var answer = server.Decide(new PromotionView(
                 cluster.Self, facts.Record, own, facts.Answers(pollId), cluster.Members, server.MaxLoss,
                 facts.AcceptedLoss) { AcceptLossOption = facts.AcceptLossOption });
             switch (answer)
@@ -156,7 +156,7 @@ internal sealed class PromotionPoll(ICandidate server)
                 case PromotionAnswer.Yes yes:
                     server.Log($"may be promoted: {yes.Reason}");
                     return (own, "");
-                case PromotionAnswer.After after:
+                case PromotionAnswer.AfterCatchUp after:
                     server.Log($"fetches what {after.Node} has more, up to {after.Position}");
                     if (await server.Fetch(after, cancel) is { Length: > 0 } error)
                     {
@@ -165,7 +165,7 @@ internal sealed class PromotionPoll(ICandidate server)
 
                     continue;
                 case PromotionAnswer.No no:
-                    last = $"{no.Reason}; {no.Next}";
+                    last = $"{no.Reason}; {no.Advice}";
                     break;
             }
 

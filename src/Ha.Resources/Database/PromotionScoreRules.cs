@@ -48,15 +48,15 @@ public static class PromotionScoreRules
 
     /// <summary>The score of the most advanced synchronous standby. The others get one point less for each standby
     /// ahead of them.</summary>
-    public const int Voter = 500;
+    public const int SyncStandby = 500;
 
     /// <summary>Returns a node's promotion score, or null if it must not be promoted.</summary>
-    public static int? Of(ScoreView view) => view.State switch
+    public static int? Compute(ScoreView view) => view.State switch
     {
         ServerState.Primary => Primary,
         ServerState.Standby when view.Record is null => 100 - Ahead(view),
         ServerState.Standby when view.Record.Primary == view.Self => LastPrimary,
-        ServerState.Standby when view.Record.Voters.Contains(view.Self) => Voter - Ahead(view),
+        ServerState.Standby when view.Record.SyncStandbys.Contains(view.Self) => SyncStandby - Ahead(view),
         _ => null,
     };
 
@@ -74,5 +74,5 @@ public static class PromotionScoreRules
     private static int Ahead(ScoreView view) => view.Known.Count(other =>
         WalPosition.TryParse(other.Value, out var position)
         && (position > view.Own || (position == view.Own && string.CompareOrdinal(other.Key, view.Self) < 0))
-        && (view.Record is null || view.Record.Voters.Contains(other.Key)));
+        && (view.Record is null || view.Record.SyncStandbys.Contains(other.Key)));
 }

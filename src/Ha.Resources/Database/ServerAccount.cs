@@ -97,12 +97,12 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
             lines.Append(name).Append('=').Append(value).Append('\n');
         }
 
-        string[] words = ["/bin/sh", "-c", Script, "sh", path, .. arguments];
+        string[] command = ["/bin/sh", "-c", Script, "sh", path, .. arguments];
         return Libc.geteuid() == UserId
-            ? ChildProcess.Run(words[0], words, own, lines.ToString(), timeout, cancel)
+            ? ChildProcess.Run(command[0], command, own, lines.ToString(), timeout, cancel)
             : ChildProcess.Run(
                 "/usr/bin/setpriv",
-                ["/usr/bin/setpriv", $"--reuid={Name}", $"--regid={GroupId}", "--init-groups", "--", .. words],
+                ["/usr/bin/setpriv", $"--reuid={Name}", $"--regid={GroupId}", "--init-groups", "--", .. command],
                 own, lines.ToString(), timeout, cancel);
     }
 

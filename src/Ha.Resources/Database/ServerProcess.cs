@@ -111,7 +111,8 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     }
 
     /// <summary>Returns the PIDs of all running processes of this server.</summary>
-    public List<int> All() => FileStatus.Of(data) is { } folder ? AllPids().Where(id => IsIn(id, folder)).ToList() : [];
+    public List<int> All() =>
+        FileStatus.Of(data) is { } directory ? AllPids().Where(id => IsIn(id, directory)).ToList() : [];
 
     /// <summary>True if a server is being launched but has not changed into its data directory yet. At that stage it
     /// may still be pg_ctl, or the shell that pg_ctl starts.</summary>
@@ -256,14 +257,14 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
 
     /// <summary>Removes PostgreSQL lock files that no running server holds. After a crash they can block the next
     /// start, because their PID may have been reused by another process.</summary>
-    public void RemoveStaleLocks(string socketFolder, int port)
+    public void RemoveStaleLocks(string socketDirectory, int port)
     {
         if (All().Count > 0)
         {
             return;
         }
 
-        var socket = Path.Combine(socketFolder, string.Create(CultureInfo.InvariantCulture, $".s.PGSQL.{port}"));
+        var socket = Path.Combine(socketDirectory, string.Create(CultureInfo.InvariantCulture, $".s.PGSQL.{port}"));
         var isStale = Holder(socket + ".lock") is { } holder && !IsServer(holder);
         account.Impersonate(() =>
         {
@@ -340,10 +341,10 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
-    private bool IsOurs(int id) => FileStatus.Of(data) is { } folder && IsIn(id, folder);
+    private bool IsOurs(int id) => FileStatus.Of(data) is { } directory && IsIn(id, directory);
 
-    private bool IsIn(int id, FileStatus folder) =>
-        FileStatus.Of(string.Create(CultureInfo.InvariantCulture, $"/proc/{id}/cwd")) is { } work && work.IsSameAs(folder)
+    private bool IsIn(int id, FileStatus directory) =>
+        FileStatus.Of(string.Create(CultureInfo.InvariantCulture, $"/proc/{id}/cwd")) is { } work && work.IsSameAs(directory)
         && _programs.Contains(ProgramOf(id));
 
     /// <summary>True if the process is alive and belongs to any PostgreSQL server.</summary>

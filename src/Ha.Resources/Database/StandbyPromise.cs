@@ -28,7 +28,7 @@ internal sealed class StandbyPromise(TimeProvider time)
     /// <summary>True if the standby must still stay disconnected from the old primary. Call this whenever the primary
     /// may have changed, because a change is detected only here.</summary>
     /// <param name="primary">The current primary.</param>
-    public bool Holds(string? primary)
+    public bool IsInEffect(string? primary)
     {
         lock (_gate)
         {

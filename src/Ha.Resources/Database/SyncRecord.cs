@@ -11,19 +11,19 @@ namespace Ha.Resources.Database;
 /// <param name="SystemId">The database's identifier; for PostgreSQL, the system identifier from initdb.</param>
 /// <param name="Primary">The node that was most recently promoted or is about to be. It has every acknowledged
 /// transaction.</param>
-/// <param name="Voters">The sorted names of the synchronous standbys, whose acknowledgments count. The primary may be
-/// listed for a while after its promotion.</param>
+/// <param name="SyncStandbys">The sorted names of the synchronous standbys, whose acknowledgments count. The primary
+/// may be listed for a while after its promotion.</param>
 /// <param name="Needed">How many of those standbys have a transaction before it is acknowledged; 0 for asynchronous
 /// replication.</param>
 /// <param name="Reached">A position that the primary's log is known to have reached. PostgreSQL uses it to limit the
 /// loss under asynchronous replication. For MariaDB and Redis it is the position at the promotion.</param>
 public sealed record SyncRecord(
-    long Serial, ulong SystemId, string Primary, ValueList<string> Voters, int Needed, WalPosition Reached)
+    long Serial, ulong SystemId, string Primary, ValueList<string> SyncStandbys, int Needed, WalPosition Reached)
 {
     /// <summary>The record as one line, such as "7 7301234567890 n1 1 3:0/5000148 n2,n3".</summary>
     public string Text => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Serial} {SystemId} {Primary} {Needed} {Reached} {(Voters.IsEmpty ? "-" : string.Join(',', Voters))}");
+        $"{Serial} {SystemId} {Primary} {Needed} {Reached} {(SyncStandbys.IsEmpty ? "-" : string.Join(',', SyncStandbys))}");
 
     /// <summary>Parses the format of <see cref="Text"/>. Returns false if the text is invalid.</summary>
     public static bool TryParse(string? text, out SyncRecord? record)

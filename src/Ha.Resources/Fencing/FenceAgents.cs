@@ -10,9 +10,9 @@ namespace Ha.Resources.Fencing;
 /// <summary>Runs standard fence agents. Parameters are passed on standard input so that passwords do not appear in the
 /// process list. Source: the fence agent API (exit code 0: done and verified; 1: failed or unverified; 2: powered
 /// off).</summary>
-/// <param name="folder">The directory of the agents, such as /usr/sbin.</param>
+/// <param name="directory">The directory of the agents, such as /usr/sbin.</param>
 /// <param name="secrets">Resolves secret references in parameters.</param>
-public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgents, IResourceAgents
+public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceAgents, IResourceAgents
 {
     /// <summary>The directory of the fence agents on most systems.</summary>
     public const string DefaultDirectory = "/usr/sbin";
@@ -57,7 +57,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
 
     private async Task<FenceResult> Call(FenceRequest request, Capabilities? known, CancellationToken cancel)
     {
-        var (path, error, _) = AgentPaths.Find(folder, request.Agent.Type);
+        var (path, error, _) = AgentPaths.Find(directory, request.Agent.Type);
         if (error.Length > 0)
         {
             return new FenceResult(false, error, "", TimeSpan.Zero);
@@ -78,7 +78,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         var end = await ChildProcess.Run(path, [path], environment, InputOf(request, known), request.Timeout, cancel);
         // On success, prefer standard output, because standard error may contain only warnings from the agent's
         // interpreter.
-        var said = SafeText.Of(
+        var message = SafeText.Of(
             end.ExitCode == 0 && LastLine(end.Output) is { Length: > 0 } done ? done
             : ErrorOf(end.Errors) is { Length: > 0 } line ? line : LastLine(end.Output));
         return end switch
@@ -87,10 +87,10 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
             { TimedOut: true } => new FenceResult(
                 false, $"timed out after {request.Timeout.TotalSeconds:0.###} s", end.Output, end.Took),
             { Signal: not 0 } => new FenceResult(false, $"the agent was ended by signal {end.Signal}", end.Output, end.Took),
-            { ExitCode: 0 } => new FenceResult(true, said, end.Output, end.Took),
+            { ExitCode: 0 } => new FenceResult(true, message, end.Output, end.Took),
             { ExitCode: 2 } when request.Action is "status" or "monitor" => new FenceResult(true, "off", end.Output, end.Took),
             _ => new FenceResult(
-                false, said.Length > 0 ? said : $"the agent ended with exit code {end.ExitCode}", end.Output, end.Took),
+                false, message.Length > 0 ? message : $"the agent ended with exit code {end.ExitCode}", end.Output, end.Took),
         };
     }
 
@@ -156,7 +156,7 @@ public sealed class FenceAgents(string folder, SecretStore secrets) : IFenceAgen
         }
 
         var limit = timeout < AgentDescriptions.DefaultTimeout ? timeout : AgentDescriptions.DefaultTimeout;
-        var description = await new AgentDescriptions("", folder, "", "").Of(agent, limit, cancel);
+        var description = await new AgentDescriptions("", directory, "", "").Describe(agent, limit, cancel);
         if (description is not AgentDescription.Known { Metadata: { Actions.IsEmpty: false } metadata })
         {
             return null;

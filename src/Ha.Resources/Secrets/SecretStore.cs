@@ -9,10 +9,10 @@ namespace Ha.Resources.Secrets;
 
 /// <summary>This node's secrets. The configuration contains only references, which the node that needs a secret
 /// resolves each time it is used. Secret values never appear in the cluster state, logs or reports.</summary>
-/// <param name="folder">The directory for secret://NAME, normally /var/lib/ha/secrets.</param>
-/// <param name="credentialFolder">The directory for cred://NAME, which holds the systemd credentials of the daemon's
+/// <param name="directory">The directory for secret://NAME, normally /var/lib/ha/secrets.</param>
+/// <param name="credentialDirectory">The directory for cred://NAME, which holds the systemd credentials of the daemon's
 /// unit; null if there is none.</param>
-public sealed partial class SecretStore(string folder, string? credentialFolder)
+public sealed partial class SecretStore(string directory, string? credentialDirectory)
 {
     /// <summary>The maximum size of a secret, in bytes.</summary>
     public const int MaxBytes = 64 * 1024;
@@ -118,8 +118,8 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
     }
 
     /// <summary>Returns the names of the secrets stored on this node.</summary>
-    public IReadOnlyList<string> Names() => Directory.Exists(folder)
-        ? [.. Directory.EnumerateFiles(folder).Select(path => Path.GetFileName(path)!).Order(StringComparer.Ordinal)]
+    public IReadOnlyList<string> Names() => Directory.Exists(directory)
+        ? [.. Directory.EnumerateFiles(directory).Select(path => Path.GetFileName(path)!).Order(StringComparer.Ordinal)]
         : [];
 
     /// <summary>Stores a secret, atomically replacing any existing secret of that name.</summary>
@@ -138,9 +138,9 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
 
         try
         {
-            Directory.CreateDirectory(folder, DirectoryMode);
-            var path = Path.Combine(folder, name);
-            var next = Path.Combine(folder, $".{name}.new");
+            Directory.CreateDirectory(directory, DirectoryMode);
+            var path = Path.Combine(directory, name);
+            var next = Path.Combine(directory, $".{name}.new");
             File.Delete(next);
             using (var file = new FileStream(next, new FileStreamOptions
             {
@@ -166,7 +166,7 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
     /// <returns>An error message if it does not exist or cannot be deleted, otherwise empty.</returns>
     public string Delete(string name)
     {
-        var path = Path.Combine(folder, name);
+        var path = Path.Combine(directory, name);
         if (!SafeName().IsMatch(name) || !File.Exists(path))
         {
             return $"there is no secret {SafeText.Of(name)} on this node";
@@ -199,11 +199,11 @@ public sealed partial class SecretStore(string folder, string? credentialFolder)
             return ("", $"{SafeText.Of(reference)}: this cannot be the name of a secret");
         }
 
-        return (scheme, credentialFolder) switch
+        return (scheme, credentialDirectory) switch
         {
             ("cred", { } credentials) => (Path.Combine(credentials, name), ""),
             ("cred", null) => ("", $"{SafeText.Of(reference)}: systemd gave our unit no credentials (LoadCredential=)"),
-            _ => (Path.Combine(folder, name), ""),
+            _ => (Path.Combine(directory, name), ""),
         };
     }
 

@@ -9,13 +9,13 @@ public interface IWatchdogRecord
     SavedWatchdogState? Read();
 
     /// <summary>Saves the state.</summary>
-    /// <param name="legacy">The state, or null if other nodes no longer rely on this node's watchdog.</param>
+    /// <param name="state">The state, or null if other nodes no longer rely on this node's watchdog.</param>
     /// <returns>False if it could not be saved. The node must then not offer watchdog fencing.</returns>
-    bool Write(SavedWatchdogState? legacy);
+    bool Write(SavedWatchdogState? state);
 }
 
 /// <summary>The watchdog fencing state that is saved for the next daemon process.</summary>
 /// <param name="Promise">The reset deadline, measured from the last confirmed contact. After it, other nodes may assume
 /// that this node has reset itself.</param>
-/// <param name="SinceHeard">The time since a majority last confirmed contact with this node.</param>
-public sealed record SavedWatchdogState(TimeSpan Promise, TimeSpan SinceHeard);
+/// <param name="SinceContact">The time since a majority last confirmed contact with this node.</param>
+public sealed record SavedWatchdogState(TimeSpan Promise, TimeSpan SinceContact);

@@ -4,10 +4,11 @@ namespace Ha.Resources.Watchdog;
 
 /// <summary>The node state that determines whether the watchdog is fed.</summary>
 /// <param name="IsActive">True if the node is in an active epoch.</param>
-/// <param name="RunsSomething">True if cluster resources may be running on the node.</param>
+/// <param name="ResourcesMayBeRunning">True if cluster resources may be running on the node.</param>
 /// <param name="NoQuorumPolicy">The cluster's <c>no-quorum-policy</c>; null if it is not set.</param>
 /// <param name="SinceActive">The time since the node was last in an active epoch; zero while it is in one.</param>
-public sealed record WatchdogView(bool IsActive, bool RunsSomething, string? NoQuorumPolicy, TimeSpan SinceActive)
+public sealed record WatchdogView(
+    bool IsActive, bool ResourcesMayBeRunning, string? NoQuorumPolicy, TimeSpan SinceActive)
 {
     /// <summary>The reset deadline under watchdog fencing, measured from the last confirmed contact with a majority.
     /// After it, other nodes may assume that this node has reset itself. Null if watchdog fencing is not in
@@ -15,7 +16,7 @@ public sealed record WatchdogView(bool IsActive, bool RunsSomething, string? NoQ
     public TimeSpan? Promise { get; init; }
 
     /// <summary>The time since a majority last confirmed contact with this node.</summary>
-    public TimeSpan SinceHeard { get; init; }
+    public TimeSpan SinceContact { get; init; }
 
     /// <summary>True if the other nodes are fencing this node.</summary>
     public bool IsBeingFenced { get; init; }
@@ -33,8 +34,8 @@ public static class WatchdogChecks
     /// <param name="timeout">The watchdog timeout. Without watchdog fencing, a node has this long to stop its
     /// resources, and is reset after the same time again.</param>
     public static bool ShouldFeed(WatchdogView view, TimeSpan timeout) => view.Promise is { } promise
-        ? !view.IsBeingFenced && (!view.RunsSomething || IsInTime(promise, view.SinceHeard, timeout))
-        : view.IsActive || !view.RunsSomething || view.NoQuorumPolicy switch
+        ? !view.IsBeingFenced && (!view.ResourcesMayBeRunning || IsInTime(promise, view.SinceContact, timeout))
+        : view.IsActive || !view.ResourcesMayBeRunning || view.NoQuorumPolicy switch
         {
             "freeze" or "ignore" or "demote" => true,
             "suicide" or "fence" => false,
@@ -44,8 +45,8 @@ public static class WatchdogChecks
     /// <summary>True if a watchdog that is fed now would still reset the host, with a safety margin, before other nodes
     /// assume that it has.</summary>
     /// <param name="promise">The time after the last confirmed contact at which other nodes assume the reset.</param>
-    /// <param name="sinceHeard">The time since a majority last confirmed contact with this node.</param>
+    /// <param name="sinceContact">The time since a majority last confirmed contact with this node.</param>
     /// <param name="timeout">The watchdog timeout.</param>
-    public static bool IsInTime(TimeSpan promise, TimeSpan sinceHeard, TimeSpan timeout) =>
-        sinceHeard + timeout + WatchdogPromise.Margin <= promise;
+    public static bool IsInTime(TimeSpan promise, TimeSpan sinceContact, TimeSpan timeout) =>
+        sinceContact + timeout + WatchdogPromise.Margin <= promise;
 }

@@ -14,9 +14,9 @@ public sealed class WatchdogRecordFile(string path, string boot) : IWatchdogReco
     {
         try
         {
-            return File.ReadAllLines(path) is [var of, var promise, var heard] && of == boot
+            return File.ReadAllLines(path) is [var of, var promise, var contactText] && of == boot
                 && long.TryParse(promise, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
-                && long.TryParse(heard, NumberStyles.None, CultureInfo.InvariantCulture, out var stamp)
+                && long.TryParse(contactText, NumberStyles.None, CultureInfo.InvariantCulture, out var stamp)
                     ? new SavedWatchdogState(
                         TimeSpan.FromMilliseconds(milliseconds), TimeProvider.System.GetElapsedTime(stamp))
                     : null;
@@ -28,20 +28,20 @@ public sealed class WatchdogRecordFile(string path, string boot) : IWatchdogReco
     }
 
     /// <inheritdoc/>
-    public bool Write(SavedWatchdogState? legacy)
+    public bool Write(SavedWatchdogState? state)
     {
         try
         {
-            if (legacy is null)
+            if (state is null)
             {
                 File.Delete(path);
                 return true;
             }
 
-            var heard = TimeProvider.System.GetTimestamp()
-                - (long)(legacy.SinceHeard.TotalSeconds * TimeProvider.System.TimestampFrequency);
+            var contactAt = TimeProvider.System.GetTimestamp()
+                - (long)(state.SinceContact.TotalSeconds * TimeProvider.System.TimestampFrequency);
             File.WriteAllText($"{path}.new", string.Create(
-                CultureInfo.InvariantCulture, $"{boot}\n{(long)legacy.Promise.TotalMilliseconds}\n{Math.Max(0, heard)}\n"));
+                CultureInfo.InvariantCulture, $"{boot}\n{(long)state.Promise.TotalMilliseconds}\n{Math.Max(0, contactAt)}\n"));
             File.Move($"{path}.new", path, overwrite: true);
             return true;
         }

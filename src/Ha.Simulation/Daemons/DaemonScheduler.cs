@@ -9,19 +9,19 @@ namespace Ha.Simulation.Daemons;
 /// time. Akka loads this class by name from the configuration.</summary>
 internal sealed class DaemonScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log)
 {
-    public SimulatedActorSystem Seat { get; set; } = null!;
+    public SimulatedActorSystem Owner { get; set; } = null!;
 
-    public override TimeSpan MonotonicClock => Program.Now;
+    public override TimeSpan MonotonicClock => Daemon.Now;
 
-    public override TimeSpan HighResMonotonicClock => Program.Now;
+    public override TimeSpan HighResMonotonicClock => Daemon.Now;
 
-    protected override DateTimeOffset TimeNow => Program.WallClock;
+    protected override DateTimeOffset TimeNow => Daemon.WallClock;
 
-    private SimulatedDaemon Program => Seat.Program;
+    private SimulatedDaemon Daemon => Owner.Daemon;
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Program.After(delay, cancelable, () => receiver.Tell(message, sender));
+        Daemon.After(delay, cancelable, () => receiver.Tell(message, sender));
 
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender,
@@ -29,10 +29,10 @@ internal sealed class DaemonScheduler(Config config, ILoggingAdapter log) : Sche
         Repeat(initialDelay, interval, cancelable, () => receiver.Tell(message, sender));
 
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
-        Program.After(delay, cancelable, action);
+        Daemon.After(delay, cancelable, action);
 
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
-        Program.After(delay, cancelable, action.Run);
+        Daemon.After(delay, cancelable, action.Run);
 
     protected override void InternalScheduleRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
@@ -43,7 +43,7 @@ internal sealed class DaemonScheduler(Config config, ILoggingAdapter log) : Sche
         Repeat(initialDelay, interval, cancelable, action.Run);
 
     private void Repeat(TimeSpan delay, TimeSpan interval, ICancelable? cancelable, Action action) =>
-        Program.After(delay, cancelable, () =>
+        Daemon.After(delay, cancelable, () =>
         {
             action();
             if (cancelable is not { IsCancellationRequested: true })

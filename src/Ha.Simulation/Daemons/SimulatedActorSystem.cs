@@ -40,8 +40,8 @@ internal sealed class SimulatedActorSystem : Setup
     [ThreadStatic]
     private static Stack<SimulatedActorSystem>? t_free;
 
-    private readonly Queue<Mailbox> _left = new();
-    private SimulatedDaemon? _program;
+    private readonly Queue<Mailbox> _deferred = new();
+    private SimulatedDaemon? _daemon;
 
     private SimulatedActorSystem()
     {
@@ -51,19 +51,19 @@ internal sealed class SimulatedActorSystem : Setup
 
     public ActorSystem System { get; }
 
-    public SimulatedDaemon Program => _program ?? throw new InvalidOperationException("nobody sits here");
+    public SimulatedDaemon Daemon => _daemon ?? throw new InvalidOperationException("nobody sits here");
 
     /// <summary>Returns a clean actor system for the daemon, from the pool if possible.</summary>
-    public static SimulatedActorSystem Rent(SimulatedDaemon program)
+    public static SimulatedActorSystem Rent(SimulatedDaemon daemon)
     {
         var seat = t_free?.TryPop(out var free) is true ? free : new SimulatedActorSystem();
-        seat._program = program;
+        seat._daemon = daemon;
         return seat;
     }
 
     public void Post(IRunnable turn)
     {
-        if (_program is { } program)
+        if (_daemon is { } program)
         {
             program.Post(turn);
         }
@@ -79,7 +79,7 @@ internal sealed class SimulatedActorSystem : Setup
     {
         if (turn is Mailbox mailbox)
         {
-            _left.Enqueue(mailbox);
+            _deferred.Enqueue(mailbox);
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class SimulatedActorSystem : Setup
     /// pool.</summary>
     public void Release()
     {
-        _program = null;
+        _daemon = null;
         Stop((ActorRefWithCell)((ExtendedActorSystem)System).Guardian);
         RunDeferred();
         t_free ??= new Stack<SimulatedActorSystem>();
@@ -111,7 +111,7 @@ internal sealed class SimulatedActorSystem : Setup
     // new one.
     private void RunDeferred()
     {
-        while (_left.TryDequeue(out var mailbox))
+        while (_deferred.TryDequeue(out var mailbox))
         {
             mailbox.Run();
         }
@@ -130,7 +130,7 @@ internal sealed class DaemonDispatcherConfigurator : MessageDispatcherConfigurat
         var seat = prerequisites.Settings.Setup.Get<SimulatedActorSystem>().Value;
 
         // Akka does not pass setup objects to schedulers, so connect the scheduler here.
-        ((DaemonScheduler)prerequisites.Scheduler).Seat = seat;
+        ((DaemonScheduler)prerequisites.Scheduler).Owner = seat;
         _dispatcher = new DaemonDispatcher(this, seat) { Throughput = config.GetInt("throughput") };
     }
 

@@ -11,7 +11,7 @@ public sealed class SimulatedDaemon : IDisposable
 {
     private readonly SimulatedScheduler _world;
     private readonly TimeSpan _startedAt;
-    private readonly SimulatedActorSystem _seat;
+    private readonly SimulatedActorSystem _actorSystem;
     private readonly CancellationTokenSource _end = new();
     private readonly List<Action> _held = [];
     private readonly List<CallbackRef> _subscribers = [];
@@ -21,11 +21,11 @@ public sealed class SimulatedDaemon : IDisposable
     {
         _world = world;
         _startedAt = world.Now;
-        _seat = SimulatedActorSystem.Rent(this);
+        _actorSystem = SimulatedActorSystem.Rent(this);
     }
 
     /// <summary>The daemon's actor system.</summary>
-    public ActorSystem System => _seat.System;
+    public ActorSystem System => _actorSystem.System;
 
     /// <summary>A token that is canceled when the daemon is killed.</summary>
     public CancellationToken End => _end.Token;
@@ -85,7 +85,7 @@ public sealed class SimulatedDaemon : IDisposable
     {
         Kill();
         _subscribers.ForEach(listener => System.EventStream.Unsubscribe(listener));
-        _seat.Release();
+        _actorSystem.Release();
         _end.Dispose();
     }
 
@@ -93,7 +93,7 @@ public sealed class SimulatedDaemon : IDisposable
     {
         if (_end.IsCancellationRequested)
         {
-            _seat.Defer(turn);
+            _actorSystem.Defer(turn);
         }
         else if (IsPaused)
         {

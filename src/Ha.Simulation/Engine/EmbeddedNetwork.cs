@@ -49,7 +49,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         _hosts = [.. _nodes.Select(node => new EmbeddedHost(node.NodeId))];
         _membership = new SimulatedMembership(
             random, after, (one, other) => CanReceive(one.NodeId, other.NodeId),
-            (program, input) => StepAs(Of(program.NodeId), program, input))
+            (program, input) => StepAs(HostOf(program.NodeId), program, input))
         {
             IsFaulty = () => Faults.UnknownDropPercent > 0,
         };
@@ -63,7 +63,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void StartEngine(uint node)
     {
-        if (Of(node) is { State: null, Link: { IsOpen: true } link } host)
+        if (HostOf(node) is { State: null, Link: { IsOpen: true } link } host)
         {
             var self = new LinkMember(node, ++_process);
             host.State = ViewMachine.Start(self, _nodes, _now());
@@ -76,7 +76,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void EndEngine(uint node, string reason)
     {
-        if (Of(node) is { State: not null } host)
+        if (HostOf(node) is { State: not null } host)
         {
             End(host);
             host.Link?.Deliver(new LinkEvent.Lost(reason));
@@ -84,35 +84,35 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     }
 
     /// <inheritdoc/>
-    public void Freeze(uint node) => Of(node).IsFrozen = true;
+    public void Freeze(uint node) => HostOf(node).IsFrozen = true;
 
     /// <inheritdoc/>
     public void Thaw(uint node)
     {
-        Of(node).IsFrozen = false;
-        Resume(Of(node));
+        HostOf(node).IsFrozen = false;
+        Resume(HostOf(node));
     }
 
     /// <inheritdoc/>
     public void PauseDaemon(uint node, bool isPaused)
     {
-        Of(node).IsPaused = isPaused;
-        Resume(Of(node));
+        HostOf(node).IsPaused = isPaused;
+        Resume(HostOf(node));
     }
 
     /// <inheritdoc/>
-    public void DropMessages(uint node, uint sender, int count) => Of(node).Skipped[sender] = count;
+    public void DropMessages(uint node, uint sender, int count) => HostOf(node).Skipped[sender] = count;
 
     /// <inheritdoc/>
-    public void Congest(uint node, TimeSpan length) => Of(node).BusyUntil = _now() + length;
+    public void Congest(uint node, TimeSpan length) => HostOf(node).BusyUntil = _now() + length;
 
     /// <inheritdoc/>
     public bool CanReceive(uint listener, uint sender) =>
-        Of(listener).Side == Of(sender).Side && !Of(sender).IsMute && !_broken.Contains((listener, sender))
+        HostOf(listener).Side == HostOf(sender).Side && !HostOf(sender).IsMute && !_broken.Contains((listener, sender))
         && !_broken.Contains((sender, listener));
 
     /// <inheritdoc/>
-    public bool IsFrozen(uint node) => Of(node).IsFrozen;
+    public bool IsFrozen(uint node) => HostOf(node).IsFrozen;
 
     /// <inheritdoc/>
     public void Split(IReadOnlyList<int> sides)
@@ -134,12 +134,12 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
             return;
         }
 
-        Of(node).IsMute = isMute;
+        HostOf(node).IsMute = isMute;
         _broken.RemoveWhere(cable => !isMute && cable.Item1 == node);
     }
 
     /// <inheritdoc/>
-    public void CorruptNextEntry(uint node) => Of(node).AltersNext = true;
+    public void CorruptNextEntry(uint node) => HostOf(node).CorruptsNextEntry = true;
 
     /// <inheritdoc/>
     public void Heal()
@@ -152,7 +152,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
             host.IsMute = false;
             host.IsFrozen = false;
             host.BusyUntil = TimeSpan.Zero;
-            host.AltersNext = false;
+            host.CorruptsNextEntry = false;
             host.Skipped.Clear();
             Resume(host);
         }
@@ -165,7 +165,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void Opened(SimulatedLink link)
     {
-        var host = Of(link.Self.NodeId);
+        var host = HostOf(link.Self.NodeId);
         End(host);
         host.Link = link;
         host.IsPaused = false;
@@ -175,7 +175,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void Closed(SimulatedLink link)
     {
-        var host = Of(link.Self.NodeId);
+        var host = HostOf(link.Self.NodeId);
         if (ReferenceEquals(host.Link, link))
         {
             End(host);
@@ -187,7 +187,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public SendOutcome Send(SimulatedLink link, ReadOnlyMemory<byte> message)
     {
-        var host = Of(link.Self.NodeId);
+        var host = HostOf(link.Self.NodeId);
         if (!ReferenceEquals(host.Link, link) || host.State is null)
         {
             return SendOutcome.Lost;
@@ -202,7 +202,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         return SendOutcome.Sent;
     }
 
-    private EmbeddedHost Of(uint node) => _hosts[(int)node - 1];
+    private EmbeddedHost HostOf(uint node) => _hosts[(int)node - 1];
 
     // If the host still has power, its kernel closes the dead daemon's connections, so the peers notice immediately.
     private void End(EmbeddedHost host)
@@ -286,14 +286,14 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
             switch (effect)
             {
                 case ViewEffect.Send send:
-                    Send(host, Of(send.To), send.Message);
+                    Send(host, HostOf(send.To), send.Message);
                     break;
                 case ViewEffect.ProbeHost ask:
-                    ProbeHost(host, Of(ask.Node));
+                    ProbeHost(host, HostOf(ask.Node));
                     break;
-                case ViewEffect.Publish { Event: LinkEvent.Delivered delivered } when host.AltersNext
+                case ViewEffect.Publish { Event: LinkEvent.Delivered delivered } when host.CorruptsNextEntry
                     && AlteredEntry.Of(delivered.Message) is { } altered:
-                    host.AltersNext = false;
+                    host.CorruptsNextEntry = false;
                     host.Link?.Deliver(delivered with { Message = altered });
                     break;
                 case ViewEffect.Publish tell:
@@ -399,7 +399,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
 
         public bool IsPaused { get; set; }
 
-        public bool AltersNext { get; set; }
+        public bool CorruptsNextEntry { get; set; }
 
         public TimeSpan BusyUntil { get; set; }
 

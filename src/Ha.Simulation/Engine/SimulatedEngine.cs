@@ -40,13 +40,13 @@ internal sealed class SimulatedEngine(SimulatedScheduler scheduler, uint node)
     public bool HasSeenAll { get; set; }
 
     /// <summary>True if the next log entry is to be delivered corrupted.</summary>
-    public bool AltersNext { get; set; }
+    public bool CorruptsNextEntry { get; set; }
 
-    /// <summary>Clears <see cref="AltersNext"/>. Always returns true, so that it can be used inside a
+    /// <summary>Clears <see cref="CorruptsNextEntry"/>. Always returns true, so that it can be used inside a
     /// condition.</summary>
-    public bool TakeAltered()
+    public bool ConsumeCorruption()
     {
-        AltersNext = false;
+        CorruptsNextEntry = false;
         return true;
     }
 

@@ -9,11 +9,11 @@ namespace Ha.Simulation.Engine;
 /// rejoin.</summary>
 /// <param name="random">The source of all random choices.</param>
 /// <param name="after">Schedules a callback after a delay.</param>
-/// <param name="hears">Returns true if the first member receives packets from the second.</param>
-/// <param name="tell">Delivers an input to a member's engine.</param>
+/// <param name="canReceive">Returns true if the first member receives packets from the second.</param>
+/// <param name="deliver">Delivers an input to a member's engine.</param>
 internal sealed class SimulatedMembership(
-    Random random, Action<TimeSpan, Action> after, Func<LinkMember, LinkMember, bool> hears,
-    Action<LinkMember, ViewInput> tell)
+    Random random, Action<TimeSpan, Action> after, Func<LinkMember, LinkMember, bool> canReceive,
+    Action<LinkMember, ViewInput> deliver)
 {
     private const int ForgottenOneIn = 8;
 
@@ -25,18 +25,18 @@ internal sealed class SimulatedMembership(
     /// <summary>Returns true if members should occasionally be dropped.</summary>
     public Func<bool> IsFaulty { get; init; } = static () => false;
 
-    public void Start(LinkMember program)
+    public void Start(LinkMember member)
     {
         foreach (var other in _known.Keys)
         {
-            Join(program, other);
-            Join(other, program);
+            Join(member, other);
+            Join(other, member);
         }
 
-        _known.Add(program, [program]);
+        _known.Add(member, [member]);
     }
 
-    public void End(LinkMember program) => _known.Remove(program);
+    public void End(LinkMember member) => _known.Remove(member);
 
     private void Join(LinkMember knower, LinkMember known) => after(s_longestJoin * random.NextDouble(), () =>
     {
@@ -45,7 +45,7 @@ internal sealed class SimulatedMembership(
             return;
         }
 
-        if (!hears(knower, known) || !hears(known, knower))
+        if (!canReceive(knower, known) || !canReceive(known, knower))
         {
             Join(knower, known);
             return;
@@ -70,5 +70,5 @@ internal sealed class SimulatedMembership(
     }
 
     private void NotifyMembers(LinkMember knower, SortedSet<LinkMember> members) =>
-        tell(knower, new ViewInput.MembersKnown(members.ToValueList()));
+        deliver(knower, new ViewInput.MembersKnown(members.ToValueList()));
 }

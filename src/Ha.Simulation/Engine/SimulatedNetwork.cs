@@ -36,7 +36,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void StartEngine(uint node)
     {
-        var engine = Of(node);
+        var engine = EngineOf(node);
         if (engine.IsUp)
         {
             return;
@@ -57,7 +57,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void EndEngine(uint node, string reason)
     {
-        var engine = Of(node);
+        var engine = EngineOf(node);
         if (!engine.IsUp)
         {
             return;
@@ -77,22 +77,22 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void Freeze(uint node)
     {
-        Of(node).IsFrozen = true;
+        EngineOf(node).IsFrozen = true;
         Reform(_scheduler.Now, Faults.DetectionTime);
     }
 
     /// <inheritdoc/>
     public void Thaw(uint node)
     {
-        if (Of(node).IsFrozen)
+        if (EngineOf(node).IsFrozen)
         {
-            Of(node).Thaw();
+            EngineOf(node).Thaw();
             Reform(_scheduler.Now, TimeSpan.FromMilliseconds(100 + _random.Next(1000)));
         }
     }
 
     /// <inheritdoc/>
-    public void DropMessages(uint node, uint sender, int count) => Of(node).PendingDrops[sender] = count;
+    public void DropMessages(uint node, uint sender, int count) => EngineOf(node).PendingDrops[sender] = count;
 
     /// <inheritdoc/>
     public void PauseDaemon(uint node, bool isPaused)
@@ -101,14 +101,14 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     }
 
     /// <inheritdoc/>
-    public void Congest(uint node, TimeSpan length) => Of(node).BusyUntil = _scheduler.Now + length;
+    public void Congest(uint node, TimeSpan length) => EngineOf(node).BusyUntil = _scheduler.Now + length;
 
     /// <inheritdoc/>
     public bool CanReceive(uint listener, uint sender) =>
-        Of(listener).Side == Of(sender).Side && !Of(sender).IsMute;
+        EngineOf(listener).Side == EngineOf(sender).Side && !EngineOf(sender).IsMute;
 
     /// <inheritdoc/>
-    public bool IsFrozen(uint node) => Of(node).IsFrozen;
+    public bool IsFrozen(uint node) => EngineOf(node).IsFrozen;
 
     /// <inheritdoc/>
     public void Split(IReadOnlyList<int> sides)
@@ -125,9 +125,9 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void Mute(uint node, bool isMute)
     {
-        if (Of(node).IsMute != isMute)
+        if (EngineOf(node).IsMute != isMute)
         {
-            Of(node).IsMute = isMute;
+            EngineOf(node).IsMute = isMute;
             Flap(node);
         }
     }
@@ -146,7 +146,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
             engine.Side = 0;
             engine.IsMute = false;
             engine.BusyUntil = TimeSpan.Zero;
-            engine.AltersNext = false;
+            engine.CorruptsNextEntry = false;
             engine.PendingDrops.Clear();
             engine.Thaw();
         }
@@ -165,7 +165,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void Opened(SimulatedLink link)
     {
-        var engine = Of(link.Self.NodeId);
+        var engine = EngineOf(link.Self.NodeId);
         engine.ClearInbox();
         engine.Link = link;
         if (!engine.IsUp)
@@ -183,7 +183,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public void Closed(SimulatedLink link)
     {
-        var engine = Of(link.Self.NodeId);
+        var engine = EngineOf(link.Self.NodeId);
         if (!ReferenceEquals(engine.Link, link))
         {
             return;
@@ -209,7 +209,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public SendOutcome Send(SimulatedLink link, ReadOnlyMemory<byte> message)
     {
-        var engine = Of(link.Self.NodeId);
+        var engine = EngineOf(link.Self.NodeId);
         if (!ReferenceEquals(engine.Link, link) || !engine.IsUp)
         {
             return SendOutcome.Lost;
@@ -226,7 +226,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         return SendOutcome.Sent;
     }
 
-    private SimulatedEngine Of(uint node) => _engines[(int)node - 1];
+    private SimulatedEngine EngineOf(uint node) => _engines[(int)node - 1];
 
     private LinkEvent.Connected ConnectedOf(SimulatedLink link) => new(link.Self, link.Name, _nodes, _nodes.Count == 2);
 
@@ -245,7 +245,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         {
             ring.Group.Add(link.Self); // May replace a member that had the same process id.
             AnnounceGroup(ring);
-            var engine = Of(link.Self.NodeId);
+            var engine = EngineOf(link.Self.NodeId);
             engine.Deliver(new LinkEvent.RingChanged(ring.Id, ring.Nodes), TimeSpan.Zero);
             engine.Deliver(QuorumOf(engine, ring), TimeSpan.Zero);
         }
@@ -253,7 +253,8 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
 
     private void Leave(SimulatedRing ring, LinkMember member)
     {
-        if (!(Of(member.NodeId).Link is { IsOpen: true } link && link.Self == member) && ring.Group.Remove(member))
+        if (!(EngineOf(member.NodeId).Link is { IsOpen: true } link && link.Self == member) && ring.Group.Remove(
+            member))
         {
             AnnounceGroup(ring);
         }
@@ -264,7 +265,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         var members = ring.Group.ToValueList();
         foreach (var node in ring.Nodes)
         {
-            if (Of(node) is { Link: { } link } engine && ring.Group.Contains(link.Self))
+            if (EngineOf(node) is { Link: { } link } engine && ring.Group.Contains(link.Self))
             {
                 engine.Deliver(new LinkEvent.MembersChanged(members, [], []), Lag());
             }
@@ -308,7 +309,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
         var delivered = new LinkEvent.Delivered(sender, bytes);
         foreach (var node in ring.Nodes)
         {
-            var engine = Of(node);
+            var engine = EngineOf(node);
             if (engine.Link is not { } link || !ring.Group.Contains(link.Self) || !ReferenceEquals(engine.Ring, ring))
             {
                 continue;
@@ -320,13 +321,14 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
                 continue;
             }
 
-            engine.Deliver(engine.AltersNext && AlteredEntry.Of(bytes) is { } altered && engine.TakeAltered()
+            engine.Deliver(
+                engine.CorruptsNextEntry && AlteredEntry.Of(bytes) is { } altered && engine.ConsumeCorruption()
                 ? new LinkEvent.Delivered(sender, altered) : delivered, Lag());
         }
     }
 
     /// <inheritdoc/>
-    public void CorruptNextEntry(uint node) => Of(node).AltersNext = true;
+    public void CorruptNextEntry(uint node) => EngineOf(node).CorruptsNextEntry = true;
 
     private TimeSpan Lag() =>
         Faults.LongestLag == TimeSpan.Zero ? TimeSpan.Zero : Faults.LongestLag * _random.NextDouble();
@@ -348,19 +350,19 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
     // A node that can receive but not send alternately joins the ring and is expelled from it.
     private void Flap(uint node)
     {
-        if (!Of(node).IsMute)
+        if (!EngineOf(node).IsMute)
         {
-            Of(node).Side = 0;
+            EngineOf(node).Side = 0;
             Reform(_scheduler.Now, Faults.DetectionTime);
             return;
         }
 
-        Of(node).Side = Of(node).Side == 0 ? 100 + (int)node : 0;
+        EngineOf(node).Side = EngineOf(node).Side == 0 ? 100 + (int)node : 0;
         Break();
         Reform(_scheduler.Now, TimeSpan.FromMilliseconds(300 + _random.Next(700)));
         _scheduler.After(TimeSpan.FromMilliseconds(800 + _random.Next(2500)), () =>
         {
-            if (Of(node).IsMute)
+            if (EngineOf(node).IsMute)
             {
                 Flap(node);
             }
@@ -379,7 +381,7 @@ public sealed class SimulatedNetwork : ISimulatedNetwork
             }
 
             ring.IsBroken = true;
-            var sides = ring.Nodes.Select(Of).Where(engine => engine.IsUp && ReferenceEquals(engine.Ring, ring))
+            var sides = ring.Nodes.Select(EngineOf).Where(engine => engine.IsUp && ReferenceEquals(engine.Ring, ring))
                 .GroupBy(engine => engine.Side).ToList();
             var left = ring.Queue.Where(item => item.Change is null).ToList();
             ring.Queue.Clear();

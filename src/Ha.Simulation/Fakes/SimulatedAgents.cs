@@ -69,7 +69,7 @@ internal sealed class SimulatedAgents(
 
         await scheduler.Delay(took, CancellationToken.None);
         return End(request, IsAlive(boot, cancel)
-            ? host.Started.AfterOperation(request, Answer(request, now, took), mayHaveRun)
+            ? host.Started.AfterOperation(request, ResultOf(request, now, took), mayHaveRun)
             : Gone(took));
     }
 
@@ -84,7 +84,7 @@ internal sealed class SimulatedAgents(
         return result;
     }
 
-    private AgentResult Answer(AgentRequest request, AgentFaults now, TimeSpan took)
+    private AgentResult ResultOf(AgentRequest request, AgentFaults now, TimeSpan took)
     {
         var runs = host.Running.Contains(request.ResourceId);
         switch (request.Action)

@@ -32,15 +32,15 @@ internal sealed class SimulatedRouter
     private bool _isUnderWay;
     private bool _isReported = true;
     private long _token;
-    private ulong _epoch;
-    private int _program;
+    private ulong _grantNumber;
+    private int _incarnation;
 
     public SimulatedRouter(
         SimulatedRouters all, SimulatedHost host, ClusterRouter router, VirtualRouterSettings settings)
     {
         (_all, Host, _router, _settings) = (all, host, router, settings);
         _boot = host.Truth.Boots;
-        _program = host.Incarnation;
+        _incarnation = host.Incarnation;
         _movedAt = _activeAt = all.Now;
         Step(VirtualRouterEvent.Start(all.AddressOf(host), isLinkUp: true));
         Step(VirtualRouterEvent.Of(VirtualRouterEventKind.BoundChanged));
@@ -75,16 +75,16 @@ internal sealed class SimulatedRouter
 
     /// <summary>Gives a fenced router its grant, the permission to become active. The parameter is the grant's
     /// number.</summary>
-    public void Grant(ulong epoch)
+    public void Grant(ulong grantNumber)
     {
-        (_epoch, _renewedAt, _isReported) = (epoch, _all.Now, true);
-        Step(VirtualRouterEvent.Granted(epoch, Nanoseconds(_all.Now + _router.GrantLength)));
+        (_grantNumber, _renewedAt, _isReported) = (grantNumber, _all.Now, true);
+        Step(VirtualRouterEvent.Granted(grantNumber, Nanoseconds(_all.Now + _router.GrantLength)));
     }
 
     /// <summary>Applies a promote or demote from the scheduler and discards any grant.</summary>
     public void Order(VirtualRouterEventKind kind)
     {
-        _epoch = 0;
+        _grantNumber = 0;
         Step(VirtualRouterEvent.Of(kind));
         _isReported = true;
     }
@@ -209,16 +209,16 @@ internal sealed class SimulatedRouter
 
     private void Reconcile(ReplicaView view)
     {
-        if (_program != Host.Incarnation)
+        if (_incarnation != Host.Incarnation)
         {
             // A restarted daemon adopts the running process, including its grant.
-            (_program, _isUnderWay, _activeAt) = (Host.Incarnation, false, _all.Now);
-            _epoch = IsFenced && IsActive ? _state.Epoch : 0;
+            (_incarnation, _isUnderWay, _activeAt) = (Host.Incarnation, false, _all.Now);
+            _grantNumber = IsFenced && IsActive ? _state.GrantNumber : 0;
             _isReported = IsActive;
         }
 
         _activeAt = view.IsActive ? _all.Now : _activeAt;
-        var wish = RouterTarget.Of(new RouterInputs
+        var target = RouterTarget.Of(new RouterInputs
         {
             Router = _router,
             HasQuorum = view.IsActive
@@ -226,31 +226,31 @@ internal sealed class SimulatedRouter
             Role = _state.Role,
             Rank = (int)Host.Number,
             Candidates = (int)Host.Number,
-            HasGrant = _epoch > 0,
+            HasGrant = _grantNumber > 0,
         });
-        if (_state.HasQuorum != wish.HasQuorum)
+        if (_state.HasQuorum != target.HasQuorum)
         {
-            _epoch = wish.HasQuorum ? _epoch : 0;
-            Step(VirtualRouterEvent.Of(VirtualRouterEventKind.QuorumChanged, wish.HasQuorum));
+            _grantNumber = target.HasQuorum ? _grantNumber : 0;
+            Step(VirtualRouterEvent.Of(VirtualRouterEventKind.QuorumChanged, target.HasQuorum));
         }
 
-        if (wish.RenewsGrant && _epoch > 0 && _all.Now - _renewedAt >= _router.GrantLength / 3)
+        if (target.RenewsGrant && _grantNumber > 0 && _all.Now - _renewedAt >= _router.GrantLength / 3)
         {
             _renewedAt = _all.Now;
-            Step(VirtualRouterEvent.Granted(_epoch, Nanoseconds(_all.Now + _router.GrantLength)));
+            Step(VirtualRouterEvent.Granted(_grantNumber, Nanoseconds(_all.Now + _router.GrantLength)));
         }
 
         if (view.IsActive && !_isUnderWay)
         {
-            Report(view, wish);
+            Report(view, target);
         }
     }
 
-    private void Report(ReplicaView view, RouterTarget wish)
+    private void Report(ReplicaView view, RouterTarget target)
     {
         var known = view.Cib.Status.Find(Host.Name)?.Attributes.SelectMany(set => set.Values)
             .FirstOrDefault(pair => pair.Name == RouterTarget.ScoreName(Id)).Value;
-        var score = wish.Score?.ToString(CultureInfo.InvariantCulture);
+        var score = target.Score?.ToString(CultureInfo.InvariantCulture);
         if (known != score)
         {
             Propose(new CibChange.SetAttribute(Host.Name, RouterTarget.ScoreName(Id), score, IsPermanent: false, ""), null);
@@ -274,10 +274,10 @@ internal sealed class SimulatedRouter
     private void Propose(CibChange change, Action? done)
     {
         _isUnderWay = true;
-        var program = _program;
+        var program = _incarnation;
         _all.Propose(Host, change, s_deadline, isOk =>
         {
-            if (program == _program)
+            if (program == _incarnation)
             {
                 _isUnderWay = false;
                 if (isOk)

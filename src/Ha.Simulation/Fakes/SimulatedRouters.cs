@@ -38,8 +38,8 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
     public void Start(SimulatedHost host, string id, ValueMap<string> parameters)
     {
         _routers.RemoveAll(router => !router.IsAlive);
-        var (cluster, mistakes) = VirtualRouterParameters.Read(id, parameters);
-        Must.Hold(mistakes.IsEmpty);
+        var (cluster, errors) = VirtualRouterParameters.Read(id, parameters);
+        Must.Hold(errors.IsEmpty);
         var address = VrrpAddress.Of(IPAddress.Parse(cluster!.Router.Addresses[0].Text.Split('/')[0]));
         _routers.Add(new SimulatedRouter(this, host, cluster, new VirtualRouterSettings
         {

@@ -7,12 +7,12 @@ namespace Ha.Simulation.Fakes;
 /// loses power.</summary>
 /// <param name="scheduler">The simulation's event loop.</param>
 /// <param name="timeout">The watchdog timeout.</param>
-/// <param name="bite">Reboots the host.</param>
-internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan timeout, Action bite)
+/// <param name="reboot">Reboots the host.</param>
+internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan timeout, Action reboot)
     : IWatchdog, IWatchdogRecord
 {
     private (TimeSpan Promise, TimeSpan HeardAt)? _record;
-    private int _pats;
+    private int _feedCount;
 
     /// <summary>Opens the device, which starts the countdown.</summary>
     public (IWatchdog Device, TimeSpan Timeout) Open()
@@ -24,30 +24,30 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
     /// <inheritdoc/>
     public void Feed()
     {
-        var pat = ++_pats;
+        var feedNumber = ++_feedCount;
         scheduler.After(timeout, () =>
         {
-            if (pat == _pats)
+            if (feedNumber == _feedCount)
             {
-                bite();
+                reboot();
             }
         });
     }
 
     /// <inheritdoc/>
-    public void Disarm() => _pats++;
+    public void Disarm() => _feedCount++;
 
     /// <summary>Cancels the countdown and erases the saved watchdog state.</summary>
-    public void LosePower() => (_pats, _record) = (_pats + 1, null);
+    public void LosePower() => (_feedCount, _record) = (_feedCount + 1, null);
 
     /// <inheritdoc/>
     public SavedWatchdogState? Read() => _record is { } left
         ? new SavedWatchdogState(left.Promise, scheduler.Now - left.HeardAt) : null;
 
     /// <inheritdoc/>
-    public bool Write(SavedWatchdogState? legacy)
+    public bool Write(SavedWatchdogState? state)
     {
-        _record = legacy is null ? null : (legacy.Promise, scheduler.Now - legacy.SinceHeard);
+        _record = state is null ? null : (state.Promise, scheduler.Now - state.SinceContact);
         return true;
     }
 

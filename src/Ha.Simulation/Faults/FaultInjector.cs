@@ -16,7 +16,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
     /// <summary>The faults that wait for a cluster event before they fire. The caller must register the returned object
     /// as a witness of the cluster, so that it receives the events.</summary>
-    public TriggeredFaults Ambushes => field ??= new TriggeredFaults(cluster, Apply);
+    public TriggeredFaults Triggered => field ??= new TriggeredFaults(cluster, Apply);
 
     /// <summary>The number of faults injected so far.</summary>
     public int Injected { get; private set; }
@@ -35,7 +35,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     public void Heal()
     {
         cluster.Record("", "all faults end");
-        Ambushes.Clear();
+        Triggered.Clear();
         cluster.FencingFaults = FencingFaults.None;
         foreach (var host in cluster.Hosts.ToList())
         {
@@ -114,7 +114,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 After(length, () => StartEngine(host));
                 return true;
             case FaultKind.Ambush or FaultKind.AmbushResult or FaultKind.AmbushTurn or FaultKind.AmbushFailure:
-                Ambushes.Arm(fault);
+                Triggered.Arm(fault);
                 return true;
             case FaultKind.Skip when fault.Amount > 0:
                 foreach (var other in cluster.Hosts.Where(other => other != host))
@@ -159,7 +159,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
             case FaultKind.Alter when cluster.Hosts.Count() < 3:
                 return true; // With two nodes, no majority can decide which state is correct.
             case FaultKind.Alter:
-                cluster.IsAltered = true;
+                cluster.HasCorruptedEntry = true;
                 cluster.Network.CorruptNextEntry(cluster.Hosts.Last().Number);
                 return true;
             case FaultKind.AgentTrouble:
@@ -178,7 +178,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
             case FaultKind.ResourceCrash when host.Truth.Running.Count > 0:
                 var crashed = host.Truth.Running.ElementAt(random.Next(host.Truth.Running.Count));
                 host.Truth.Stop(crashed);
-                cluster.News.Ended(host, crashed);
+                cluster.ExitNotifier.Ended(host, crashed);
                 return true;
             case FaultKind.FencingTrouble when fault.Amount > 0:
                 cluster.FencingFaults = new FencingFaults { IsDead = true, Delay = length };

@@ -107,7 +107,7 @@ public static class FaultSchedule
                 4 => OneOf(random, hosts, s_clocks),
                 5 => OneOf(random, hosts, s_adminActions),
                 6 => OneOf(random, hosts, s_returns),
-                7 when hosts > 2 => FaultScripts.Relay(random, hosts),
+                7 when hosts > 2 => FaultScripts.StaleMinority(random, hosts),
                 8 when hosts > 2 => FaultScripts.Stall(random, hosts),
                 _ => OneOf(random, hosts, s_isolation),
             };

@@ -8,7 +8,7 @@ internal static class FaultScripts
 {
     /// <summary>Returns a schedule in which a minority of the nodes is down and misses some changes. The minority comes
     /// back when one up-to-date node has lost its disk and the other up-to-date nodes are down.</summary>
-    public static ValueList<Fault> Relay(Random random, int hosts)
+    public static ValueList<Fault> StaleMinority(Random random, int hosts)
     {
         var faults = new List<Fault>();
         var at = TimeSpan.FromSeconds(random.Next(3));

@@ -114,7 +114,7 @@ internal sealed class RareSchedules
 
     private int RandomNode() => 1 + _random.Next(_hosts);
 
-    private void Wait(int leastMs, int mostMs) => _at += TimeSpan.FromMilliseconds(_random.Next(leastMs, mostMs));
+    private void Wait(int minMs, int maxMs) => _at += TimeSpan.FromMilliseconds(_random.Next(minMs, maxMs));
 
     private void Add(FaultKind kind, int node, int amount) =>
         _faults.Add(new Fault(_at, kind, node, amount, _random.Next(1_000_000)));

@@ -55,6 +55,6 @@ internal static class ShutdownSchedule
 
         void Add(FaultKind kind, int host) => faults.Add(
             new Fault(at, kind, host, FaultSchedule.AmountOf(kind, random), random.Next(1_000_000)));
-        void Wait(int mostMs) => at += TimeSpan.FromMilliseconds(random.Next(mostMs));
+        void Wait(int maxMs) => at += TimeSpan.FromMilliseconds(random.Next(maxMs));
     }
 }

@@ -8,8 +8,8 @@ namespace Ha.Simulation.Faults;
 /// <summary>Faults that are armed in advance and fire on a cluster event, at the moment when they do the most
 /// harm.</summary>
 /// <param name="cluster">The cluster to observe.</param>
-/// <param name="strike">Injects a fault.</param>
-internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> strike) : Witness(cluster)
+/// <param name="inject">Injects a fault.</param>
+internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> inject) : Witness(cluster)
 {
     private static readonly FaultKind[] s_joins =
     [
@@ -18,11 +18,12 @@ internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> st
     ];
 
     // The faults that can be injected while a start or promote is queued. Each ends the epoch, on one node or on all.
-    private static readonly FaultKind[] s_turns = [FaultKind.ProgramKill, FaultKind.ProgramKill, FaultKind.EngineCrash];
+    private static readonly FaultKind[] s_epochEndingKinds =
+        [FaultKind.ProgramKill, FaultKind.ProgramKill, FaultKind.EngineCrash];
 
     private readonly Queue<Fault> _joins = new();
     private readonly Queue<Fault> _results = new();
-    private readonly Queue<Fault> _turns = new();
+    private readonly Queue<Fault> _queuedActions = new();
     private readonly Queue<Fault> _failures = new();
     private readonly HashSet<(string Host, string Resource)> _busy = [];
     private int _members;
@@ -32,7 +33,7 @@ internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> st
     public void Arm(Fault ambush) => (ambush.Kind switch
     {
         FaultKind.AmbushResult => _results,
-        FaultKind.AmbushTurn => _turns,
+        FaultKind.AmbushTurn => _queuedActions,
         FaultKind.AmbushFailure => _failures,
         _ => _joins,
     }).Enqueue(ambush);
@@ -43,7 +44,7 @@ internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> st
         _generation++;
         _joins.Clear();
         _results.Clear();
-        _turns.Clear();
+        _queuedActions.Clear();
         _failures.Clear();
     }
 
@@ -93,12 +94,12 @@ internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> st
 
     private Action FireUnlessCleared(Fault fault)
     {
-        var life = _generation;
+        var generation = _generation;
         return () =>
         {
-            if (life == _generation)
+            if (generation == _generation)
             {
-                strike(fault);
+                inject(fault);
             }
         };
     }
@@ -107,7 +108,7 @@ internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> st
     // operation, such as a monitor, on the same resource.
     private void TriggerOnQueuedAction(SimulatedHost host, ReplicaEvent.StateChanged moved)
     {
-        if (_turns.Count == 0 || !moved.Changes.Any(committed => committed is
+        if (_queuedActions.Count == 0 || !moved.Changes.Any(committed => committed is
             { Refusal: "", Change: CibChange.RecordIntent intent } && intent.Operations.Any(operation =>
                 operation.Node == host.Name
                     && operation.Entry is { Interval.Ticks: 0, Operation: OperationName.Start or OperationName.Promote }
@@ -116,8 +117,8 @@ internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> st
             return;
         }
 
-        var ambush = _turns.Dequeue();
-        var kind = s_turns[ambush.Salt % s_turns.Length];
+        var ambush = _queuedActions.Dequeue();
+        var kind = s_epochEndingKinds[ambush.Salt % s_epochEndingKinds.Length];
         var hosts = Cluster.Hosts.Count();
         var victim = kind == FaultKind.EngineCrash ? (int)host.Number : 1 + ((int)host.Number % hosts);
         Cluster.Scheduler.After(TimeSpan.FromMilliseconds(ambush.Amount), FireUnlessCleared(

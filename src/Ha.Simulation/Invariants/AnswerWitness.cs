@@ -7,7 +7,7 @@ namespace Ha.Simulation.Invariants;
 /// their deadline (L3).</summary>
 internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
 {
-    private readonly Dictionary<string, PendingRequest> _questions = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, PendingRequest> _requests = new(StringComparer.Ordinal);
     private readonly HashSet<string> _effective = new(StringComparer.Ordinal);
 
     // One entry per successful reply: its time, and the highest log index acknowledged up to then. Both values only
@@ -15,11 +15,11 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
     private readonly List<(TimeSpan At, long Index)> _answers = [];
 
     public override void ChangeSubmitted(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline) =>
-        _questions.TryAdd(requestId, new PendingRequest(host, host.Incarnation, Now, deadline));
+        _requests.TryAdd(requestId, new PendingRequest(host, host.Incarnation, Now, deadline));
 
     public override void ChangeAnswered(SimulatedHost host, string requestId, ChangeOutcome outcome)
     {
-        var question = _questions[requestId];
+        var question = _requests[requestId];
         if (question.Outcome is not null)
         {
             Violate("S27", $"{requestId} was answered twice: {question.Outcome}, then {outcome}");
@@ -27,7 +27,7 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
 
         question.Outcome = outcome;
         var late = Now - question.AskedAt - question.Deadline - TimeSpan.FromSeconds(1);
-        if (late > TimeSpan.Zero && host.ChangedAt <= question.AskedAt)
+        if (late > TimeSpan.Zero && host.InterruptedAt <= question.AskedAt)
         {
             Violate("L3", $"{requestId} was answered {late.TotalSeconds + 1:0.0} s after its deadline");
         }
@@ -47,7 +47,7 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
     {
         foreach (var change in moved.Changes)
         {
-            if (change.Refusal.Length == 0 && _questions.TryGetValue(change.RequestId, out var question))
+            if (change.Refusal.Length == 0 && _requests.TryGetValue(change.RequestId, out var question))
             {
                 _effective.Add(change.RequestId);
                 if (question.Outcome is ChangeOutcome.Fail fail)
@@ -60,9 +60,9 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
 
     public override void AtEnd()
     {
-        foreach (var (id, question) in _questions)
+        foreach (var (id, question) in _requests)
         {
-            if (question.Outcome is null && question.Host.Incarnation == question.Program
+            if (question.Outcome is null && question.Host.Incarnation == question.Incarnation
                 && Now > question.AskedAt + question.Deadline + TimeSpan.FromSeconds(1))
             {
                 Violate("L3", $"{id} was asked at {question.AskedAt.TotalSeconds:0.0} s and never answered");
@@ -88,11 +88,11 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
         _answers.Add((Now, Math.Max(ok.Index, _answers.Count == 0 ? 0 : _answers[^1].Index)));
     }
 
-    private sealed class PendingRequest(SimulatedHost host, int program, TimeSpan askedAt, TimeSpan deadline)
+    private sealed class PendingRequest(SimulatedHost host, int incarnation, TimeSpan askedAt, TimeSpan deadline)
     {
         public SimulatedHost Host => host;
 
-        public int Program => program;
+        public int Incarnation => incarnation;
 
         public TimeSpan AskedAt => askedAt;
 

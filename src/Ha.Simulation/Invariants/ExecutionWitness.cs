@@ -148,7 +148,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
 
         var found = intents[at];
         intents.RemoveAt(at);
-        if (found.Epoch != epoch && host.ChangedAt != Now)
+        if (found.Epoch != epoch && host.InterruptedAt != Now)
         {
             Violate("S4", $"{request.Action} of {request.ResourceId} begins on {host.Name} by an intent of epoch {found.Epoch}, in {host.View?.Epoch}");
         }
@@ -158,7 +158,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
     {
         if (request.Action != OperationName.Monitor && host.View is { IsActive: true }
             && _unmanagedSince.TryGetValue(request.ResourceId, out var since) && Now - since > s_planGrace
-            && !request.Agent.IsFencing && host.ChangedAt < since)
+            && !request.Agent.IsFencing && host.InterruptedAt < since)
         {
             Violate("S14", $"{request.Action} of {request.ResourceId} on {host.Name}, which has been unmanaged since {since.TotalSeconds:0.0} s");
         }
@@ -203,9 +203,9 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
             return;
         }
 
-        var told = string.Create(null, $"{result.Node} {key} {result.Entry.LastRun} {result.Entry.ExecTimeMs}");
+        var failureKey = string.Create(null, $"{result.Node} {key} {result.Entry.LastRun} {result.Entry.ExecTimeMs}");
         var grew = FailCount(moved.View.Cib, result) > FailCount(before.Cib, result);
-        if (grew && !_counted.TryAdd(told, index) && _counted[told] != index)
+        if (grew && !_counted.TryAdd(failureKey, index) && _counted[failureKey] != index)
         {
             Violate("S17", $"one failure of {result.ResourceId} on {result.Node} was counted twice, at {index} again");
         }

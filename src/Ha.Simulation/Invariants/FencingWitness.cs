@@ -47,9 +47,9 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             if (record.Executor == host.Name && moved.View.IsActive && record.Target != host.Name
                 && !_inFlight.ContainsKey((host.Name, host.Incarnation, record.Target)))
             {
-                var program = host.Incarnation;
+                var incarnation = host.Incarnation;
                 _due[(host.Name, record.Target)] = Now;
-                Cluster.Scheduler.After(s_longestDispatch, () => CheckDispatch(host, program, record));
+                Cluster.Scheduler.After(s_longestDispatch, () => CheckDispatch(host, incarnation, record));
             }
         }
     }
@@ -62,7 +62,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             view.Cib.Status.Fencing.Any(record =>
                 record.Target == request.Target && record.State == FencingState.Pending)
             || view.Epoch is EpochState.Inactive { IsQuorate: true });
-        if (!isAsked && by.MovedAt != Now)
+        if (!isAsked && by.ViewUpdatedAt != Now)
         {
             Violate("S6", $"{by.Name} fences {request.Target}, and nobody asked for it");
         }
@@ -87,14 +87,14 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         }
     }
 
-    public override void FencingEnds(SimulatedHost by, int program, FenceRequest request, FenceResult result)
+    public override void FencingEnds(SimulatedHost by, int incarnation, FenceRequest request, FenceResult result)
     {
         if (result.Succeeded && _asked.GetValueOrDefault((by.Name, request.Target)) is { } asked)
         {
-            _done.Add((by.Name, program, asked));
+            _done.Add((by.Name, incarnation, asked));
         }
 
-        _inFlight.Remove((by.Name, program, request.Target));
+        _inFlight.Remove((by.Name, incarnation, request.Target));
     }
 
     public override void DaemonEnded(SimulatedHost host)
@@ -128,22 +128,22 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         _splitKills.Clear();
     }
 
-    private void CheckDispatch(SimulatedHost host, int program, FencingRecord record)
+    private void CheckDispatch(SimulatedHost host, int incarnation, FencingRecord record)
     {
-        var isStillWanted = host.Incarnation == program
+        var isStillWanted = host.Incarnation == incarnation
             && host is { Daemon.IsPaused: false, View: { IsActive: true } view }
-            && host.ChangedAt < Now - s_longestDispatch
+            && host.InterruptedAt < Now - s_longestDispatch
             && view.Cib.Status.Fencing.Any(known => known.Id == record.Id && known.State == FencingState.Pending
                 && known.Executor == host.Name);
         if (isStillWanted && host.View!.Cib.Status.Find(record.Target) is { IsMember: true, IsProcessUp: false } target
             && record.RequestedAt < target.ProcessSince
             && _due.TryGetValue((host.Name, record.Target), out var knownAt)
-            && (knownAt > host.ChangedAt ? knownAt : host.ChangedAt) + s_longestReport > Now)
+            && (knownAt > host.InterruptedAt ? knownAt : host.InterruptedAt) + s_longestReport > Now)
         {
             // The target's daemon has restarted and rejoined, and its status report will cancel the fencing request, so
             // check again later. If no epoch could form without the target, this can happen long after the node that
             // executes the fencing came back.
-            Cluster.Scheduler.After(s_longestReport, () => CheckDispatch(host, program, record));
+            Cluster.Scheduler.After(s_longestReport, () => CheckDispatch(host, incarnation, record));
             return;
         }
 

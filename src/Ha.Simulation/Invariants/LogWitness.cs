@@ -36,7 +36,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         CheckState(host, before, moved);
         // A replica whose log diverged from the majority discards the whole log and becomes inactive, so its commit
         // index may return to 0.
-        var hasDiverged = Cluster.IsAltered && view is { CommitIndex: 0, IsActive: false };
+        var hasDiverged = Cluster.HasCorruptedEntry && view is { CommitIndex: 0, IsActive: false };
         if (view.CommitIndex < _commits.GetValueOrDefault(host.Name) && !hasDiverged)
         {
             Violate("S18", $"{host.Name} knew {_commits[host.Name]} entries to be committed and now {view.CommitIndex}");
@@ -109,7 +109,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
 
     public override void Stored(SimulatedHost host, LogMeta before, LogMeta? after)
     {
-        if (after is null || (Cluster.IsAltered && after is { LogEpoch: 0, Commit: 0 }))
+        if (after is null || (Cluster.HasCorruptedEntry && after is { LogEpoch: 0, Commit: 0 }))
         {
             _damaged.Add(host.Name);
             return;

@@ -71,10 +71,10 @@ public abstract class Witness(SimulatedCluster cluster)
     {
     }
 
-    /// <summary>Called when a fence agent finishes. <paramref name="program"/> is the
+    /// <summary>Called when a fence agent finishes. <paramref name="incarnation"/> is the
     /// <see cref="SimulatedHost.Incarnation"/> of the daemon that started the agent; that daemon may have exited
     /// since.</summary>
-    public virtual void FencingEnds(SimulatedHost by, int program, FenceRequest request, FenceResult result)
+    public virtual void FencingEnds(SimulatedHost by, int incarnation, FenceRequest request, FenceResult result)
     {
     }
 

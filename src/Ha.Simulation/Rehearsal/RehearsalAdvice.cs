@@ -148,7 +148,7 @@ public static class RehearsalAdvice
         foreach (var resource in subject.Resources.Where(resource => !resource.IsPromoted))
         {
             var owners = OwnersOf(subject.Configuration, resource.Id);
-            var places = subject.Hosts.Where(host => MayRun(subject.Configuration, owners, host)).ToList();
+            var places = subject.Hosts.Where(host => IsAllowedOn(subject.Configuration, owners, host)).ToList();
             if (places.Count == 1)
             {
                 yield return new Advice(
@@ -158,7 +158,7 @@ public static class RehearsalAdvice
         }
     }
 
-    private static bool MayRun(Configuration configuration, HashSet<string> owners, string host)
+    private static bool IsAllowedOn(Configuration configuration, HashSet<string> owners, string host)
     {
         var about = configuration.Constraints.OfType<LocationConstraint>()
             .Where(location => location.Resource is { } id && owners.Contains(id) && location.Node is not null

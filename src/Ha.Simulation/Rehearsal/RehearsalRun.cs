@@ -64,15 +64,15 @@ public sealed class RehearsalRun
         using var shared = SharedWork.Begin();
         Begin();
         FaultAt = _cluster.Scheduler.Now + _schedule.At;
-        Pass(_schedule.At);
+        RunFor(_schedule.At);
         _recorder.CountsFrom = FaultAt;
         _cluster.Record("", $"fault: {_schedule.Describe()}");
         Inject();
-        var patience = _subject.RecoveryTimeout + _schedule.Gap + _schedule.Length;
-        var until = _cluster.Scheduler.Now + patience;
+        var timeout = _subject.RecoveryTimeout + _schedule.Gap + _schedule.Length;
+        var until = _cluster.Scheduler.Now + timeout;
         while ((!IsOver() || _underWay > 0) && _cluster.World.Violation.Length == 0)
         {
-            Pass(s_step);
+            RunFor(s_step);
             if ((_cluster.Scheduler.Now >= until || IsHopeless()) && _underWay == 0)
             {
                 break;
@@ -91,24 +91,24 @@ public sealed class RehearsalRun
             _cluster.Boot(host);
         }
 
-        While(() => !_cluster.Hosts.All(host => host.View is { Epoch: EpochState.Active active }
+        RunWhile(() => !_cluster.Hosts.All(host => host.View is { Epoch: EpochState.Active active }
             && active.Members.Count == _subject.Hosts.Count), s_longestBaseline);
         _cluster.Propose(_subject.Hosts[0], "configuration", new CibChange.SetConfiguration(
             _subject.Configuration, "", null, ""));
         var all = _subject.Resources.Select(resource => resource.Name).ToHashSet(StringComparer.Ordinal);
-        While(() => !_recorder.AllRun(all)
+        RunWhile(() => !_recorder.AllRun(all)
             || _cluster.Scheduler.Now - _recorder.ChangedAt < s_quiet, s_longestBaseline);
         _expected = _recorder.Running;
     }
 
-    private void Pass(TimeSpan length) => _cluster.Scheduler.RunFor(length);
+    private void RunFor(TimeSpan length) => _cluster.Scheduler.RunFor(length);
 
-    private void While(Func<bool> isNotYet, TimeSpan limit)
+    private void RunWhile(Func<bool> isNotYet, TimeSpan limit)
     {
         var until = _cluster.Scheduler.Now + limit;
         while (isNotYet() && _cluster.Scheduler.Now < until)
         {
-            Pass(s_step);
+            RunFor(s_step);
         }
     }
 
@@ -131,15 +131,15 @@ public sealed class RehearsalRun
         {
             case RehearsalFault.LoseNode:
                 LosePower(_schedule.Nodes[0]);
-                Later(_schedule.Length, () => RestorePower(_schedule.Nodes[0]));
+                ScheduleFaultStep(_schedule.Length, () => RestorePower(_schedule.Nodes[0]));
                 break;
             case RehearsalFault.LoseTwo:
                 LosePower(_schedule.Nodes[0]);
-                Later(_schedule.Gap, () => LosePower(_schedule.Nodes[^1]));
+                ScheduleFaultStep(_schedule.Gap, () => LosePower(_schedule.Nodes[^1]));
                 break;
             case RehearsalFault.Split:
                 _cluster.Network.Split([.. _subject.Hosts.Select(host => _schedule.Nodes.Contains(host) ? 1 : 0)]);
-                Later(_schedule.Length, () => _cluster.Network.Split([.. _subject.Hosts.Select(_ => 0)]));
+                ScheduleFaultStep(_schedule.Length, () => _cluster.Network.Split([.. _subject.Hosts.Select(_ => 0)]));
                 break;
             case RehearsalFault.SlowFencing:
                 _subject.Devices.ToList().ForEach(device => _slow.Add(device.Id));
@@ -150,7 +150,7 @@ public sealed class RehearsalRun
                 var target = _schedule.Nodes.FirstOrDefault(node => FencingDevices
                     .Attempts(_subject.Configuration, node).Any(attempt => attempt.Any(device =>
                         device.Id == _schedule.Device)));
-                Later(_schedule.Gap, () => _cluster.PowerOff(target ?? _schedule.Nodes[0]));
+                ScheduleFaultStep(_schedule.Gap, () => _cluster.PowerOff(target ?? _schedule.Nodes[0]));
                 break;
             case RehearsalFault.AgentHangs:
                 Hang();
@@ -167,7 +167,7 @@ public sealed class RehearsalRun
                 break;
             default:
                 _cluster.KillDaemon(_schedule.Nodes[0]);
-                Later(_schedule.Length, () => _cluster.StartDaemon(_schedule.Nodes[0]));
+                ScheduleFaultStep(_schedule.Length, () => _cluster.StartDaemon(_schedule.Nodes[0]));
                 break;
         }
     }
@@ -187,16 +187,16 @@ public sealed class RehearsalRun
     private void Hang()
     {
         var hanging = (ValueList<string>)[$"{_schedule.Action} {_schedule.Resource}"];
-        Each(faults => faults with { Hanging = hanging });
+        ChangeAgentFaults(faults => faults with { Hanging = hanging });
         if (_schedule.Action != OperationName.Monitor)
         {
             FailResource();
         }
 
-        Later(_schedule.Length, () => Each(faults => faults with { Hanging = [] }));
+        ScheduleFaultStep(_schedule.Length, () => ChangeAgentFaults(faults => faults with { Hanging = [] }));
     }
 
-    private void Each(Func<AgentFaults, AgentFaults> change)
+    private void ChangeAgentFaults(Func<AgentFaults, AgentFaults> change)
     {
         foreach (var host in _cluster.Hosts)
         {
@@ -278,7 +278,7 @@ public sealed class RehearsalRun
         _cluster.Propose(asked, $"ask-{_requests++}", new CibChange.SetAttribute(node, "standby", standby, true, ""));
     }
 
-    private void Later(TimeSpan after, Action action)
+    private void ScheduleFaultStep(TimeSpan after, Action action)
     {
         if (after > TimeSpan.Zero)
         {

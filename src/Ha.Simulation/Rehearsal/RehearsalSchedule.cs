@@ -76,8 +76,8 @@ public sealed record RehearsalSchedule(
     public static RehearsalSchedule Of(RehearsalSubject subject, int seed)
     {
         var random = new SeedStreams(seed).Of("rehearsal");
-        TimeSpan Some(double least, double most) =>
-            TimeSpan.FromSeconds(least + ((most - least) * random.NextDouble()));
+        TimeSpan Some(double min, double max) =>
+            TimeSpan.FromSeconds(min + ((max - min) * random.NextDouble()));
         var kind = KindOf(seed);
         var order = subject.Hosts.ToArray();
         random.Shuffle(order);

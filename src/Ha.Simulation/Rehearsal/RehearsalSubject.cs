@@ -19,7 +19,7 @@ public sealed record RehearsalSubject
     private static readonly TimeSpan s_operationTimeout = TimeSpan.FromSeconds(20);
 
     // Fence agents for a BMC, which loses power together with its host.
-    private static readonly HashSet<string> s_onBoard = new(
+    private static readonly HashSet<string> s_bmcAgents = new(
         [
             "ipmilan", "ipmilanplus", "idrac", "drac", "drac5", "ilo", "ilo2", "ilo3", "ilo3_ssh", "ilo4", "ilo4_ssh",
             "ilo5", "ilo5_ssh", "ilo_mp", "ilo_ssh", "imm", "redfish", "rsa", "rsb",
@@ -109,7 +109,7 @@ public sealed record RehearsalSubject
     /// fences.</summary>
     public static bool IsBmc(Primitive device) =>
         device.Agent is { Type: var type } && type.StartsWith("fence_", StringComparison.Ordinal)
-        && s_onBoard.Contains(type["fence_".Length..]);
+        && s_bmcAgents.Contains(type["fence_".Length..]);
 
     /// <summary>Returns the maximum of a duration over all resources; zero if there are none.</summary>
     public TimeSpan Longest(Func<RehearsedResource, TimeSpan> of) =>

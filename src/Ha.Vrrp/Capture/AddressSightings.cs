@@ -29,18 +29,18 @@ public sealed class AddressSightings(VrrpAddress? address)
     /// <returns>The changes that it reveals; empty for most frames.</returns>
     public IEnumerable<Sighting> OnFrame(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now)
     {
-        var told = CheckTimeouts(now);
+        var events = CheckTimeouts(now);
         if (!FrameCodec.TryDecode(frame, link, out var parts))
         {
-            return told;
+            return events;
         }
 
         var payload = frame.Slice(parts.PayloadAt, parts.PayloadBytes);
         return parts.Kind switch
         {
-            FrameKind.Arp => [.. told, .. TakeArp(payload, now)],
-            FrameKind.Ipv6 when parts.Protocol == Icmpv6 => [.. told, .. TakeAdvertisement(payload, now)],
-            _ => told,
+            FrameKind.Arp => [.. events, .. TakeArp(payload, now)],
+            FrameKind.Ipv6 when parts.Protocol == Icmpv6 => [.. events, .. TakeAdvertisement(payload, now)],
+            _ => events,
         };
     }
 
@@ -75,7 +75,7 @@ public sealed class AddressSightings(VrrpAddress? address)
         && message[AdvertisementBytes] == TargetMacOption
             ? Take(VrrpAddress.Read(message.Slice(8, 16)), FrameCodec.FormatMac(message[(AdvertisementBytes + 2)..]), "says", now) : [];
 
-    private List<Sighting> Take(VrrpAddress shown, string card, string how, TimeSpan now)
+    private List<Sighting> Take(VrrpAddress shown, string mac, string how, TimeSpan now)
     {
         if ((address is { } one && shown != one)
             || (!_claims.TryGetValue(shown, out var before) && _claims.Count >= MaxTracked))
@@ -84,18 +84,18 @@ public sealed class AddressSightings(VrrpAddress? address)
         }
 
         (_asked, _isUnanswered) = (null, false);
-        var (claim, news) = ClaimMachine.Step(before, card, now, s_claimTimeout);
+        var (claim, news) = ClaimMachine.Step(before, mac, now, s_claimTimeout);
         _claims[shown] = claim;
         return news switch
         {
-            ClaimChange.First => [new Sighting(now, "has", $"{shown}", card, $"{shown}: {card} {how} that it has it")],
+            ClaimChange.First => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: {mac} {how} that it has it")],
             ClaimChange.Moved => [new Sighting(
-                now, "moved", $"{shown}", card, string.Create(
+                now, "moved", $"{shown}", mac, string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{shown}: {card} has it now; {before!.Owner} had it {(now - before.At).TotalSeconds:0.0} s ago"))],
+                    $"{shown}: {mac} has it now; {before!.Owner} had it {(now - before.At).TotalSeconds:0.0} s ago"))],
             ClaimChange.Fight => [new Sighting(
-                now, "fight", $"{shown}", card, $"{shown}: {card} and {claim.Former} both have it: take it from one of them")],
-            ClaimChange.Settled => [new Sighting(now, "has", $"{shown}", card, $"{shown}: {card} alone has it again")],
+                now, "fight", $"{shown}", mac, $"{shown}: {mac} and {claim.Former} both have it: take it from one of them")],
+            ClaimChange.Settled => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: {mac} alone has it again")],
             _ => [],
         };
     }

@@ -41,7 +41,7 @@ public readonly record struct FrameParts
     public int Vlan { get; init; }
 
     /// <summary>The IP source, destination and TTL.</summary>
-    public VrrpCarrier Carrier { get; init; }
+    public IpHeaderFields IpHeader { get; init; }
 
     /// <summary>The IPv4 protocol or IPv6 next header.</summary>
     public byte Protocol { get; init; }
@@ -165,7 +165,7 @@ public static class FrameCodec
         parts = parts with
         {
             Kind = FrameKind.Ipv4,
-            Carrier = new VrrpCarrier(
+            IpHeader = new IpHeaderFields(
                 VrrpAddress.Read(packet.Slice(12, 4)), VrrpAddress.Read(packet.Slice(16, 4)), packet[8]),
             Protocol = packet[9],
             HeaderBytes = header,
@@ -189,7 +189,7 @@ public static class FrameCodec
         parts = parts with
         {
             Kind = FrameKind.Ipv6,
-            Carrier = new VrrpCarrier(
+            IpHeader = new IpHeaderFields(
                 VrrpAddress.Read(packet.Slice(8, 16)), VrrpAddress.Read(packet.Slice(24, 16)), packet[7]),
             Protocol = packet[6],
             Padding = packet.Length - Ipv6Bytes - length,

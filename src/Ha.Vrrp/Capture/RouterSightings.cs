@@ -21,45 +21,45 @@ public sealed class RouterSightings
     /// <returns>The changes that it reveals; empty for most frames.</returns>
     public IEnumerable<Sighting> OnFrame(ReadOnlySpan<byte> frame, LinkType link, TimeSpan now)
     {
-        var told = CheckTimeouts(now);
+        var events = CheckTimeouts(now);
         if (!FrameCodec.TryDecode(frame, link, out var parts) || parts.IsFragment
             || parts.Kind is not (FrameKind.Ipv4 or FrameKind.Ipv6)
             || !TryFind(frame.Slice(parts.PayloadAt, parts.PayloadBytes), parts.Protocol, out var payload))
         {
-            return told;
+            return events;
         }
 
-        var sender = parts.Carrier.Source.ToString();
-        var why = !VrrpCodec.TryDecode(payload, parts.Carrier, out var advert, out var error) ? Describe(error)
+        var sender = parts.IpHeader.Source.ToString();
+        var why = !VrrpCodec.TryDecode(payload, parts.IpHeader, out var advert, out var error) ? Describe(error)
             : advert.Checksum == VrrpChecksumForms.None ? "its checksum is wrong"
-            : parts.Carrier.Destination.IsMulticast && parts.Carrier.Ttl != FullTtl
-                ? $"its time to live is {parts.Carrier.Ttl} in place of 255: it came from another network" : "";
+            : parts.IpHeader.Destination.IsMulticast && parts.IpHeader.Ttl != FullTtl
+                ? $"its time to live is {parts.IpHeader.Ttl} in place of 255: it came from another network" : "";
         if (why.Length > 0)
         {
             return _refused.Count < MaxTracked && _refused.Add($"{sender} {why}")
-                ? [.. told, new Sighting(now, "refused", "", sender, $"{sender} sends what no router listens to: {why}")] : told;
+                ? [.. events, new Sighting(now, "refused", "", sender, $"{sender} sends what no router listens to: {why}")] : events;
         }
 
-        return [.. told, .. Take(advert, AddressesOf(payload, advert), sender, now)];
+        return [.. events, .. Take(advert, AddressesOf(payload, advert), sender, now)];
     }
 
     /// <summary>Reports the routers that have newly missed three advertisement intervals.</summary>
     public List<Sighting> CheckTimeouts(TimeSpan now)
     {
-        var told = new List<Sighting>();
+        var events = new List<Sighting>();
         foreach (var (key, router) in _routers)
         {
             if (!router.IsSilent && now - router.Claim.At > router.Timeout)
             {
                 router.IsSilent = true;
                 var name = NameOf(key);
-                told.Add(new Sighting(now, "silent", name, router.Claim.Owner, router.HasResigned
+                events.Add(new Sighting(now, "silent", name, router.Claim.Owner, router.HasResigned
                     ? $"{name}: nobody speaks since {router.Claim.Owner} resigned {Ago(now - router.Claim.At)} ago"
                     : $"{name}: nobody speaks; {router.Claim.Owner} did last, {Ago(now - router.Claim.At)} ago"));
             }
         }
 
-        return told;
+        return events;
     }
 
     private List<Sighting> Take(in VrrpAdvert advert, string addresses, string sender, TimeSpan now)
@@ -81,10 +81,10 @@ public sealed class RouterSightings
         var wasResigned = router.HasResigned;
         var wasSilent = router.IsSilent;
         var (claim, news) = ClaimMachine.Step(before, sender, now, interval * SilentIntervals);
-        var says = string.Create(
+        var description = string.Create(
             CultureInfo.InvariantCulture,
             $"version {advert.Version}, priority {advert.Priority}, every {HoconUnits.Show(interval)}, {addresses}");
-        var isNew = router.LastAdvertText != says;
+        var isNew = router.LastAdvertText != description;
         (router.Claim, router.Timeout, router.IsSilent) = (claim, interval * SilentIntervals, false);
         router.HasResigned = advert.Priority == 0;
         if (router.HasResigned)
@@ -93,21 +93,21 @@ public sealed class RouterSightings
                 : [new Sighting(now, "resigned", name, sender, $"{name}: {sender} resigns")];
         }
 
-        router.LastAdvertText = says;
+        router.LastAdvertText = description;
         return news switch
         {
-            ClaimChange.First => [new Sighting(now, "active", name, sender, $"{name}: {sender} is active ({says})")],
+            ClaimChange.First => [new Sighting(now, "active", name, sender, $"{name}: {sender} is active ({description})")],
             ClaimChange.Moved => [new Sighting(
-                now, "active", name, sender, $"{name}: {sender} is active now ({says}); {before!.Owner} "
+                now, "active", name, sender, $"{name}: {sender} is active now ({description}); {before!.Owner} "
                 + (wasResigned ? "resigned" : $"spoke {Ago(now - before.At)} ago"))],
             ClaimChange.Fight => [new Sighting(
                 now, "fight", name, sender, $"{name}: {sender} and {claim.Former} both believe that they are active: they do "
                 + "not hear each other, or differ in version, password or addresses")],
             ClaimChange.Settled => [new Sighting(now, "active", name, sender, $"{name}: {sender} alone is active again")],
             _ when wasSilent || wasResigned =>
-                [new Sighting(now, "back", name, sender, $"{name}: {sender} is active again ({says})")],
+                [new Sighting(now, "back", name, sender, $"{name}: {sender} is active again ({description})")],
             _ when isNew && !claim.IsConflict =>
-                [new Sighting(now, "changed", name, sender, $"{name}: {sender} says something else now ({says})")],
+                [new Sighting(now, "changed", name, sender, $"{name}: {sender} says something else now ({description})")],
             _ => [],
         };
     }

@@ -50,13 +50,14 @@ public interface IRouterProcess : IDisposable
 /// <summary>The status that a VRRP process reports.</summary>
 /// <param name="Role">Active if all its routers are active; Fault if any has a fault.</param>
 /// <param name="HoldsAddresses">True if any of its addresses is installed.</param>
-/// <param name="Epoch">The number of the newest grant that it has received.</param>
+/// <param name="GrantNumber">The number of the newest grant that it has received.</param>
 /// <param name="GrantLeft">The time until its grant expires; zero if it has none.</param>
 /// <param name="Activations">The number of times that it has become active.</param>
 /// <param name="ActivePeer">The address of the active router that it saw last; empty for none.</param>
 /// <param name="Source">The source address of its advertisements; empty for none.</param>
 public sealed record RouterStatus(
-    VirtualRouterRole Role, bool HoldsAddresses, ulong Epoch, TimeSpan GrantLeft, long Activations, string ActivePeer,
+    VirtualRouterRole Role, bool HoldsAddresses, ulong GrantNumber, TimeSpan GrantLeft, long Activations,
+    string ActivePeer,
     string Source);
 
 /// <summary>The commands that the daemon can send to a VRRP process. Each member names the properties of
@@ -69,7 +70,7 @@ public enum RouterOrderKind
     /// <summary>Become active, for a planned move.</summary>
     Take,
 
-    /// <summary>Issue or renew a grant. <see cref="RouterOrder.Epoch"/> is the grant's number, and
+    /// <summary>Issue or renew a grant. <see cref="RouterOrder.GrantNumber"/> is the grant's number, and
     /// <see cref="RouterOrder.Length"/> is how long it stays valid.</summary>
     Grant,
 
@@ -95,4 +96,5 @@ public enum RouterOrderKind
 /// <summary>A command from the daemon to a VRRP process. <see cref="RouterOrderKind"/> documents which properties each
 /// kind uses.</summary>
 public readonly record struct RouterOrder(
-    RouterOrderKind Kind, bool IsOn = true, ulong Epoch = 0, TimeSpan Length = default, int Number = 0, int Weight = 0);
+    RouterOrderKind Kind, bool IsOn = true, ulong GrantNumber = 0, TimeSpan Length = default, int Number = 0,
+    int Weight = 0);

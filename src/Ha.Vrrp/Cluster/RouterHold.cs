@@ -16,7 +16,7 @@ public readonly record struct RouterHold(TimeSpan? OrderedAwayAt, int Times, Tim
 
     /// <summary>Records that the scheduler demoted this node. The backoff resets if the role was last pinned to this
     /// node more than 10 minutes ago.</summary>
-    public RouterHold Ordered(TimeSpan now) => this with
+    public RouterHold OnDemoted(TimeSpan now) => this with
     {
         OrderedAwayAt = now,
         Times = now - Until > s_longest ? 0 : Times,
@@ -24,7 +24,7 @@ public readonly record struct RouterHold(TimeSpan? OrderedAwayAt, int Times, Tim
 
     /// <summary>Records that the router became active. If no other router took over after a demote, so that this one
     /// timed out and became active again within a minute, the role is pinned to this node.</summary>
-    public RouterHold Taken(TimeSpan now, RoleCause cause) =>
+    public RouterHold OnBecameActive(TimeSpan now, RoleCause cause) =>
         cause == RoleCause.Silence && OrderedAwayAt is { } at && now - at < s_undone
             ? new RouterHold(null, Math.Min(Times + 1, MaxTimes), now + Length(Times))
             : this;

@@ -74,18 +74,18 @@ internal sealed class RouterInstance : IDisposable
     {
         using var turn = await AcquireLock(cancel);
         _isWanted = false;
-        var told = _reconciler.Leave(cancel);
+        var cleanup = _reconciler.Leave(cancel);
         var left = _process.IsAlive() ? await _process.Stop(limit * 0.8) : "";
-        await told;
+        await cleanup;
         return left.Length > 0 ? (OcfExit.Failed, left)
             : _process.HoldsAddresses(_parameters) ? await AwaitRelease(limit / 2, cancel)
             : (Ok, "");
     }
 
     /// <summary>Makes the router active. For class "fenced", the committed intent to promote acts as the grant.
-    /// <paramref name="epoch"/> is the grant's number, which is the intent's position among all committed
+    /// <paramref name="grantNumber"/> is the grant's number, which is the intent's position among all committed
     /// changes.</summary>
-    public async Task<(int Code, string Reason)> Promote(ulong epoch, TimeSpan limit, CancellationToken cancel)
+    public async Task<(int Code, string Reason)> Promote(ulong grantNumber, TimeSpan limit, CancellationToken cancel)
     {
         using var turn = await AcquireLock(cancel);
         var router = _router!;
@@ -101,7 +101,7 @@ internal sealed class RouterInstance : IDisposable
                 return (OcfExit.Failed, "class fenced needs fencing, and it is switched off");
             }
 
-            if (epoch == 0)
+            if (grantNumber == 0)
             {
                 return (OcfExit.Failed, "nobody granted it");
             }
@@ -109,7 +109,7 @@ internal sealed class RouterInstance : IDisposable
 
         await _reconciler.Reconcile(router, cancel);
         var order = router.Class == "fenced"
-            ? _reconciler.BeginGrant(router, epoch)
+            ? _reconciler.BeginGrant(router, grantNumber)
             : new RouterOrder(RouterOrderKind.Take);
         if (_process.Role != VirtualRouterRole.Active
             && await _process.Send(order, cancel) is { Length: > 0 } error)
@@ -175,7 +175,7 @@ internal sealed class RouterInstance : IDisposable
             return (OcfExit.NotRunning, "");
         }
 
-        if (await _process.GetStatus(cancel) is not { } look)
+        if (await _process.GetStatus(cancel) is not { } status)
         {
             return (OcfExit.Failed, "its process does not answer");
         }
@@ -188,12 +188,12 @@ internal sealed class RouterInstance : IDisposable
 
         if (!_isWanted)
         {
-            _log(look.Role == VirtualRouterRole.Active ? "finds its process active" : "finds its process");
-            _reconciler.Adopt(_router!, look);
+            _log(status.Role == VirtualRouterRole.Active ? "finds its process active" : "finds its process");
+            _reconciler.Adopt(_router!, status);
             _isWanted = true;
         }
 
-        return (look.Role == VirtualRouterRole.Active ? OcfExit.RunningPromoted : Ok, "");
+        return (status.Role == VirtualRouterRole.Active ? OcfExit.RunningPromoted : Ok, "");
     }
 
     /// <summary>Runs the recurring monitor. Except for class "fenced", an unexpected role is not a failure, because the

@@ -38,7 +38,7 @@ internal sealed class RouterReconciler(
     private TimeSpan _begunAt;
     private TimeSpan _seenAt;
     private VirtualRouterRole? _seen;
-    private ulong _epoch;
+    private ulong _grantNumber;
     private bool _isReported;
     private string _id = "";
 
@@ -47,31 +47,31 @@ internal sealed class RouterReconciler(
     /// <summary>Clears the cached state for a new process, so that everything is sent again.</summary>
     public void Reset()
     {
-        (_applied, _status, _seen, _epoch, _isReported, _begunAt) = (null, null, null, 0, false, Now);
+        (_applied, _status, _seen, _grantNumber, _isReported, _begunAt) = (null, null, null, 0, false, Now);
         _polledAt = s_never;
     }
 
     /// <summary>Takes over a process that was already running. If it is an active fenced router, its grant continues to
     /// be renewed.</summary>
-    public void Adopt(ClusterRouter router, RouterStatus look)
+    public void Adopt(ClusterRouter router, RouterStatus status)
     {
         Reset();
-        _epoch = router.Class == "fenced" && look.Role == VirtualRouterRole.Active ? look.Epoch : 0;
+        _grantNumber = router.Class == "fenced" && status.Role == VirtualRouterRole.Active ? status.GrantNumber : 0;
         // The probe's result reports the role to the cluster, so no separate report is needed.
-        _isReported = look.Role == VirtualRouterRole.Active;
-        _seen = look.Role;
+        _isReported = status.Role == VirtualRouterRole.Active;
+        _seen = status.Role;
     }
 
     /// <summary>Records a new grant and returns the command that delivers it to the VRRP process.</summary>
-    public RouterOrder BeginGrant(ClusterRouter router, ulong epoch)
+    public RouterOrder BeginGrant(ClusterRouter router, ulong grantNumber)
     {
-        (_epoch, _renewedAt) = (epoch, Now);
-        log($"grant {epoch.ToString(CultureInfo.InvariantCulture)}");
-        return new RouterOrder(RouterOrderKind.Grant, Epoch: epoch, Length: router.GrantLength);
+        (_grantNumber, _renewedAt) = (grantNumber, Now);
+        log($"grant {grantNumber.ToString(CultureInfo.InvariantCulture)}");
+        return new RouterOrder(RouterOrderKind.Grant, GrantNumber: grantNumber, Length: router.GrantLength);
     }
 
     /// <summary>Stops renewing the grant.</summary>
-    public void EndGrant() => _epoch = 0;
+    public void EndGrant() => _grantNumber = 0;
 
     /// <summary>Records a demote by the scheduler, so that <see cref="RouterHold"/> can detect if the election reverses
     /// it.</summary>
@@ -79,7 +79,7 @@ internal sealed class RouterReconciler(
     {
         if (role == VirtualRouterRole.Active)
         {
-            _hold = _hold.Ordered(Now);
+            _hold = _hold.OnDemoted(Now);
         }
     }
 
@@ -112,10 +112,10 @@ internal sealed class RouterReconciler(
         }
 
         TrackRole(role);
-        var wish = RouterTarget.Of(InputsOf(router, role));
+        var target = RouterTarget.Of(InputsOf(router, role));
         if (role is not null)
         {
-            await Apply(router, wish, cancel);
+            await Apply(router, target, cancel);
         }
 
         if (!facts.IsActive)
@@ -123,7 +123,7 @@ internal sealed class RouterReconciler(
             return;
         }
 
-        var score = wish.Score?.ToString(CultureInfo.InvariantCulture);
+        var score = target.Score?.ToString(CultureInfo.InvariantCulture);
         await SetAttribute(RouterTarget.ScoreName(_id), score, cancel);
         if (Now - _seenAt > s_quiet)
         {
@@ -148,7 +148,7 @@ internal sealed class RouterReconciler(
             IsForeignActive = router.HasForeignPeers && role == VirtualRouterRole.Backup && IsForeign(_status),
             HasListened = !router.HasForeignPeers || _status is { ActivePeer.Length: > 0 }
                 || Now - _begunAt > (router.Router.DownAfter + 1) * router.Router.Interval,
-            HasGrant = _epoch > 0,
+            HasGrant = _grantNumber > 0,
             IsHeldHere = _hold.IsHeld(Now),
         };
     }
@@ -165,42 +165,42 @@ internal sealed class RouterReconciler(
         _isReported = false;
         if (role == VirtualRouterRole.Active)
         {
-            _hold = _hold.Taken(Now, process.Cause);
+            _hold = _hold.OnBecameActive(Now, process.Cause);
         }
     }
 
-    private async Task Apply(ClusterRouter router, RouterTarget wish, CancellationToken cancel)
+    private async Task Apply(ClusterRouter router, RouterTarget target, CancellationToken cancel)
     {
         var before = _applied;
         var orders = new List<RouterOrder>();
-        if (before?.Rank != wish.Rank)
+        if (before?.Rank != target.Rank)
         {
-            orders.Add(new RouterOrder(RouterOrderKind.Rank, Number: wish.Rank));
+            orders.Add(new RouterOrder(RouterOrderKind.Rank, Number: target.Rank));
         }
 
-        if (before?.Faults != wish.Faults || before.Weight != wish.Weight)
+        if (before?.Faults != target.Faults || before.Weight != target.Weight)
         {
-            orders.Add(new RouterOrder(RouterOrderKind.Track, Number: wish.Faults, Weight: wish.Weight));
+            orders.Add(new RouterOrder(RouterOrderKind.Track, Number: target.Faults, Weight: target.Weight));
         }
 
-        if (before?.IsBound != wish.IsBound)
+        if (before?.IsBound != target.IsBound)
         {
-            orders.Add(new RouterOrder(RouterOrderKind.Bound, wish.IsBound));
+            orders.Add(new RouterOrder(RouterOrderKind.Bound, target.IsBound));
         }
 
-        if (before?.HasQuorum != wish.HasQuorum)
+        if (before?.HasQuorum != target.HasQuorum)
         {
-            orders.Add(new RouterOrder(RouterOrderKind.Quorum, wish.HasQuorum));
-            _epoch = wish.HasQuorum ? _epoch : 0;
+            orders.Add(new RouterOrder(RouterOrderKind.Quorum, target.HasQuorum));
+            _grantNumber = target.HasQuorum ? _grantNumber : 0;
         }
 
-        if (wish.RenewsGrant && _epoch > 0 && Now - _renewedAt >= router.GrantLength / 3)
+        if (target.RenewsGrant && _grantNumber > 0 && Now - _renewedAt >= router.GrantLength / 3)
         {
             _renewedAt = Now;
-            orders.Add(new RouterOrder(RouterOrderKind.Grant, Epoch: _epoch, Length: router.GrantLength));
+            orders.Add(new RouterOrder(RouterOrderKind.Grant, GrantNumber: _grantNumber, Length: router.GrantLength));
         }
 
-        _applied = wish;
+        _applied = target;
         foreach (var order in orders)
         {
             if (await process.Send(order, cancel) is { Length: > 0 } error)
@@ -224,7 +224,7 @@ internal sealed class RouterReconciler(
         log(_isReported ? $"became active by itself: {why}" : $"became active by itself, and nobody knows yet: {error}");
     }
 
-    private bool IsForeign(RouterStatus? look) => look is { ActivePeer: { Length: > 0 } peer }
+    private bool IsForeign(RouterStatus? status) => status is { ActivePeer: { Length: > 0 } peer }
         && !facts.Nodes.Any(node => facts.Attribute(node, $"virtual-router-{_id}")?.Split(' ') is [_, var source]
             && source == peer);
 
@@ -247,7 +247,7 @@ internal sealed class RouterReconciler(
     private async Task SetAttribute(string name, string? value, CancellationToken cancel)
     {
         if (facts.Attribute(facts.Self, name) == value
-            && (!_publishedAttributes.TryGetValue(name, out var told) || told == value))
+            && (!_publishedAttributes.TryGetValue(name, out var published) || published == value))
         {
             return;
         }

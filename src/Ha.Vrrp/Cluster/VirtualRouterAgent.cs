@@ -26,7 +26,7 @@ public sealed class VirtualRouterAgent(
             around.Routers,
             id => new RouterChild(Path.Combine(around.RunDirectory, "vrrp"), id, around.Facts.Self, around.Time),
             around.Time, around.Log),
-        CheckFile = (ConfigurationCheck)VirtualRouterChecks.Check + AddressChecks.Of(VirtualRouterParameters.Metadata.Agent, "addresses"),
+        CheckFile = (ConfigurationCheck)VirtualRouterChecks.Check + AddressChecks.ForAgent(VirtualRouterParameters.Metadata.Agent, "addresses"),
         Section = VrrpReader.InClusterFile,
     };
 
@@ -60,10 +60,10 @@ public sealed class VirtualRouterAgent(
     private async Task<(int Code, string Reason)> Act(AgentRequest request, CancellationToken cancel)
     {
         var id = InstanceId.ResourceOf(request.ResourceId);
-        var (router, mistakes) = VirtualRouterParameters.Read(id, request.Parameters);
+        var (router, errors) = VirtualRouterParameters.Read(id, request.Parameters);
         if (router is null)
         {
-            return (6, mistakes[0].Fix.Length > 0 ? $"{mistakes[0].Text}; {mistakes[0].Fix}" : mistakes[0].Text);
+            return (6, errors[0].Fix.Length > 0 ? $"{errors[0].Text}; {errors[0].Fix}" : errors[0].Text);
         }
 
         if (request.Action == OperationName.Notify)

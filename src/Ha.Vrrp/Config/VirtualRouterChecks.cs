@@ -50,8 +50,8 @@ public static class VirtualRouterChecks
         var values = primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Value is not null)
             .GroupBy(pair => pair.Name, StringComparer.Ordinal)
             .Select(group => KeyValuePair.Create(group.Key, group.First().Value!));
-        var (router, mistakes) = VirtualRouterParameters.Read(primitive.Id, ValueMap<string>.Of(values));
-        foreach (var mistake in mistakes)
+        var (router, errors) = VirtualRouterParameters.Read(primitive.Id, ValueMap<string>.Of(values));
+        foreach (var mistake in errors)
         {
             diagnostics.Error(
                 "HA2151", PlaceOf(primitive, mistake.Name), $"'{primitive.Id}': {mistake.Text}", mistake.Fix);

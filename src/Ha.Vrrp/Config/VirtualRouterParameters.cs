@@ -19,40 +19,40 @@ public static class VirtualRouterParameters
     public static AgentMetadata Metadata { get; } = new()
     {
         Agent = new AgentName("ha", null, "virtual-router"),
-        Meaning = "A virtual router (VRRP), as a promotable clone",
+        ShortDescription = "A virtual router (VRRP), as a promotable clone",
         Parameters =
         [
-            new AgentParameter { Name = "vrid", Type = "integer", IsRequired = true, Meaning = "Its number on the link, 1 to 255" },
-            new AgentParameter { Name = "interface", IsRequired = true, Meaning = "Where it speaks" },
-            new AgentParameter { Name = "addresses", IsRequired = true, Meaning = "192.0.2.1/24, or 192.0.2.1/24 dev eth1; with commas between" },
-            new AgentParameter { Name = "more_addresses", Meaning = "They go with these, and adverts do not name them" },
+            new AgentParameter { Name = "vrid", Type = "integer", IsRequired = true, ShortDescription = "Its number on the link, 1 to 255" },
+            new AgentParameter { Name = "interface", IsRequired = true, ShortDescription = "Where it speaks" },
+            new AgentParameter { Name = "addresses", IsRequired = true, ShortDescription = "192.0.2.1/24, or 192.0.2.1/24 dev eth1; with commas between" },
+            new AgentParameter { Name = "more_addresses", ShortDescription = "They go with these, and adverts do not name them" },
             Select("class", "Who may be active without being asked", "free", "free", "bound", "fenced"),
-            new AgentParameter { Name = "bound_to", Meaning = "Class bound: the resource that it goes with" },
+            new AgentParameter { Name = "bound_to", ShortDescription = "Class bound: the resource that it goes with" },
             new AgentParameter
             {
                 Name = "track_resources",
-                Meaning = "Resources that must run on the active node; RESOURCE:-50 makes a node without it worth 50 less",
+                ShortDescription = "Resources that must run on the active node; RESOURCE:-50 makes a node without it worth 50 less",
             },
-            new AgentParameter { Name = "track_interfaces", Meaning = "Interfaces that must be up" },
+            new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up" },
             Select("version", "Of the protocol", "3", "2", "3"),
-            new AgentParameter { Name = "advertise_interval", Default = "1s", Meaning = "10ms to 40950ms; version 2: whole seconds" },
-            new AgentParameter { Name = "down_after", Type = "integer", Default = "3", Meaning = "Intervals of silence after which another takes over" },
-            new AgentParameter { Name = "virtual_mac", Type = "boolean", Default = "false", Meaning = "The router's own hardware address" },
-            new AgentParameter { Name = "unicast", Meaning = "Addresses of all routers, ours among them; without it multicast" },
+            new AgentParameter { Name = "advertise_interval", Default = "1s", ShortDescription = "10ms to 40950ms; version 2: whole seconds" },
+            new AgentParameter { Name = "down_after", Type = "integer", Default = "3", ShortDescription = "Intervals of silence after which another takes over" },
+            new AgentParameter { Name = "virtual_mac", Type = "boolean", Default = "false", ShortDescription = "The router's own hardware address" },
+            new AgentParameter { Name = "unicast", ShortDescription = "Addresses of all routers, ours among them; without it multicast" },
             Select("foreign", "Routers outside of the cluster take part", "false", "true", "false"),
-            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", Meaning = "With foreign routers: a higher priority takes over" },
-            new AgentParameter { Name = "priority", Type = "integer", Default = "240", Meaning = "With foreign routers: 1 to 254" },
+            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "With foreign routers: a higher priority takes over" },
+            new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "With foreign routers: 1 to 254" },
             Select("checksum", "Form of version 3 over IPv4; auto: that of the peers", "auto", "auto", "rfc9568", "rfc5798"),
-            new AgentParameter { Name = "password", IsPrivate = true, Meaning = "Password of version 2" },
-            new AgentParameter { Name = "secret", IsPrivate = true, Meaning = "Key that signs version 3" },
+            new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Password of version 2" },
+            new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Key that signs version 3" },
             Select("without_quorum", "Class free: what an active node does without quorum", "keep", "keep", "yield"),
-            new AgentParameter { Name = "grant_length", Default = "30s", Meaning = "Class fenced: how long a grant holds when nobody renews it, 1s to 120s" },
+            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "Class fenced: how long a grant holds when nobody renews it, 1s to 120s" },
             new AgentParameter
             {
                 Name = "announcements", Type = "integer", Default = "5",
-                Meaning = "How often the addresses are announced when it becomes active, 1 to 10",
+                ShortDescription = "How often the addresses are announced when it becomes active, 1 to 10",
             },
-            new AgentParameter { Name = "announce_refresh", Default = "0", Meaning = "And again at this interval; 0 for never" },
+            new AgentParameter { Name = "announce_refresh", Default = "0", ShortDescription = "And again at this interval; 0 for never" },
         ],
         Actions =
         [
@@ -84,7 +84,7 @@ public static class VirtualRouterParameters
         from.Require("vrid", "write a number from 1 to 255");
         from.Require("interface", "write the name of an interface");
         from.Require("addresses", "write addresses = \"192.0.2.1/24\"");
-        var isForeign = from.Flag("foreign", otherwise: false);
+        var isForeign = from.Flag("foreign", fallback: false);
         var unicast = from.Items("unicast");
         var router = new VrrpRouter
         {
@@ -96,11 +96,11 @@ public static class VirtualRouterParameters
             MoreAddresses = AddressesOf(from, "more_addresses"),
             Interval = from.Duration("advertise_interval", TimeSpan.FromSeconds(1), s_minInterval, TimeSpan.FromSeconds(255)),
             DownAfter = from.Number("down_after", 2, 255, 3),
-            Preempt = from.Flag("preempt", otherwise: false),
-            HasVirtualMac = from.Flag("virtual_mac", otherwise: false),
+            Preempt = from.Flag("preempt", fallback: false),
+            HasVirtualMac = from.Flag("virtual_mac", fallback: false),
             IsUnicast = !unicast.IsEmpty,
             MinTtl = 0,
-            Checksum = from.Word("checksum", "auto", "auto", "rfc9568", "rfc5798"),
+            Checksum = from.Keyword("checksum", "auto", "auto", "rfc9568", "rfc5798"),
             Password = from.Text("password"),
             Key = from.Text("secret"),
             TrackedInterfaces = from.Items("track_interfaces"),
@@ -110,10 +110,10 @@ public static class VirtualRouterParameters
         var cluster = new ClusterRouter
         {
             Router = router,
-            Class = from.Word("class", "free", "free", "bound", "fenced"),
+            Class = from.Keyword("class", "free", "free", "bound", "fenced"),
             BoundTo = from.Text("bound_to"),
             Tracks = TracksOf(from),
-            KeepsWithoutQuorum = from.Word("without_quorum", "keep", "keep", "yield") == "keep",
+            KeepsWithoutQuorum = from.Keyword("without_quorum", "keep", "keep", "yield") == "keep",
             HasForeignPeers = isForeign,
             Priority = from.Number("priority", 1, 254, 240),
             GrantLength = from.Duration(
@@ -126,7 +126,7 @@ public static class VirtualRouterParameters
     }
 
     private static AgentParameter Select(string name, string meaning, string otherwise, params string[] words) =>
-        new() { Name = name, Meaning = meaning, Type = "select", Default = otherwise, Words = words.ToValueList() };
+        new() { Name = name, ShortDescription = meaning, Type = "select", Default = otherwise, Words = words.ToValueList() };
 
     private static void CheckProtocol(ParameterParser from, VrrpRouter router)
     {

@@ -55,7 +55,7 @@ public static class VrrpReader
                     "HA2003", scope.Place, "the file has no vrrp section", "write vrrp { routers { ... } }");
             }
 
-            scope.RejectOthers(isClusterFile ? [.. SchemaCatalog.Root.Keys.Select(key => key.Name)] : ["vrrp"]);
+            scope.RejectUnknownKeys(isClusterFile ? [.. SchemaCatalog.Root.Keys.Select(key => key.Name)] : ["vrrp"]);
         }
         else if (document.Root is { } other)
         {
@@ -89,7 +89,7 @@ public static class VrrpReader
         var groups = vrrp.Objects("sync-groups").Select(item => GroupOf(item.Id, item.Body, ids)).ToList();
         CheckOneGroupPerRouter(vrrp, groups);
         var alerts = vrrp.Object("alerts") is { } scope ? AlertsOf(scope) : new VrrpAlerts();
-        vrrp.RejectOthers(VrrpSchema.Root);
+        vrrp.RejectUnknownKeys(VrrpSchema.Root);
         return new VrrpSection
         {
             Checks = checks.ToValueList(),
@@ -101,7 +101,7 @@ public static class VrrpReader
 
     private static VrrpCheck CheckOf(string id, FileScope scope, string user)
     {
-        var onFail = scope.Word("on-fail", "fault", "nothing");
+        var onFail = scope.Keyword("on-fail", "fault", "nothing");
         var weight = scope.Integer("weight");
         var check = new VrrpCheck
         {
@@ -111,8 +111,8 @@ public static class VrrpReader
             Interface = scope.Text("interface") ?? "",
             Process = scope.Text("process") ?? "",
             File = scope.Text("file") ?? "",
-            Interval = Between(scope, "interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
-            Timeout = Between(scope, "timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
+            Interval = DurationInRange(scope, "interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
+            Timeout = DurationInRange(scope, "timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
             Rise = InRange(scope, "rise", 1, 1000) ?? 1,
             Fall = InRange(scope, "fall", 1, 1000) ?? 1,
             IsFault = weight is null or 0 && onFail is not "nothing",
@@ -141,7 +141,7 @@ public static class VrrpReader
                 "a check makes the member unfit or changes its priority; remove one");
         }
 
-        scope.RejectOthers(VrrpSchema.Check);
+        scope.RejectUnknownKeys(VrrpSchema.Check);
         return check;
     }
 
@@ -157,7 +157,7 @@ public static class VrrpReader
         {
             Id = id,
             Vrid = InRange(scope, "vrid", 1, 255) ?? 0,
-            Version = scope.Word("version", "2", "3") is "2" ? 2 : 3,
+            Version = scope.Keyword("version", "2", "3") is "2" ? 2 : 3,
             Interface = scope.Text("interface") ?? "",
             Addresses = TextsOf(scope, "addresses"),
             MoreAddresses = TextsOf(scope, "more-addresses"),
@@ -166,39 +166,39 @@ public static class VrrpReader
             Interval = scope.Duration("advertise-interval") ?? TimeSpan.FromSeconds(1),
             DownAfter = InRange(scope, "down-after", 2, 255) ?? 3,
             Preempt = scope.Boolean("preempt") ?? true,
-            PreemptDelay = Between(scope, "preempt-delay", TimeSpan.Zero, TimeSpan.FromSeconds(1000)) ?? TimeSpan.Zero,
-            StartupDelay = Between(scope, "startup-delay", TimeSpan.Zero, TimeSpan.FromSeconds(1000)) ?? TimeSpan.Zero,
+            PreemptDelay = DurationInRange(scope, "preempt-delay", TimeSpan.Zero, TimeSpan.FromSeconds(1000)) ?? TimeSpan.Zero,
+            StartupDelay = DurationInRange(scope, "startup-delay", TimeSpan.Zero, TimeSpan.FromSeconds(1000)) ?? TimeSpan.Zero,
             HasVirtualMac = scope.Boolean("virtual-mac") ?? false,
             Accepts = scope.Boolean("accept") ?? true,
-            IsUnicast = scope.Word("transport", "multicast", "unicast") is "unicast",
+            IsUnicast = scope.Keyword("transport", "multicast", "unicast") is "unicast",
             Peers = TextsOf(scope, "peers"),
             MinTtl = InRange(scope, "min-ttl", 0, 255) ?? 0,
-            Checksum = scope.Word("checksum", "auto", "rfc9568", "rfc5798") ?? "auto",
+            Checksum = scope.Keyword("checksum", "auto", "rfc9568", "rfc5798") ?? "auto",
             Password = scope.Text("password") ?? "",
             Key = scope.Text("key") ?? "",
-            KeyMode = scope.Word("key-mode", "receive", "permissive", "enforce") ?? "enforce",
+            KeyMode = scope.Keyword("key-mode", "receive", "permissive", "enforce") ?? "enforce",
             Members = scope.Objects("members").Select(item => MemberOf(item.Id, item.Body, item.At)).ToValueList(),
-            TrackedChecks = track is null ? [] : Known(track, "checks", checks, "check"),
+            TrackedChecks = track is null ? [] : ReadReferences(track, "checks", checks, "check"),
             TrackedInterfaces = track?.Texts("interfaces") ?? [],
             Announcements = announcement is null ? 5 : InRange(announcement, "on-active", 1, 10) ?? 5,
             AnnounceRepeat = announcement?.Duration("repeat-after") ?? TimeSpan.FromSeconds(5),
             AnnounceRefresh = announcement?.Duration("refresh") ?? TimeSpan.Zero,
             Notify = scope.Texts("notify"),
-            IsNotifiedAsKeepalived = scope.Word("notify-form", "ha", "keepalived") is "keepalived",
+            IsNotifiedAsKeepalived = scope.Keyword("notify-form", "ha", "keepalived") is "keepalived",
             NotifyOf = ValueMap<ValueList<string>>.Of(s_roles
                 .Select(role => KeyValuePair.Create(role, scope.Texts($"notify-{role}")))
                 .Where(role => !role.Value.IsEmpty)),
             NotifyUser = AccountOf(scope, "notify-user") is { Length: > 0 } own ? own : user,
-            NotifyTimeout = Between(scope, "notify-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1))
+            NotifyTimeout = DurationInRange(scope, "notify-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1))
                 ?? TimeSpan.FromSeconds(10),
             Origin = scope.At,
             Places = ValueMap<Origin>.Of(scope.Fields.Select(field =>
                 KeyValuePair.Create(field.Name, FileScope.OriginOf(field.Value.At)))),
         };
         CheckCombinations(scope, router);
-        scope.RejectOthers(VrrpSchema.Router);
-        track?.RejectOthers(VrrpSchema.Track);
-        announcement?.RejectOthers(VrrpSchema.Announcement);
+        scope.RejectUnknownKeys(VrrpSchema.Router);
+        track?.RejectUnknownKeys(VrrpSchema.Track);
+        announcement?.RejectUnknownKeys(VrrpSchema.Announcement);
         return router;
     }
 
@@ -271,15 +271,15 @@ public static class VrrpReader
             Address = scope.Text("address") ?? "",
             Origin = FileScope.OriginOf(at),
         };
-        scope.RejectOthers(VrrpSchema.Member);
+        scope.RejectUnknownKeys(VrrpSchema.Member);
         return member;
     }
 
     private static VrrpSyncGroup GroupOf(string id, FileScope scope, IReadOnlyList<string> routers)
     {
         Require(scope, "routers", "write routers = [ID, ID]");
-        var group = new VrrpSyncGroup(id, Known(scope, "routers", routers, "router"), scope.At);
-        scope.RejectOthers(VrrpSchema.SyncGroup);
+        var group = new VrrpSyncGroup(id, ReadReferences(scope, "routers", routers, "router"), scope.At);
+        scope.RejectUnknownKeys(VrrpSchema.SyncGroup);
         return group;
     }
 
@@ -304,7 +304,7 @@ public static class VrrpReader
             ReportError(scope, "smtp-server", $"{scope.Path} names a mail server", "write smtp-from and smtp-to, too");
         }
 
-        scope.RejectOthers(VrrpSchema.Alerts);
+        scope.RejectUnknownKeys(VrrpSchema.Alerts);
         return alerts;
     }
 
@@ -329,7 +329,8 @@ public static class VrrpReader
             text, FileScope.OriginOf(index < items.Count ? items[index].At : scope.PlaceOf(name)))).ToValueList();
     }
 
-    private static ValueList<string> Known(FileScope scope, string name, IReadOnlyList<string> known, string kind)
+    private static ValueList<string> ReadReferences(
+        FileScope scope, string name, IReadOnlyList<string> known, string kind)
     {
         var texts = scope.Texts(name);
         foreach (var one in texts.Where(one => !known.Contains(one, StringComparer.Ordinal)))
@@ -341,38 +342,38 @@ public static class VrrpReader
         return texts;
     }
 
-    private static int? InRange(FileScope scope, string name, int least, int most)
+    private static int? InRange(FileScope scope, string name, int min, int max)
     {
         if (scope.Integer(name) is not { } number)
         {
             return null;
         }
 
-        if (number >= least && number <= most)
+        if (number >= min && number <= max)
         {
             return number;
         }
 
         scope.Diagnostics.Error(
-            "HA2011", scope.PlaceOf(name), $"{scope.Join(name)} is '{number}'", $"write a number from {least} to {most}");
+            "HA2011", scope.PlaceOf(name), $"{scope.Join(name)} is '{number}'", $"write a number from {min} to {max}");
         return null;
     }
 
-    private static TimeSpan? Between(FileScope scope, string name, TimeSpan least, TimeSpan most)
+    private static TimeSpan? DurationInRange(FileScope scope, string name, TimeSpan min, TimeSpan max)
     {
         if (scope.Duration(name) is not { } length)
         {
             return null;
         }
 
-        if (length >= least && length <= most)
+        if (length >= min && length <= max)
         {
             return length;
         }
 
         ReportError(
             scope, name, $"{scope.Join(name)} is '{HoconUnits.Show(length)}'",
-            $"write a length from {HoconUnits.Show(least)} to {HoconUnits.Show(most)}");
+            $"write a length from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
         return null;
     }
 

@@ -52,19 +52,19 @@ internal sealed class ControlClient(string control) : IDisposable
 
     private async Task<string?> SendOnce(VrrpRequest request, CancellationToken cancel)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        patience.CancelAfter(s_timeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(s_timeout);
         if (_socket is null)
         {
             _socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            await _socket.ConnectAsync(new UnixDomainSocketEndPoint(control), patience.Token);
+            await _socket.ConnectAsync(new UnixDomainSocketEndPoint(control), timeout.Token);
             _stream = new NetworkStream(_socket);
             _reader = new StreamReader(_stream);
         }
 
         byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(request, VrrpJson.Default.VrrpRequest), (byte)'\n'];
-        await _stream!.WriteAsync(line, patience.Token);
-        return await _reader!.ReadLineAsync(patience.Token)
+        await _stream!.WriteAsync(line, timeout.Token);
+        return await _reader!.ReadLineAsync(timeout.Token)
             ?? throw new IOException("the connection ended");
     }
 

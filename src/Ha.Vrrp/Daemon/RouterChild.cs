@@ -25,19 +25,19 @@ internal sealed class RouterChild : IRouterProcess
     private readonly ControlClient _client;
     private readonly CancellationTokenSource _end = new();
     private readonly Dictionary<string, VirtualRouterRole> _roles = new(StringComparer.Ordinal);
-    private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isBeginning;
     private int _role = -1;
     private int _cause;
 
     /// <summary>Starts trying to connect to the process in the background.</summary>
-    /// <param name="folder">The directory with the sockets and parameter files of all routers.</param>
+    /// <param name="directory">The directory with the sockets and parameter files of all routers.</param>
     /// <param name="resource">The resource ID.</param>
     /// <param name="node">This node's name.</param>
     /// <param name="time">The clock.</param>
-    public RouterChild(string folder, string resource, string node, TimeProvider time)
+    public RouterChild(string directory, string resource, string node, TimeProvider time)
     {
-        (_directory, _resource, _node, _time) = (folder, resource, node, time);
+        (_directory, _resource, _node, _time) = (directory, resource, node, time);
         _client = new ControlClient(Control);
         _ = Task.Run(() => Watch(_end.Token));
     }
@@ -53,7 +53,7 @@ internal sealed class RouterChild : IRouterProcess
     private string ParameterFile => Path.Combine(_directory, $"{_resource}.json");
 
     /// <inheritdoc/>
-    public string Check(ValueMap<string> parameters) => PlanOf(parameters).Mistake;
+    public string Check(ValueMap<string> parameters) => ResolveConfig(parameters).Mistake;
 
     /// <inheritdoc/>
     public async Task<string> Start(ValueMap<string> parameters, TimeSpan limit, CancellationToken cancel)
@@ -105,10 +105,10 @@ internal sealed class RouterChild : IRouterProcess
     /// <inheritdoc/>
     public async Task<string> Stop(TimeSpan limit)
     {
-        using var patience = new CancellationTokenSource(limit / 2, _time);
+        using var timeout = new CancellationTokenSource(limit / 2, _time);
         try
         {
-            await _client.Send(new VrrpRequest { Do = "end" }, patience.Token);
+            await _client.Send(new VrrpRequest { Do = "end" }, timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -134,7 +134,7 @@ internal sealed class RouterChild : IRouterProcess
 
         // If the process was killed, its addresses remain until their leases expire.
         var (_, cluster) = ReadFile();
-        for (began = _time.GetTimestamp(); cluster is not null && MemberPlanner.IsHeld(cluster);)
+        for (began = _time.GetTimestamp(); cluster is not null && ClusterRouterResolver.HasAnyAddress(cluster);)
         {
             if (_time.GetElapsedTime(began) > s_leaseTimeout)
             {
@@ -155,7 +155,8 @@ internal sealed class RouterChild : IRouterProcess
 
     /// <inheritdoc/>
     public bool HoldsAddresses(ValueMap<string> parameters) =>
-        VirtualRouterParameters.Read(_resource, parameters).Router is { } cluster && MemberPlanner.IsHeld(cluster);
+        VirtualRouterParameters.Read(_resource, parameters).Router is { } cluster
+            && ClusterRouterResolver.HasAnyAddress(cluster);
 
     /// <inheritdoc/>
     public async Task<RouterStatus?> GetStatus(CancellationToken cancel)
@@ -190,7 +191,7 @@ internal sealed class RouterChild : IRouterProcess
                     RouterOrderKind.Rank => "rank",
                     _ => "track",
                 },
-                Epoch = order.Epoch,
+                Epoch = order.GrantNumber,
                 LengthMs = (long)order.Length.TotalMilliseconds,
                 On = order.IsOn,
                 Number = order.Number,
@@ -201,7 +202,7 @@ internal sealed class RouterChild : IRouterProcess
     }
 
     /// <inheritdoc/>
-    public Task NextChange(CancellationToken cancel) => Volatile.Read(ref _news).Task.WaitAsync(cancel);
+    public Task NextChange(CancellationToken cancel) => Volatile.Read(ref _changed).Task.WaitAsync(cancel);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -212,20 +213,21 @@ internal sealed class RouterChild : IRouterProcess
 
     /// <summary>Returns the VRRP configuration that the process would use with these parameters, or an error
     /// message.</summary>
-    internal static (VrrpPlan? Plan, string Mistake) PlanOf(string resource, string node, ValueMap<string> parameters)
+    internal static (ResolvedVrrpConfig? Plan, string Mistake) ResolveConfig(
+        string resource, string node, ValueMap<string> parameters)
     {
-        var (cluster, mistakes) = VirtualRouterParameters.Read(resource, parameters);
+        var (cluster, errors) = VirtualRouterParameters.Read(resource, parameters);
         if (cluster is null)
         {
-            return (null, mistakes[0].Text);
+            return (null, errors[0].Text);
         }
 
-        var (plan, wrong) = MemberPlanner.Of(cluster, node, InterfaceAddresses.Of);
-        return (plan, string.Join("; ", wrong));
+        var (config, wrong) = ClusterRouterResolver.Of(cluster, node, InterfaceAddresses.Of);
+        return (config, string.Join("; ", wrong));
     }
 
-    private (VrrpPlan? Plan, string Mistake) PlanOf(ValueMap<string> parameters) =>
-        PlanOf(_resource, _node, parameters);
+    private (ResolvedVrrpConfig? Plan, string Mistake) ResolveConfig(ValueMap<string> parameters) =>
+        ResolveConfig(_resource, _node, parameters);
 
     private string TextOf(ValueMap<string> parameters) => JsonSerializer.Serialize(
         new VrrpMemberFile(
@@ -337,7 +339,7 @@ internal sealed class RouterChild : IRouterProcess
     }
 
     private void Raise() => Interlocked.Exchange(
-        ref _news, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+        ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 
     // Combines the roles of the IPv4 and IPv6 instances: Fault if either has a fault, and Active only if all are
     // active.

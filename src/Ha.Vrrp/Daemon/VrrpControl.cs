@@ -164,7 +164,7 @@ internal sealed class VrrpControl : IDisposable
         _watchers[client] = queue;
         try
         {
-            writer.WriteLine(JsonSerializer.Serialize(_process.View(), VrrpJson.Default.VrrpReply));
+            writer.WriteLine(JsonSerializer.Serialize(_process.GetStatus(), VrrpJson.Default.VrrpReply));
             foreach (var line in queue.GetConsumingEnumerable())
             {
                 writer.WriteLine(line);
@@ -180,7 +180,7 @@ internal sealed class VrrpControl : IDisposable
     {
         if (request.Do == "show")
         {
-            return JsonSerializer.Serialize(_process.View(), VrrpJson.Default.VrrpReply);
+            return JsonSerializer.Serialize(_process.GetStatus(), VrrpJson.Default.VrrpReply);
         }
 
         if (request.Do is "end" or "track")
@@ -197,7 +197,7 @@ internal sealed class VrrpControl : IDisposable
             return Text(new VrrpAnswer(true, ""));
         }
 
-        var routers = _process.Plan.Routers.Index()
+        var routers = _process.Config.Routers.Index()
             .Where(item => request.Router.Length == 0 || item.Item.Settings.Id == request.Router
                 || item.Item.Source.Id == request.Router)
             .Select(item => item.Index).ToList();

@@ -21,11 +21,11 @@ internal sealed class VrrpProcess : IAsyncDisposable
     private static readonly TimeSpan s_discardLogInterval = TimeSpan.FromSeconds(10);
 
     private readonly string _host;
-    private readonly VrrpPlan _plan;
+    private readonly ResolvedVrrpConfig _config;
     private readonly ConsoleLog _log;
     private readonly VrrpLink _link;
     private readonly TrackWatch _tracks;
-    private readonly RoleNotifier _notices;
+    private readonly RoleNotifier _notifier;
     private readonly VrrpControl _control;
     private readonly Dictionary<(int Router, int Reason), long> _discardLoggedAt = [];
     private readonly Dictionary<int, ((int Faults, int Weight) Own, (int Faults, int Weight) Cluster)> _tracked = [];
@@ -35,20 +35,21 @@ internal sealed class VrrpProcess : IAsyncDisposable
 
     /// <summary>Opens the sockets that the routers need.</summary>
     /// <param name="host">This host's name.</param>
-    /// <param name="plan">The VRRP configuration to run.</param>
+    /// <param name="config">The VRRP configuration to run.</param>
     /// <param name="socket">The path of the control socket.</param>
     /// <param name="log">The log.</param>
-    /// <param name="board">The memory shared with the guard process; null if there is no guard.</param>
+    /// <param name="sharedMemory">The memory shared with the guard process; null if there is no guard.</param>
     /// <exception cref="LinkException">A socket or interface cannot be set up.</exception>
-    public VrrpProcess(string host, VrrpPlan plan, string socket, ConsoleLog log, GuardSharedMemory? board = null)
+    public VrrpProcess(
+        string host, ResolvedVrrpConfig config, string socket, ConsoleLog log, GuardSharedMemory? sharedMemory = null)
     {
-        (_host, _plan, _log) = (host, plan, log);
+        (_host, _config, _log) = (host, config, log);
 
         // Bind the control socket first. It acts as a lock, so a second process fails before it changes anything.
         _control = new VrrpControl(socket, this);
         try
         {
-            _link = new VrrpLink(plan, SavedSettingsPath(socket), board);
+            _link = new VrrpLink(config, SavedSettingsPath(socket), sharedMemory);
         }
         catch
         {
@@ -57,9 +58,9 @@ internal sealed class VrrpProcess : IAsyncDisposable
         }
 
         _tracks = new TrackWatch(
-            plan, (router, faults, weight) => UpdateTracking(router, (faults, weight), null),
+            config, (router, faults, weight) => UpdateTracking(router, (faults, weight), null),
             text => _log.Write(LogLevel.WarningLevel, "track", text));
-        _notices = new RoleNotifier(plan, host, text => _log.Write(LogLevel.WarningLevel, "notify", text));
+        _notifier = new RoleNotifier(config, host, text => _log.Write(LogLevel.WarningLevel, "notify", text));
     }
 
     /// <summary>Returns the path of the file that saves the original kernel settings.</summary>
@@ -70,7 +71,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
     public bool IsOutdated { get; private set; }
 
     /// <summary>The routers and checks that this process runs.</summary>
-    public VrrpPlan Plan => _plan;
+    public ResolvedVrrpConfig Config => _config;
 
     /// <summary>Queues an event for a router. Returns false if the real-time thread's queue is full.</summary>
     public bool Post(int router, in VirtualRouterEvent what) => _link.Enqueue(router, what);
@@ -81,14 +82,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
     /// <param name="weight">The adjustment to the routers' priorities.</param>
     public void SetClusterTracking(int faults, int weight)
     {
-        for (var router = 0; router < _plan.Routers.Count; router++)
+        for (var router = 0; router < _config.Routers.Count; router++)
         {
             UpdateTracking(router, null, (faults, weight));
         }
     }
 
     /// <summary>Returns the current state of all routers.</summary>
-    public VrrpReply View() => VrrpView.Of(_host, _plan, _link, _tracks.States, VrrpLink.Now);
+    public VrrpReply GetStatus() => VrrpView.Of(_host, _config, _link, _tracks.States, VrrpLink.Now);
 
     /// <summary>Runs until <see cref="Leave"/> is called.</summary>
     public async Task Run()
@@ -109,7 +110,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         if (!_link.IsGuardHolding)
         {
             RealTime.Prepare();
-            _ = View();
+            _ = GetStatus();
         }
 
         await _tracks.RunInitialChecks();
@@ -120,7 +121,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _tracks.Start();
         _control.Start();
         _log.Write(
-            LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"{_plan.Routers.Count} virtual routers run"));
+            LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"{_config.Routers.Count} virtual routers run"));
         await _ended.Task;
     }
 
@@ -138,7 +139,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _link.Wake();
         _events?.Join();
         _link.Dispose();
-        await _notices.DisposeAsync();
+        await _notifier.DisposeAsync();
     }
 
     private void UpdateTracking(int router, (int Faults, int Weight)? checks, (int Faults, int Weight)? outside)
@@ -156,7 +157,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
     private void ProcessEvents()
     {
         var verifyAt = VrrpLink.Now + (s_verifyInterval.Ticks * 100);
-        var isPriorityTold = false;
+        var isPriorityLogged = false;
         while (true)
         {
             var isLast = _isEnding;
@@ -170,9 +171,9 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 return;
             }
 
-            if (!isPriorityTold && _link.PriorityProblem.Length > 0)
+            if (!isPriorityLogged && _link.PriorityProblem.Length > 0)
             {
-                isPriorityTold = true;
+                isPriorityLogged = true;
                 _log.Write(LogLevel.WarningLevel, "link", _link.PriorityProblem);
             }
 
@@ -198,7 +199,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
 
     private void HandleEvent(in VrrpLinkEvent what)
     {
-        var id = what.Kind is VrrpLinkEventKind.Link or VrrpLinkEventKind.Addresses ? "" : _plan.Routers[what.Router].Settings.Id;
+        var id = what.Kind is VrrpLinkEventKind.Link or VrrpLinkEventKind.Addresses ? "" : _config.Routers[what.Router].Settings.Id;
         switch (what.Kind)
         {
             case VrrpLinkEventKind.Became:
@@ -227,7 +228,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 _log.Write(
                     LogLevel.ErrorLevel, id, string.Create(
                         CultureInfo.InvariantCulture,
-                        $"the kernel does not change '{_plan.Routers[what.Router].Settings.RouteTexts[(int)what.Length]}': error {what.Number}"));
+                        $"the kernel does not change '{_config.Routers[what.Router].Settings.RouteTexts[(int)what.Length]}': error {what.Number}"));
                 break;
             case VrrpLinkEventKind.Link:
                 _log.Write(
@@ -248,14 +249,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
     private void HandleRoleChange(in VrrpLinkEvent what)
     {
         var state = _link.StateOf(what.Router);
-        var settings = _plan.Routers[what.Router].Settings;
+        var settings = _config.Routers[what.Router].Settings;
 #pragma warning disable RS0030 // People's time is the time of day.
         var change = new RoleChange(
             settings.Id, what.From, what.To, what.Cause, VirtualRouterTimes.Priority(settings, state.Weight),
             DateTimeOffset.UtcNow);
 #pragma warning restore RS0030
         _log.Write(LogLevel.InfoLevel, "role", change.ToString());
-        _notices.Enqueue(what.Router, change);
+        _notifier.Enqueue(what.Router, change);
         _control.Broadcast(what, settings.Id);
     }
 

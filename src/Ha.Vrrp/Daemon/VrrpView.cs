@@ -15,12 +15,12 @@ internal static class VrrpView
     private const double NsPerMs = 1_000_000;
     private const double NsPerSecond = 1_000_000_000;
 
-    public static VrrpReply Of(string host, VrrpPlan plan, VrrpLink link, IReadOnlyList<TrackState?> checks,
+    public static VrrpReply Of(string host, ResolvedVrrpConfig config, VrrpLink link, IReadOnlyList<TrackState?> checks,
         long now) =>
         new()
         {
             Host = host,
-            Routers = [.. plan.Routers.Index().Select(item => RouterOf(plan, item.Index, link, checks, now))],
+            Routers = [.. config.Routers.Index().Select(item => RouterOf(config, item.Index, link, checks, now))],
             Timing = TimingOf(link),
             Foreign = link.UnmatchedPackets,
         };
@@ -79,9 +79,9 @@ internal static class VrrpView
     }
 
     private static VrrpRouterReply RouterOf(
-        VrrpPlan plan, int index, VrrpLink link, IReadOnlyList<TrackState?> checks, long now)
+        ResolvedVrrpConfig config, int index, VrrpLink link, IReadOnlyList<TrackState?> checks, long now)
     {
-        var router = plan.Routers[index];
+        var router = config.Routers[index];
         var settings = router.Settings;
         var state = link.StateOf(index);
         var counters = link.CountersOf(index);
@@ -105,25 +105,25 @@ internal static class VrrpView
             Interface = settings.Interface,
             Priority = VirtualRouterTimes.Priority(settings, state.Weight),
             ConfiguredPriority = settings.Priority,
-            IntervalMs = VirtualRouterTimes.IntervalNs(settings, state.FloorNs) / NsPerMs,
+            IntervalMs = VirtualRouterTimes.IntervalNs(settings, state.MinIntervalNs) / NsPerMs,
             Addresses =
             [
                 .. settings.Addresses.Select(address => $"{address.Address}/{address.PrefixLength}"
                     + (address.Interface.Length > 0 ? $" dev {address.Interface}" : "")),
             ],
-            Source = state.Own.IsNone ? "" : state.Own.ToString(),
+            Source = state.SourceAddress.IsNone ? "" : state.SourceAddress.ToString(),
             ActivePeer = state.ActivePeer.IsNone ? "" : state.ActivePeer.ToString(),
             ActivePriority = state.ActivePriority,
             Faults = state.Faults,
             SyncGroup = settings.SyncGroup,
             Class = settings.Class.ToString().ToLowerInvariant(),
             Holds = link.Holds(index),
-            Epoch = state.Epoch,
+            Epoch = state.GrantNumber,
             GrantMs = state.HasGrant && state.GrantEndsAt > now ? Math.Round((state.GrantEndsAt - now) / NsPerMs) : 0,
             Checks =
             [
                 .. router.Checks.Select(check => new VrrpCheckReply(
-                    plan.Checks[check].Id, checks[check]?.IsGood ?? false, plan.Checks[check].Weight)),
+                    config.Checks[check].Id, checks[check]?.IsGood ?? false, config.Checks[check].Weight)),
             ],
             Counters = CountersOf(counters),
             Discarded = discarded,
@@ -151,7 +151,7 @@ internal static class VrrpView
         LateP99Us = link.Lateness.Quantile(0.99) / NsPerUs,
         LateP999Us = link.Lateness.Quantile(0.999) / NsPerUs,
         LateWorstUs = Math.Round(link.Lateness.Worst / NsPerUs),
-        FloorMs = link.Lateness.Floor / NsPerMs,
+        FloorMs = link.Lateness.MinIntervalNs / NsPerMs,
         Collections = GC.CollectionCount(0),
         CollectionsUs = Math.Round(GC.GetTotalPauseDuration().TotalMicroseconds),
     };

@@ -15,8 +15,8 @@ internal sealed class AddressGuard : IDisposable
     private const long CopyGapNs = LinkClock.Millisecond;
     private const int MaxFrames = 256;
 
-    private readonly VrrpPlan _plan;
-    private readonly GuardSharedMemory _board;
+    private readonly ResolvedVrrpConfig _config;
+    private readonly GuardSharedMemory _sharedMemory;
     private readonly Action<string> _log;
     private readonly NetlinkSocket _netlink = new();
     private readonly LinkSignal _pause = new();
@@ -24,11 +24,11 @@ internal sealed class AddressGuard : IDisposable
     private long _renewAt;
 
     /// <summary>Creates a guard that holds no addresses yet.</summary>
-    /// <param name="plan">The VRRP configuration of the supervised process.</param>
-    /// <param name="board">The memory that is shared with that process.</param>
+    /// <param name="config">The VRRP configuration of the supervised process.</param>
+    /// <param name="sharedMemory">The memory that is shared with that process.</param>
     /// <param name="log">Writes a log message.</param>
-    public AddressGuard(VrrpPlan plan, GuardSharedMemory board, Action<string> log) =>
-        (_plan, _board, _log) = (plan, board, log);
+    public AddressGuard(ResolvedVrrpConfig config, GuardSharedMemory sharedMemory, Action<string> log) =>
+        (_config, _sharedMemory, _log) = (config, sharedMemory, log);
 
     /// <summary>True if the guard holds no addresses.</summary>
     public bool IsIdle => _held.Count == 0;
@@ -40,17 +40,17 @@ internal sealed class AddressGuard : IDisposable
     public long NextDeadline => _held.Aggregate(
         IsIdle ? VirtualRouterTimes.Never : _renewAt,
         (next, held) => Math.Min(
-            next, held.IsResigned ? held.Plan.DropAt : Math.Min(held.Plan.ResignAt, held.Plan.DropAt)));
+            next, held.IsResigned ? held.Schedule.DropAt : Math.Min(held.Schedule.ResignAt, held.Schedule.DropAt)));
 
     /// <summary>Takes over the addresses that the dead process held.</summary>
     /// <param name="diedAt">When the process died.</param>
     /// <param name="restarts">True if a new process will be started.</param>
     public void Begin(long diedAt, bool restarts)
     {
-        for (var index = 0; index < _plan.Routers.Count; index++)
+        for (var index = 0; index < _config.Routers.Count; index++)
         {
-            var settings = _plan.Routers[index].Settings;
-            if (settings.IsOwner || !_board.TryTransfer(index, AddressHolder.Process, AddressHolder.Guard))
+            var settings = _config.Routers[index].Settings;
+            if (settings.IsOwner || !_sharedMemory.TryTransfer(index, AddressHolder.Process, AddressHolder.Guard))
             {
                 continue;
             }
@@ -58,10 +58,10 @@ internal sealed class AddressGuard : IDisposable
             try
             {
                 var held = new Held(
-                    index, RouterOf(_plan.Routers[index], _board.Of(index).Own),
-                    GuardChecks.PlanOf(settings, _board.Of(index), diedAt, restarts));
+                    index, RouterOf(_config.Routers[index], _sharedMemory.ReadSlot(index).Own),
+                    GuardChecks.ScheduleOf(settings, _sharedMemory.ReadSlot(index), diedAt, restarts));
                 _held.Add(held);
-                if (held.Plan.DropAt > diedAt)
+                if (held.Schedule.DropAt > diedAt)
                 {
                     Renew(held);
                 }
@@ -69,7 +69,7 @@ internal sealed class AddressGuard : IDisposable
             catch (LinkException e)
             {
                 // Either the interface is gone along with the addresses, or their leases will expire.
-                _ = _board.TryTransfer(index, AddressHolder.Guard, AddressHolder.Nobody);
+                _ = _sharedMemory.TryTransfer(index, AddressHolder.Guard, AddressHolder.Nobody);
                 _log($"the addresses of '{settings.Id}' cannot be kept: {e.Message}");
             }
         }
@@ -84,7 +84,7 @@ internal sealed class AddressGuard : IDisposable
     {
         foreach (var held in _held)
         {
-            held.Plan = held.Plan with { ResignAt = Math.Min(held.Plan.ResignAt, LinkClock.Now) };
+            held.Schedule = held.Schedule with { ResignAt = Math.Min(held.Schedule.ResignAt, LinkClock.Now) };
         }
 
         Poll(LinkClock.Now);
@@ -97,15 +97,15 @@ internal sealed class AddressGuard : IDisposable
         for (var at = _held.Count - 1; at >= 0; at--)
         {
             var held = _held[at];
-            if (_board.Of(held.Index).Holder != AddressHolder.Guard)
+            if (_sharedMemory.ReadSlot(held.Index).Holder != AddressHolder.Guard)
             {
                 Forget(held);
             }
-            else if (IsPeerActive(held) || now >= held.Plan.DropAt)
+            else if (IsPeerActive(held) || now >= held.Schedule.DropAt)
             {
                 Drop(held);
             }
-            else if (now >= held.Plan.ResignAt && !held.IsResigned)
+            else if (now >= held.Schedule.ResignAt && !held.IsResigned)
             {
                 Resign(held);
             }
@@ -121,7 +121,7 @@ internal sealed class AddressGuard : IDisposable
     /// <summary>Deletes the macvlan devices that carry the virtual MAC addresses.</summary>
     public void RemoveDevices()
     {
-        foreach (var settings in _plan.Routers.Select(router => router.Settings).Where(one => one.UsesVirtualMac))
+        foreach (var settings in _config.Routers.Select(router => router.Settings).Where(one => one.UsesVirtualMac))
         {
             if (LinkDevice.Find(settings.Interface) is { } parent)
             {
@@ -142,9 +142,9 @@ internal sealed class AddressGuard : IDisposable
         _pause.Dispose();
     }
 
-    private static LinkRouter RouterOf(RouterPlan plan, VrrpAddress own)
+    private static LinkRouter RouterOf(ResolvedRouter router, VrrpAddress own)
     {
-        var settings = plan.Settings;
+        var settings = router.Settings;
         var parent = DeviceOf(settings.Interface);
         var device = settings.UsesVirtualMac ? DeviceOf(VirtualDevice.NameOf(settings, parent.Index)) : parent;
         var isRouter = new KernelSettings(null).IsForwarding(settings.IsIpv6);
@@ -157,7 +157,7 @@ internal sealed class AddressGuard : IDisposable
             : null;
         return new LinkRouter(
             settings, new AdvertSender(settings, parent, port.Socket, peers),
-            HeldAddress.AllOf(settings, parent, device, isRouter, DeviceOf), port, 0, plan.Members);
+            HeldAddress.AllOf(settings, parent, device, isRouter, DeviceOf), port, 0, router.Members);
     }
 
     private static LinkDevice DeviceOf(string name) =>
@@ -176,10 +176,10 @@ internal sealed class AddressGuard : IDisposable
 
             var sender = VrrpAddress.Read(bytes.Slice(frame.Sender, frame.AddressBytes));
             var payload = bytes.Slice(frame.Payload, frame.Length);
-            var carrier = new VrrpCarrier(
+            var ipHeader = new IpHeaderFields(
                 sender, VrrpAddress.Read(bytes.Slice(frame.Target, frame.AddressBytes)), frame.TimeToLive);
             var verdict = AdvertChecks.Validate(
-                port.Settings, port.Own, payload, carrier, VrrpPolicy.Dual, out var advert);
+                port.Settings, port.Own, payload, ipHeader, VrrpPolicy.Dual, out var advert);
             if (verdict.Router == 0 && verdict.Discard == VrrpDiscard.None
                 && advert.Priority != VirtualRouterTimes.ResignPriority
                 && router.ValidateTrailer(payload, advert, sender) == VrrpDiscard.None)
@@ -194,7 +194,7 @@ internal sealed class AddressGuard : IDisposable
     private void Resign(Held held)
     {
         held.IsResigned = true;
-        var last = _board.Of(held.Index);
+        var last = _sharedMemory.ReadSlot(held.Index);
         var resignation = new VirtualRouterEffect
         {
             Kind = VirtualRouterEffectKind.SendAdvert,
@@ -230,7 +230,7 @@ internal sealed class AddressGuard : IDisposable
 
     private void Drop(Held held)
     {
-        if (_board.TryTransfer(held.Index, AddressHolder.Guard, AddressHolder.Nobody))
+        if (_sharedMemory.TryTransfer(held.Index, AddressHolder.Guard, AddressHolder.Nobody))
         {
             foreach (var route in held.Router.Routes.Reverse())
             {
@@ -255,13 +255,13 @@ internal sealed class AddressGuard : IDisposable
         _ = _held.Remove(held);
     }
 
-    private sealed class Held(int index, LinkRouter router, GuardPlan plan)
+    private sealed class Held(int index, LinkRouter router, GuardSchedule schedule)
     {
         public int Index { get; } = index;
 
         public LinkRouter Router { get; } = router;
 
-        public GuardPlan Plan { get; set; } = plan;
+        public GuardSchedule Schedule { get; set; } = schedule;
 
         public bool IsResigned { get; set; }
     }

@@ -8,7 +8,7 @@ namespace Ha.Vrrp.Guard;
 /// none.</param>
 /// <param name="DropAt">When to remove the addresses at the latest. They are removed earlier if another router
 /// advertises.</param>
-public readonly record struct GuardPlan(long ResignAt, long DropAt);
+public readonly record struct GuardSchedule(long ResignAt, long DropAt);
 
 /// <summary>The guard's decisions: how long the addresses of a killed VRRP process stay, when to resign on its behalf,
 /// and whether to restart it.</summary>
@@ -46,7 +46,8 @@ public static class GuardChecks
     /// <param name="held">The state that the dead process left in shared memory.</param>
     /// <param name="diedAt">When the process died.</param>
     /// <param name="restarts">True if a new process is being started.</param>
-    public static GuardPlan PlanOf(VirtualRouterSettings settings, in HeldRouter held, long diedAt, bool restarts)
+    public static GuardSchedule ScheduleOf(
+        VirtualRouterSettings settings, in HeldRouter held, long diedAt, bool restarts)
     {
         var intervalNs = held.IntervalCs == 0
             ? settings.IntervalNs : held.IntervalCs * VirtualRouterTimes.CentisecondNs;
@@ -59,7 +60,7 @@ public static class GuardChecks
         // briefly.
         if (settings.Class == VipClass.Fenced || wasFrozen)
         {
-            return new GuardPlan(VirtualRouterTimes.Never, diedAt);
+            return new GuardSchedule(VirtualRouterTimes.Never, diedAt);
         }
 
         // Wait for the restarted process only if the router's class is "free". A "bound" router restarts as a backup
@@ -68,7 +69,7 @@ public static class GuardChecks
         var resignAt = restarts && settings.Class == VipClass.Free && waitNs >= RestartNs
             ? Math.Clamp(held.AdvertAt + waitNs, diedAt, diedAt + LongestWaitNs)
             : diedAt;
-        return new GuardPlan(resignAt, diedAt + LongestHoldNs);
+        return new GuardSchedule(resignAt, diedAt + LongestHoldNs);
     }
 
     /// <summary>Returns true if the restart limit has not been reached.</summary>

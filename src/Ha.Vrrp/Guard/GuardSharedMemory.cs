@@ -65,21 +65,21 @@ public sealed unsafe class GuardSharedMemory : IDisposable
 
     /// <summary>Creates the shared memory, with one slot for each router of the VRRP configuration.</summary>
     /// <exception cref="LinkException">The kernel refused to create it.</exception>
-    public static GuardSharedMemory Create(VrrpPlan plan)
+    public static GuardSharedMemory Create(ResolvedVrrpConfig config)
     {
         var descriptor = LinkSocket.Check(Libc.memfd_create("ha-vrrp", CloseOnExec), "make memory to share");
         var file = new FileStream(new SafeFileHandle(descriptor, ownsHandle: true), FileAccess.ReadWrite, 0);
-        file.SetLength(SizeOf(plan.Routers.Count));
-        var board = new GuardSharedMemory(file, plan.Routers.Count, Environment.ProcessId);
-        *(ulong*)board._start = FingerprintOf(plan);
-        return board;
+        file.SetLength(SizeOf(config.Routers.Count));
+        var memory = new GuardSharedMemory(file, config.Routers.Count, Environment.ProcessId);
+        *(ulong*)memory._start = FingerprintOf(config);
+        return memory;
     }
 
     /// <summary>Opens the shared memory of a running guard.</summary>
     /// <param name="name">The memory's <see cref="Name"/>.</param>
-    /// <param name="plan">This process's VRRP configuration, which must match the guard's.</param>
+    /// <param name="config">This process's VRRP configuration, which must match the guard's.</param>
     /// <exception cref="LinkException">The guard does not exist or has a different configuration.</exception>
-    public static GuardSharedMemory Open(string name, VrrpPlan plan)
+    public static GuardSharedMemory Open(string name, ResolvedVrrpConfig config)
     {
         if (name.Split(':') is not [var process, var number]
             || !int.TryParse(process, NumberStyles.None, CultureInfo.InvariantCulture, out var guard)
@@ -93,15 +93,15 @@ public sealed unsafe class GuardSharedMemory : IDisposable
             var file = new FileStream(
                 string.Create(CultureInfo.InvariantCulture, $"/proc/{guard}/fd/{descriptor}"), FileMode.Open,
                 FileAccess.ReadWrite, FileShare.ReadWrite, 0);
-            if (file.Length != SizeOf(plan.Routers.Count))
+            if (file.Length != SizeOf(config.Routers.Count))
             {
                 file.Dispose();
                 throw new LinkException("the file is another one than at the start: all is begun anew");
             }
 
-            var board = new GuardSharedMemory(file, plan.Routers.Count, guard);
-            return *(ulong*)board._start == FingerprintOf(plan)
-                ? board
+            var memory = new GuardSharedMemory(file, config.Routers.Count, guard);
+            return *(ulong*)memory._start == FingerprintOf(config)
+                ? memory
                 : throw new LinkException("the file is another one than at the start: all is begun anew");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -111,7 +111,7 @@ public sealed unsafe class GuardSharedMemory : IDisposable
     }
 
     /// <summary>Reads a router's slot.</summary>
-    public HeldRouter Of(int router)
+    public HeldRouter ReadSlot(int router)
     {
         var slot = SlotOf(router);
         return new HeldRouter(
@@ -132,11 +132,11 @@ public sealed unsafe class GuardSharedMemory : IDisposable
         Interlocked.CompareExchange(ref SlotOf(router)->Holder, (int)to, (int)from) == (int)from;
 
     /// <summary>Records that the VRRP process is installing a router's addresses or has removed them.</summary>
-    public void Hold(int router, bool isHeld) => Volatile.Write(
+    public void SetHeld(int router, bool isHeld) => Volatile.Write(
         ref SlotOf(router)->Holder, (int)(isHeld ? AddressHolder.Process : AddressHolder.Nobody));
 
     /// <summary>Records the parameters of the advertisement that was just sent.</summary>
-    public void Sent(int router, int intervalCs, bool withPseudoHeader, VrrpAddress own, long at)
+    public void RecordAdvert(int router, int intervalCs, bool withPseudoHeader, VrrpAddress own, long at)
     {
         var slot = SlotOf(router);
         slot->IntervalCs = intervalCs;
@@ -163,10 +163,10 @@ public sealed unsafe class GuardSharedMemory : IDisposable
     private static long SizeOf(int routers) => HeadBytes + ((long)routers * sizeof(Slot));
 
     // Returns an FNV-1a hash that is equal for configurations with the same routers, addresses and routes.
-    private static ulong FingerprintOf(VrrpPlan plan)
+    private static ulong FingerprintOf(ResolvedVrrpConfig config)
     {
         var hash = 14695981039346656037UL;
-        foreach (var letter in string.Join('\n', plan.Routers.Select(router =>
+        foreach (var letter in string.Join('\n', config.Routers.Select(router =>
             $"{router.Settings.Id} {router.Settings.Interface} {router.Settings.Vrid} {router.Settings.UsesVirtualMac} "
             + string.Join(' ', router.Settings.Addresses.Select(address => address.Address))
             + string.Concat(router.Settings.RouteTexts.Select(text => $" {text}")))))

@@ -21,30 +21,31 @@ public sealed class GuardedProcess : IDisposable
         ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCgen0size"] = "2000000",
     };
 
-    private readonly VrrpPlan _plan;
+    private readonly ResolvedVrrpConfig _config;
     private readonly string _program;
     private readonly IReadOnlyList<string> _arguments;
     private readonly string _stateFile;
     private readonly Action<string> _log;
-    private readonly GuardSharedMemory _board;
+    private readonly GuardSharedMemory _sharedMemory;
     private readonly AddressGuard _guard;
     private readonly LinkSignal _asked = new();
     private readonly List<long> _deaths = [];
     private volatile bool _isEnding;
 
     /// <summary>Prepares the guard without starting the VRRP process.</summary>
-    /// <param name="plan">The VRRP configuration that the process will run.</param>
+    /// <param name="config">The VRRP configuration that the process will run.</param>
     /// <param name="program">The path of the VRRP process's executable.</param>
     /// <param name="arguments">The executable's arguments. The guard appends the name of the shared memory.</param>
     /// <param name="stateFile">The file in which the process saves the original sysctl values.</param>
     /// <param name="log">Writes a log message.</param>
     /// <exception cref="LinkException">The shared memory cannot be created.</exception>
     public GuardedProcess(
-        VrrpPlan plan, string program, IReadOnlyList<string> arguments, string stateFile, Action<string> log)
+        ResolvedVrrpConfig config, string program, IReadOnlyList<string> arguments, string stateFile,
+        Action<string> log)
     {
-        (_plan, _program, _arguments, _stateFile, _log) = (plan, program, arguments, stateFile, log);
-        _board = GuardSharedMemory.Create(_plan);
-        _guard = new AddressGuard(_plan, _board, log);
+        (_config, _program, _arguments, _stateFile, _log) = (config, program, arguments, stateFile, log);
+        _sharedMemory = GuardSharedMemory.Create(_config);
+        _guard = new AddressGuard(_config, _sharedMemory, log);
     }
 
     /// <summary>Requests a clean shutdown of the process. Safe to call from any thread.</summary>
@@ -103,7 +104,7 @@ public sealed class GuardedProcess : IDisposable
     public void Dispose()
     {
         _guard.Dispose();
-        _board.Dispose();
+        _sharedMemory.Dispose();
         _asked.Dispose();
     }
 
@@ -112,7 +113,7 @@ public sealed class GuardedProcess : IDisposable
     {
         _guard.RemoveDevices();
         new VirtualDeviceRecord($"{_stateFile}-devices").Delete();
-        new AcceptFilter(_plan).Clear();
+        new AcceptFilter(_config).Clear();
         var kernel = new KernelSettings(_stateFile);
         kernel.LoadOriginals();
         kernel.Restore();
@@ -135,7 +136,7 @@ public sealed class GuardedProcess : IDisposable
 
     private SpawnedProcess? Start()
     {
-        var spawned = SpawnedProcess.Start(_program, [.. _arguments, "--guarded", _board.Name], s_environment);
+        var spawned = SpawnedProcess.Start(_program, [.. _arguments, "--guarded", _sharedMemory.Name], s_environment);
         if (spawned is null)
         {
             _log($"{_program} cannot be started");

@@ -58,7 +58,7 @@ internal sealed record KeepalivedCheck(string Name, List<(string, HoconValue)> E
 /// <param name="HasWeights">True if the routers' own weighted checks may change their priority. Otherwise keepalived
 /// ignores such checks.</param>
 /// <param name="Tracks">The track_* statements that apply to all routers of the group.</param>
-/// <param name="Notices">The group's notify* statements.</param>
+/// <param name="NotifyStatements">The group's notify* statements.</param>
 internal sealed record KeepalivedGroup(
     string Name, IReadOnlyList<string> Routers, bool HasWeights, IReadOnlyList<KeepalivedStatement> Tracks,
-    IReadOnlyList<KeepalivedStatement> Notices);
+    IReadOnlyList<KeepalivedStatement> NotifyStatements);

@@ -67,15 +67,15 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
 
     /// <summary>Parses an integer in the given inclusive range. Records an error and returns null if the text is
     /// invalid.</summary>
-    public HoconValue? Number(KeepalivedStatement statement, string text, int least, int most)
+    public HoconValue? Number(KeepalivedStatement statement, string text, int min, int max)
     {
         if (int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            && number >= least && number <= most)
+            && number >= min && number <= max)
         {
             return HoconWriter.Text(number.ToString(CultureInfo.InvariantCulture));
         }
 
-        Problems.Add($"{statement.Line}: {statement.Name} is '{text}'; write a number from {least} to {most}");
+        Problems.Add($"{statement.Line}: {statement.Name} is '{text}'; write a number from {min} to {max}");
         return null;
     }
 

@@ -153,7 +153,8 @@ public static class KeepalivedImport
     private static void TakeGroup(KeepalivedFile file, KeepalivedStatement group)
     {
         var routers = new List<string>();
-        var (tracks, notices, hasWeights) = (new List<KeepalivedStatement>(), new List<KeepalivedStatement>(), false);
+        var (tracks, notifyStatements, hasWeights) =
+            (new List<KeepalivedStatement>(), new List<KeepalivedStatement>(), false);
         foreach (var statement in group.Block ?? [])
         {
             switch (statement.Name)
@@ -163,7 +164,7 @@ public static class KeepalivedImport
                     routers.AddRange((statement.Block ?? []).SelectMany(line => line.Words));
                     break;
                 case "notify" or "notify_master" or "notify_backup" or "notify_fault" or "notify_stop":
-                    notices.Add(statement);
+                    notifyStatements.Add(statement);
                     break;
                 case "track_script" or "track_interface" or "track_file" or "track_process":
                     tracks.Add(statement);
@@ -177,7 +178,7 @@ public static class KeepalivedImport
             }
         }
 
-        file.Groups.Add(new KeepalivedGroup(group.Value, routers, hasWeights, tracks, notices));
+        file.Groups.Add(new KeepalivedGroup(group.Value, routers, hasWeights, tracks, notifyStatements));
     }
 
     /// <summary>True if the keyword can be dropped without a note to the user.</summary>

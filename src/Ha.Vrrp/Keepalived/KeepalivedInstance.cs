@@ -17,7 +17,7 @@ internal sealed class KeepalivedInstance
     private readonly List<string> _checks = [];
     private readonly List<string> _interfaces = [];
     private readonly HashSet<string> _known = new(StringComparer.Ordinal);
-    private readonly KeepalivedNotifyScripts _notices;
+    private readonly KeepalivedNotifyScripts _notifyScripts;
     private readonly KeepalivedGroup? _group;
     private int _version;
 
@@ -28,7 +28,7 @@ internal sealed class KeepalivedInstance
     private KeepalivedInstance(KeepalivedFile file, string name)
     {
         (_file, _version) = (file, file.Version);
-        _notices = new KeepalivedNotifyScripts(file);
+        _notifyScripts = new KeepalivedNotifyScripts(file);
         _group = file.Groups.Find(group => group.Routers.Contains(name));
     }
 
@@ -182,7 +182,7 @@ internal sealed class KeepalivedInstance
                 AddAnnounce("refresh", _file.Seconds(statement, statement.Value));
                 break;
             case "notify" or "notify_master" or "notify_backup" or "notify_fault" or "notify_stop":
-                _notices.Take(statement, "INSTANCE");
+                _notifyScripts.Take(statement, "INSTANCE");
                 break;
             case "no_accept":
                 Add("accept", HoconWriter.Text("false"));
@@ -221,10 +221,10 @@ internal sealed class KeepalivedInstance
 
     private void TakeDelay(KeepalivedStatement statement)
     {
-        const int Most = 1000;
-        if (KeepalivedFile.TrySeconds(statement.Value, out var seconds) && seconds > Most)
+        const int MaxSeconds = 1000;
+        if (KeepalivedFile.TrySeconds(statement.Value, out var seconds) && seconds > MaxSeconds)
         {
-            _file.Note(statement, $"was left out, as keepalived does it: it is longer than {Most} seconds");
+            _file.Note(statement, $"was left out, as keepalived does it: it is longer than {MaxSeconds} seconds");
             return;
         }
 
@@ -438,13 +438,13 @@ internal sealed class KeepalivedInstance
         // router only.
         if (_group?.Routers[0] == instance.Value)
         {
-            foreach (var notice in _group.Notices)
+            foreach (var notifyStatement in _group.NotifyStatements)
             {
-                _notices.Take(notice, "GROUP");
+                _notifyScripts.Take(notifyStatement, "GROUP");
             }
         }
 
-        _router.AddRange(_notices.Entries());
+        _router.AddRange(_notifyScripts.Entries());
         _router.Add(("members", HoconWriter.Object([(_file.Node, HoconWriter.Object(_member))])));
         return HoconWriter.Object(_router);
     }

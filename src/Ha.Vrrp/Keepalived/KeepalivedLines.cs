@@ -35,7 +35,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
     }
 
     // Lines of an included file get the line number of the include statement.
-    private void Read(string text, string folder, int? at, int depth)
+    private void Read(string text, string directory, int? at, int depth)
     {
         var lines = text.ReplaceLineEndings("\n").Split('\n');
         for (var index = 0; index < lines.Length && Problem.Length == 0; index++)
@@ -44,7 +44,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
             var line = WithoutComment(lines[index]);
             if (KeepalivedMacros.IncludedName(line) is { } name)
             {
-                Include(name, folder, number, depth);
+                Include(name, directory, number, depth);
                 continue;
             }
 
@@ -65,7 +65,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         }
     }
 
-    private void Include(string name, string folder, int number, int depth)
+    private void Include(string name, string directory, int number, int depth)
     {
         if (source.Include is null || depth >= MaxDepth)
         {
@@ -73,7 +73,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
             return;
         }
 
-        var files = source.Include(name, folder);
+        var files = source.Include(name, directory);
         if (files.Count == 0)
         {
             notes.Add($"{number}: there is no file {name}; nothing was included");
@@ -91,7 +91,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
             Read(text, where, number, depth + 1);
         }
 
-        _parameters["_PWD"] = folder;
+        _parameters["_PWD"] = directory;
     }
 
     private void Take(int number, string line, int depth)

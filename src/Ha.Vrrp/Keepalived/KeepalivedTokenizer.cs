@@ -14,14 +14,14 @@ internal static class KeepalivedTokenizer
 
     /// <summary>Splits a line into words. Each brace is a separate word.</summary>
     public static IReadOnlyList<string> OfLine(string line) =>
-        s_command.IsMatch(line) ? Of(line, hasBraces: true) : Plain(line);
+        s_command.IsMatch(line) ? SplitWithShellRules(line, hasBraces: true) : SplitWithoutShellRules(line);
 
     /// <summary>Splits a command into arguments, honoring quotes and backslash escapes.</summary>
-    public static IReadOnlyList<string> OfCommand(string text) => Of(text, hasBraces: false);
+    public static IReadOnlyList<string> OfCommand(string text) => SplitWithShellRules(text, hasBraces: false);
 
     // Splits a line without shell rules: each double quote starts or ends a word, and single quotes and backslashes are
     // literal.
-    private static List<string> Plain(string line)
+    private static List<string> SplitWithoutShellRules(string line)
     {
         var words = new List<string>();
         for (var at = 0; at < line.Length; at++)
@@ -56,7 +56,7 @@ internal static class KeepalivedTokenizer
         return words;
     }
 
-    private static List<string> Of(string line, bool hasBraces)
+    private static List<string> SplitWithShellRules(string line, bool hasBraces)
     {
         var words = new List<string>();
         var word = new StringBuilder();
@@ -143,10 +143,10 @@ internal static class KeepalivedTokenizer
         };
     }
 
-    private static char Digits(string line, ref int at, int radix, int most)
+    private static char Digits(string line, ref int at, int radix, int maxDigits)
     {
         var value = 0;
-        for (var count = 0; count < most && at < line.Length; count++, at++)
+        for (var count = 0; count < maxDigits && at < line.Length; count++, at++)
         {
             var digit = char.IsAsciiHexDigit(line[at]) ? Convert.ToInt32(line[at].ToString(), 16) : radix;
             if (digit >= radix)

@@ -9,8 +9,8 @@ namespace Ha.Vrrp.Network;
 /// <summary>Implements Accept_Mode = false (RFC 9568, section 6.1) with nftables: drops packets addressed to the
 /// virtual IPs, except neighbor discovery. The rules stay installed for the life of the process, since they match
 /// nothing while the addresses are on another host.</summary>
-/// <param name="plan">The virtual routers.</param>
-internal sealed class AcceptFilter(VrrpPlan plan)
+/// <param name="config">The virtual routers.</param>
+internal sealed class AcceptFilter(ResolvedVrrpConfig config)
 {
     private static readonly string[] s_places = ["/usr/sbin/nft", "/sbin/nft", "/usr/bin/nft"];
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
@@ -70,5 +70,5 @@ internal sealed class AcceptFilter(VrrpPlan plan)
     }
 
     private IEnumerable<VirtualRouterSettings> NonAccepting() =>
-        plan.Routers.Select(router => router.Settings).Where(settings => !settings.Accepts && !settings.IsOwner);
+        config.Routers.Select(router => router.Settings).Where(settings => !settings.Accepts && !settings.IsOwner);
 }

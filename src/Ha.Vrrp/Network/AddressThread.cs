@@ -70,7 +70,7 @@ internal sealed class AddressThread : IDisposable
     private readonly LinkSignal _done = new();
     private readonly NetlinkSocket _netlink = new();
     private readonly Func<long> _heartbeat;
-    private readonly GuardSharedMemory? _board;
+    private readonly GuardSharedMemory? _sharedMemory;
     private readonly byte[] _scratch = new byte[LinkMessageCodec.MaxBytes];
     private Thread? _thread;
     private long _asked;
@@ -86,11 +86,11 @@ internal sealed class AddressThread : IDisposable
     /// <param name="announceSockets">The sockets for announcements, by interface index.</param>
     /// <param name="eventSignal">Raised when an event is queued.</param>
     /// <param name="heartbeat">Returns when the advertisement thread last ran.</param>
-    /// <param name="board">The memory shared with the guard; null if there is no guard.</param>
+    /// <param name="sharedMemory">The memory shared with the guard; null if there is no guard.</param>
     public AddressThread(
         HeldAddress[][] addresses, HeldRoute[][] routes, int[] devices, bool[] isOwner,
         IReadOnlyDictionary<int, LinkSocket> announceSockets, LinkSignal eventSignal, Func<long> heartbeat,
-        GuardSharedMemory? board)
+        GuardSharedMemory? sharedMemory)
     {
         _addresses = addresses;
         _routes = routes;
@@ -106,7 +106,7 @@ internal sealed class AddressThread : IDisposable
         _announceSockets = [.. announceSockets.Values];
         _eventSignal = eventSignal;
         _heartbeat = heartbeat;
-        _board = board;
+        _sharedMemory = sharedMemory;
     }
 
     /// <summary>The queue of events that this thread reports to the non-real-time part of the process.</summary>
@@ -216,9 +216,9 @@ internal sealed class AddressThread : IDisposable
         {
             case AddressOrder.Install:
                 Volatile.Write(ref _isHeld[command.Router], true);
-                _board?.Hold(command.Router, true);
+                _sharedMemory?.SetHeld(command.Router, true);
                 Install(command.Router);
-                SetRoutes(command.Router, tells: true);
+                SetRoutes(command.Router, reportsErrors: true);
                 break;
             case AddressOrder.Remove:
                 Volatile.Write(ref _isHeld[command.Router], false);
@@ -229,7 +229,7 @@ internal sealed class AddressThread : IDisposable
                     Remove(command.Router);
                 }
 
-                _board?.Hold(command.Router, false);
+                _sharedMemory?.SetHeld(command.Router, false);
 
                 break;
             default:
@@ -280,11 +280,11 @@ internal sealed class AddressThread : IDisposable
         _switchOffAt[router] = _devices[router] == 0 ? long.MaxValue : LinkClock.Now + SwitchOffDelayNs;
     }
 
-    private void SetRoutes(int router, bool tells)
+    private void SetRoutes(int router, bool reportsErrors)
     {
         for (var index = 0; index < _routes[router].Length; index++)
         {
-            if (_routes[router][index].Set(_netlink) is not 0 and var error && tells)
+            if (_routes[router][index].Set(_netlink) is not 0 and var error && reportsErrors)
             {
                 PostRouteError(router, index, error);
             }
@@ -362,23 +362,23 @@ internal sealed class AddressThread : IDisposable
                 }
             }
 
-            SetRoutes(router, tells: false);
+            SetRoutes(router, reportsErrors: false);
         }
     }
 
-    private void Announce(int router, int before)
+    private void Announce(int router, int number)
     {
         foreach (var address in _addresses[router])
         {
-            if (SocketOf(address.AnnounceDevice) is not { } voice)
+            if (SocketOf(address.AnnounceDevice) is not { } socket)
             {
                 continue;
             }
 
-            _ = voice.Send(address.Announcement);
-            if (before >= ArpRequestFrom && address.ArpRequest.Length > 0)
+            _ = socket.Send(address.Announcement);
+            if (number >= ArpRequestFrom && address.ArpRequest.Length > 0)
             {
-                _ = voice.Send(address.ArpRequest);
+                _ = socket.Send(address.ArpRequest);
             }
         }
     }
@@ -409,9 +409,9 @@ internal sealed class AddressThread : IDisposable
             }
 
             _reannounceCounts[router]++;
-            if (_addresses[router] is [var first, ..] && SocketOf(first.AnnounceDevice) is { } voice)
+            if (_addresses[router] is [var first, ..] && SocketOf(first.AnnounceDevice) is { } socket)
             {
-                _ = voice.Send(first.Announcement);
+                _ = socket.Send(first.Announcement);
             }
         }
     }

@@ -87,8 +87,8 @@ internal sealed class AdvertSender : IDisposable
             AuthenticationData = _settings.Password,
             Checksum = effect.WithPseudoHeader ? VrrpChecksumForms.PseudoHeader : VrrpChecksumForms.MessageOnly,
         };
-        var carrier = new VrrpCarrier(source, destination, TimeToLive);
-        var length = VrrpCodec.Encode(_frame.AsSpan(_at), advert, _settings.Advertised, carrier);
+        var ipHeader = new IpHeaderFields(source, destination, TimeToLive);
+        var length = VrrpCodec.Encode(_frame.AsSpan(_at), advert, _settings.Advertised, ipHeader);
         if (_settings.TrailerMode is VrrpTrailerMode.Permissive or VrrpTrailerMode.Enforce
             && _settings.TrailerKeys.Length > 0)
         {

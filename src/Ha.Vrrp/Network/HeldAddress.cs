@@ -61,11 +61,11 @@ internal sealed class HeldAddress
             },
             AddressMessageCodec.RequestWithAck | AddressMessageCodec.CreateOrReplace);
         Remove = Encode(new AddressMessage(false, device.Index, ip, prefix, 0), AddressMessageCodec.RequestWithAck);
-        var card = new PhysicalAddress(device.Hardware);
+        var mac = new PhysicalAddress(device.Hardware);
         Announcement = address.Address.IsIpv6
-            ? AnnouncementCodec.NeighbourAdvertisement(ip, card, isRouter)
-            : AnnouncementCodec.ArpReply(ip, card);
-        ArpRequest = address.Address.IsIpv6 ? [] : AnnouncementCodec.ArpRequest(ip, card);
+            ? AnnouncementCodec.NeighbourAdvertisement(ip, mac, isRouter)
+            : AnnouncementCodec.ArpReply(ip, mac);
+        ArpRequest = address.Address.IsIpv6 ? [] : AnnouncementCodec.ArpRequest(ip, mac);
     }
 
     public VrrpAddress Address { get; }

@@ -8,7 +8,7 @@ public sealed record KernelSetting(string Path, string Value, string Why);
 
 /// <summary>Lists the sysctl values that virtual routers need. Sources: the kernel's ip-sysctl documentation, and
 /// measurements.</summary>
-public static class KernelSettingPlan
+public static class RequiredSysctls
 {
     /// <summary>Returns the settings for an interface that carries virtual IPs or is the parent of a macvlan.</summary>
     /// <param name="device">The interface name.</param>

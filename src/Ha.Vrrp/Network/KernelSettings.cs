@@ -62,16 +62,16 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
     /// off.</summary>
     public void LiftReversePathFilter()
     {
-        var folder = Path.Combine(root, "net/ipv4/conf");
-        if (!Directory.Exists(folder))
+        var directory = Path.Combine(root, "net/ipv4/conf");
+        if (!Directory.Exists(directory))
         {
             return;
         }
 
-        var own = Directory.GetDirectories(folder).Select(path => Path.GetFileName(path))
+        var own = Directory.GetDirectories(directory).Select(path => Path.GetFileName(path))
             .Where(name => name != "all")
             .ToDictionary(name => name, name => NumberOf($"net/ipv4/conf/{name}/rp_filter"), StringComparer.Ordinal);
-        _ = Apply(KernelSettingPlan.LiftReversePathFilter(NumberOf("net/ipv4/conf/all/rp_filter"), own));
+        _ = Apply(RequiredSysctls.LiftReversePathFilter(NumberOf("net/ipv4/conf/all/rp_filter"), own));
     }
 
     /// <summary>Reapplies settings that another program has changed.</summary>
@@ -122,13 +122,13 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
     private Dictionary<string, string> Others()
     {
         var others = new Dictionary<string, string>(StringComparer.Ordinal);
-        if (stateFile is null || Path.GetDirectoryName(Path.GetFullPath(stateFile)) is not { } folder
-            || !Directory.Exists(folder))
+        if (stateFile is null || Path.GetDirectoryName(Path.GetFullPath(stateFile)) is not { } directory
+            || !Directory.Exists(directory))
         {
             return others;
         }
 
-        foreach (var file in Directory.EnumerateFiles(folder, "*.before").Where(file =>
+        foreach (var file in Directory.EnumerateFiles(directory, "*.before").Where(file =>
             file != Path.GetFullPath(stateFile) && File.Exists(file[..^".before".Length])))
         {
             try

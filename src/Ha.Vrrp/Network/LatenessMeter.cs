@@ -58,7 +58,7 @@ public sealed class LatenessMeter
     /// <summary>The shortest advertisement interval that this host can sustain, in nanoseconds. It is four times the
     /// 99.9th percentile of the wake-up lateness, and at least one centisecond. Backups wait three intervals, so they
     /// tolerate twelve times that lateness.</summary>
-    public long Floor => Math.Max(VirtualRouterTimes.CentisecondNs, _sum < 1000 ? 0 : 4 * Quantile(0.999));
+    public long MinIntervalNs => Math.Max(VirtualRouterTimes.CentisecondNs, _sum < 1000 ? 0 : 4 * Quantile(0.999));
 
     private void Decay()
     {

@@ -81,10 +81,10 @@ public static unsafe class RealTime
     /// gratuitous ARP code in Ha.Resources.</summary>
     internal static IEnumerable<Type> PreparedTypes => typeof(RealTime).Assembly.GetTypes()
         .Where(type => type.Namespace?.StartsWith("Ha.", StringComparison.Ordinal) == true
-            && !IsBeside(type, typeof(VrrpReader))
-            && !IsBeside(type, typeof(KeepalivedImport)))
+            && !IsInNamespaceOf(type, typeof(VrrpReader))
+            && !IsInNamespaceOf(type, typeof(KeepalivedImport)))
         .Concat(typeof(Libc).Assembly.GetTypes().Where(type =>
-            type == typeof(Libc) || IsBeside(type, typeof(NetlinkSocket)) || IsBeside(
+            type == typeof(Libc) || IsInNamespaceOf(type, typeof(NetlinkSocket)) || IsInNamespaceOf(
                 type, typeof(AnnouncementCodec))));
 
     /// <summary>Compiles the methods of <see cref="PreparedTypes"/> now, so that the real-time path does not wait for
@@ -114,6 +114,6 @@ public static unsafe class RealTime
 
     // Returns true if the type is in the example type's namespace or below it. Naming a type instead of a namespace
     // string means that moving the code cannot silently leave nothing to match.
-    private static bool IsBeside(Type type, Type example) =>
+    private static bool IsInNamespaceOf(Type type, Type example) =>
         type.Namespace?.StartsWith(example.Namespace!, StringComparison.Ordinal) == true;
 }

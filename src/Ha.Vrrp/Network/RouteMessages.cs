@@ -45,7 +45,7 @@ internal static class RouteMessages
             isNew ? NewRoute : DeleteRoute, isNew ? (ushort)(RequestWithAck | Create | place) : RequestWithAck);
         var isAlone = route.Hops.Count == 1;
         message.Bytes(
-            FamilyOf(route.To.Address), (byte)route.To.Length, 0, route.Service, table < 256 ? (byte)table : (byte)0,
+            FamilyOf(route.To.Address), (byte)route.To.Length, 0, route.Tos, table < 256 ? (byte)table : (byte)0,
             ProtocolTag, route.Scope ?? ScopeOf(route), KindOf(route.Kind));
         message.Number(isAlone && route.Hops[0].IsOnLink ? OnLink : 0u);
         if (route.To.Length > 0)
@@ -102,7 +102,7 @@ internal static class RouteMessages
         var message = new NetlinkWriter(
             isNew ? NewRule : DeleteRule, isNew ? (ushort)(RequestWithAck | Create | Exclusive) : RequestWithAck);
         message.Bytes(
-            rule.IsIpv6 ? Ipv6 : Ipv4, (byte)(rule.To?.Length ?? 0), (byte)(rule.From?.Length ?? 0), rule.Service,
+            rule.IsIpv6 ? Ipv6 : Ipv4, (byte)(rule.To?.Length ?? 0), (byte)(rule.From?.Length ?? 0), rule.Tos,
             table < 256 ? (byte)table : (byte)0, 0, 0, ActionOf(rule.Action));
         message.Number(rule.IsNot ? Invert : 0u);
         message.Put(6, priority);
@@ -141,7 +141,7 @@ internal static class RouteMessages
             message.Put(16, rule.Mask);
         }
 
-        if (rule.LongerThan is { } length)
+        if (rule.SuppressPrefixLength is { } length)
         {
             message.Put(14, length);
         }

@@ -42,13 +42,13 @@ internal sealed unsafe class RouterLoop : IDisposable
     private readonly AddressThread _addressThread;
     private readonly LinkSignal _eventSignal;
     private readonly KernelWatch _watch;
-    private readonly GuardSharedMemory? _board;
+    private readonly GuardSharedMemory? _sharedMemory;
     private readonly SpscQueue<LinkCommand> _commands = new(QueueSize);
     private readonly LinkSignal _signal = new();
     private readonly LinkSignal _pause = new();
     private readonly LinkNative.PollEntry[] _polled;
     private readonly VirtualRouterEffect[] _effects;
-    private readonly Lock _askGate = new();
+    private readonly Lock _enqueueLock = new();
     private Thread? _thread;
     private long _heartbeat = LinkClock.Now;
     private int _measured;
@@ -62,12 +62,12 @@ internal sealed unsafe class RouterLoop : IDisposable
     /// <param name="addressThread">The address thread.</param>
     /// <param name="watch">The kernel's link and address notifications.</param>
     /// <param name="eventSignal">Raised when an event is queued.</param>
-    /// <param name="board">The memory shared with the guard; null if there is no guard.</param>
+    /// <param name="sharedMemory">The memory shared with the guard; null if there is no guard.</param>
     public RouterLoop(
         LinkRouter[] routers, LinkPort[] ports, RouterGroup[] groups, AddressThread addressThread, KernelWatch watch,
-        LinkSignal eventSignal, GuardSharedMemory? board)
+        LinkSignal eventSignal, GuardSharedMemory? sharedMemory)
     {
-        _board = board;
+        _sharedMemory = sharedMemory;
         _routers = routers;
         _ports = ports;
         _groups = groups;
@@ -115,7 +115,7 @@ internal sealed unsafe class RouterLoop : IDisposable
     /// <returns>False if the queue is full.</returns>
     public bool Enqueue(int router, in VirtualRouterEvent what)
     {
-        lock (_askGate)
+        lock (_enqueueLock)
         {
             if (!_commands.TryPut(new LinkCommand(router, what)))
             {
@@ -219,7 +219,7 @@ internal sealed unsafe class RouterLoop : IDisposable
 
     private void UpdateFloor(long now)
     {
-        var floor = Lateness.Floor;
+        var floor = Lateness.MinIntervalNs;
         for (var router = 0; router < _routers.Length; router++)
         {
             Step(
@@ -266,10 +266,11 @@ internal sealed unsafe class RouterLoop : IDisposable
             return;
         }
 
-        var carrier = new VrrpCarrier(
+        var ipHeader = new IpHeaderFields(
             sender, VrrpAddress.Read(bytes.Slice(frame.Target, frame.AddressBytes)), frame.TimeToLive);
         var payload = bytes.Slice(frame.Payload, frame.Length);
-        var verdict = AdvertChecks.Validate(port.Settings, port.Own, payload, carrier, VrrpPolicy.Dual, out var advert);
+        var verdict = AdvertChecks.Validate(
+            port.Settings, port.Own, payload, ipHeader, VrrpPolicy.Dual, out var advert);
         if (verdict.Router < 0)
         {
             port.UnmatchedPackets++;
@@ -478,10 +479,11 @@ internal sealed unsafe class RouterLoop : IDisposable
                 _ = _pause.Wait(CopyGapNs);
             }
 
-            var error = router.Sender.Send(effect, _states[index].Own);
+            var error = router.Sender.Send(effect, _states[index].SourceAddress);
             router.Counters.Sent++;
             router.Counters.ResignsSent += isResign ? 1 : 0;
-            _board?.Sent(index, effect.IntervalCs, effect.WithPseudoHeader, _states[index].Own, LinkClock.Now);
+            _sharedMemory?.RecordAdvert(
+                index, effect.IntervalCs, effect.WithPseudoHeader, _states[index].SourceAddress, LinkClock.Now);
             if (error != 0)
             {
                 router.Counters.SendErrors++;

@@ -49,7 +49,7 @@ internal static class VirtualDevice
         }
 
         _ = kernel.Apply(
-            KernelSettingPlan.ForVirtualDevice(name, settings.IsIpv6, kernel.IsForwarding(settings.IsIpv6)),
+            RequiredSysctls.ForVirtualDevice(name, settings.IsIpv6, kernel.IsForwarding(settings.IsIpv6)),
             isOurDevice: true);
         return device;
     }

@@ -10,7 +10,7 @@ namespace Ha.Vrrp.Network;
 /// undoes its changes to the host.</summary>
 public sealed class VrrpLink : IDisposable
 {
-    private readonly VrrpPlan _plan;
+    private readonly ResolvedVrrpConfig _config;
     private readonly KernelSettings _kernel;
     private readonly NetlinkSocket _netlink;
     private readonly KernelWatch _watch = new();
@@ -20,7 +20,7 @@ public sealed class VrrpLink : IDisposable
     private readonly List<string> _virtualDevices = [];
     private readonly VirtualDeviceRecord _devices;
     private readonly AcceptFilter _accept;
-    private readonly GuardSharedMemory? _board;
+    private readonly GuardSharedMemory? _sharedMemory;
     private readonly LinkRouter[] _routers;
     private readonly VrrpAddress[] _sources;
     private readonly AddressThread _addressThread;
@@ -28,25 +28,25 @@ public sealed class VrrpLink : IDisposable
 
     /// <summary>Opens the sockets and creates the devices that the routers need, without sending anything
     /// yet.</summary>
-    /// <param name="plan">The VRRP configuration to run.</param>
+    /// <param name="config">The VRRP configuration to run.</param>
     /// <param name="stateFile">The file that saves the original sysctl values; null for none.</param>
-    /// <param name="board">The memory shared with the guard, whose held addresses are taken over; null if there is no
-    /// guard.</param>
+    /// <param name="sharedMemory">The memory shared with the guard, whose held addresses are taken over; null if there
+    /// is no guard.</param>
     /// <exception cref="LinkException">An interface is missing or the kernel refused an operation.</exception>
-    public VrrpLink(VrrpPlan plan, string? stateFile, GuardSharedMemory? board = null)
+    public VrrpLink(ResolvedVrrpConfig config, string? stateFile, GuardSharedMemory? sharedMemory = null)
     {
-        _plan = plan;
-        _board = board;
+        _config = config;
+        _sharedMemory = sharedMemory;
         _devices = new VirtualDeviceRecord(stateFile is null ? null : $"{stateFile}-devices");
-        _accept = new AcceptFilter(plan);
+        _accept = new AcceptFilter(config);
         _kernel = new KernelSettings(stateFile);
         _kernel.LoadOriginals();
         _netlink = new NetlinkSocket();
-        _routers = new LinkRouter[plan.Routers.Count];
+        _routers = new LinkRouter[config.Routers.Count];
         _sources = new VrrpAddress[_routers.Length];
         var devices = new int[_routers.Length];
         var addresses = new HeldAddress[_routers.Length][];
-        if (plan.Routers.Any(router => router.Settings.UsesVirtualMac))
+        if (config.Routers.Any(router => router.Settings.UsesVirtualMac))
         {
             _kernel.LiftReversePathFilter();
         }
@@ -54,7 +54,7 @@ public sealed class VrrpLink : IDisposable
         OpenPorts();
         for (var index = 0; index < _routers.Length; index++)
         {
-            var settings = plan.Routers[index].Settings;
+            var settings = config.Routers[index].Settings;
             var port = _ports.First(port => port.Device.Name == settings.Interface);
             var parent = port.Device;
             var own = parent;
@@ -70,14 +70,16 @@ public sealed class VrrpLink : IDisposable
             _sources[index] = InterfaceAddresses.SourceOf(settings, InterfaceAddresses.Of(settings.Interface) ?? []);
             _routers[index] = new LinkRouter(
                 settings, SenderOf(settings, parent), addresses[index], port, Array.IndexOf(port.Routers, index),
-                plan.Routers[index].Members);
+                config.Routers[index].Members);
         }
 
         _addressThread = new AddressThread(
             addresses, [.. _routers.Select(router => router.Routes)], devices,
-            [.. plan.Routers.Select(router => router.Settings.IsOwner)], _sockets, _eventSignal, () => _loop!.Heartbeat,
-            board);
-        _loop = new RouterLoop(_routers, [.. _ports], [.. plan.Groups], _addressThread, _watch, _eventSignal, board);
+            [.. config.Routers.Select(router => router.Settings.IsOwner)], _sockets, _eventSignal,
+            () => _loop!.Heartbeat,
+            sharedMemory);
+        _loop = new RouterLoop(
+            _routers, [.. _ports], [.. config.Groups], _addressThread, _watch, _eventSignal, sharedMemory);
         _devices.RemoveStale(_netlink, _virtualDevices);
         _devices.Save(_virtualDevices);
         _accept.Set();
@@ -106,7 +108,7 @@ public sealed class VrrpLink : IDisposable
     public bool IsOutdated => _ports.Any(port =>
         Netlink.IndexOf(port.Device.Name) is var index && index != 0 && index != port.Device.Index)
         && _ports.All(port => LinkDevice.Find(port.Device.Name) is not null)
-        && VrrpPlanner.Fits(_plan, InterfaceAddresses.Of);
+        && VrrpConfigResolver.Fits(_config, InterfaceAddresses.Of);
 
     /// <summary>Starts both threads and all routers, taking over any addresses that the guard holds.</summary>
     public void Start()
@@ -114,7 +116,7 @@ public sealed class VrrpLink : IDisposable
         var isKept = new bool[_routers.Length];
         for (var index = 0; index < _routers.Length; index++)
         {
-            isKept[index] = _board?.TryTransfer(index, AddressHolder.Guard, AddressHolder.Process) == true;
+            isKept[index] = _sharedMemory?.TryTransfer(index, AddressHolder.Guard, AddressHolder.Process) == true;
         }
 
         _addressThread.RemoveStale(isKept);
@@ -122,7 +124,7 @@ public sealed class VrrpLink : IDisposable
         for (var index = 0; index < _routers.Length; index++)
         {
             var rank = VirtualRouterEvent.Of(VirtualRouterEventKind.RankChanged);
-            _ = _loop.Enqueue(index, rank with { Number = _plan.Routers[index].Rank });
+            _ = _loop.Enqueue(index, rank with { Number = _config.Routers[index].Rank });
             _ = _loop.Enqueue(
                 index, VirtualRouterEvent.Start(
                     _sources[index], DeviceOf(_routers[index].Settings.Interface).IsUp, isKept[index]));
@@ -186,12 +188,12 @@ public sealed class VrrpLink : IDisposable
                 && _loop.Snapshot(index).Role == VirtualRouterRole.Active
                 && _loop.Enqueue(index, VirtualRouterEvent.Of(VirtualRouterEventKind.Yield)))
             {
-                limit = Math.Max(limit, LinkClock.Now + VirtualRouterTimes.LeaveNs(settings, 0));
+                limit = Math.Max(limit, LinkClock.Now + VirtualRouterTimes.HandoverTimeoutNs(settings, 0));
             }
         }
 
         using var pause = new LinkSignal();
-        while (LinkClock.Now < limit && IsAnyLeft())
+        while (LinkClock.Now < limit && IsAnyFreeRouterActive())
         {
             _ = pause.Wait(LinkClock.Millisecond);
         }
@@ -233,9 +235,10 @@ public sealed class VrrpLink : IDisposable
     // Opens a socket on every interface that carries advertisements or a virtual IP.
     private void OpenPorts()
     {
-        var spoken = _plan.Routers.Select(router => router.Settings.Interface);
-        var names = spoken
-            .Concat(_plan.Routers.SelectMany(router => router.Settings.Addresses).Select(address => address.Interface))
+        var advertising = _config.Routers.Select(router => router.Settings.Interface);
+        var names = advertising
+            .Concat(
+                _config.Routers.SelectMany(router => router.Settings.Addresses).Select(address => address.Interface))
             .Where(name => name.Length > 0)
             .Distinct(StringComparer.Ordinal);
         var problems = new List<string>();
@@ -243,26 +246,26 @@ public sealed class VrrpLink : IDisposable
         {
             var device = LinkDevice.Find(name)
                 ?? throw new LinkException($"there is no interface {name} with a hardware address on this host");
-            var routers = _plan.Routers.Index().Where(item => item.Item.Settings.Interface == name)
+            var routers = _config.Routers.Index().Where(item => item.Item.Settings.Interface == name)
                 .Select(item => item.Index).ToArray();
-            var watched = _plan.Routers.SelectMany(router => router.Settings.Addresses)
+            var watched = _config.Routers.SelectMany(router => router.Settings.Addresses)
                 .Where(address => !address.Address.IsIpv6)
                 .Select(address => (uint)address.Address.Bits)
                 .Distinct().ToList();
             var socket = new LinkSocket(device.Index, watched);
             _sockets[device.Index] = socket;
             _ports.Add(new LinkPort(
-                device, socket, routers, [.. routers.Select(index => _plan.Routers[index].Settings)]));
-            var hasVirtualMac = routers.Any(index => _plan.Routers[index].Settings.UsesVirtualMac);
-            problems.AddRange(_kernel.Apply(KernelSettingPlan.ForInterface(name, hasVirtualMac)));
+                device, socket, routers, [.. routers.Select(index => _config.Routers[index].Settings)]));
+            var hasVirtualMac = routers.Any(index => _config.Routers[index].Settings.UsesVirtualMac);
+            problems.AddRange(_kernel.Apply(RequiredSysctls.ForInterface(name, hasVirtualMac)));
         }
 
         Problems = problems;
     }
 
-    private bool IsKept(int router) => _board?.Of(router).Holder == AddressHolder.Guard;
+    private bool IsKept(int router) => _sharedMemory?.ReadSlot(router).Holder == AddressHolder.Guard;
 
-    private bool IsAnyLeft()
+    private bool IsAnyFreeRouterActive()
     {
         for (var index = 0; index < _routers.Length; index++)
         {

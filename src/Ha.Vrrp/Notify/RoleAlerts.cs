@@ -42,9 +42,9 @@ internal sealed class RoleAlerts : IAsyncDisposable
     /// <summary>Queues a role change for all recipients without blocking.</summary>
     public void Enqueue(RoleChange change)
     {
-        foreach (var way in _recipients.Where(way => !way.Waiting.Writer.TryWrite(change)))
+        foreach (var recipient in _recipients.Where(recipient => !recipient.Waiting.Writer.TryWrite(change)))
         {
-            _log($"the {way.Name} is {MaxQueued} alerts behind; this one is lost: {change}");
+            _log($"the {recipient.Name} is {MaxQueued} alerts behind; this one is lost: {change}");
         }
     }
 
@@ -52,23 +52,23 @@ internal sealed class RoleAlerts : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _end.CancelAfter(s_shutdownTimeout);
-        _recipients.ForEach(way => way.Waiting.Writer.Complete());
-        await Task.WhenAll(_recipients.Select(way => way.Running));
+        _recipients.ForEach(recipient => recipient.Waiting.Writer.Complete());
+        await Task.WhenAll(_recipients.Select(recipient => recipient.Running));
         _web.Dispose();
         _end.Dispose();
     }
 
-    private void Add(string name, string target, Func<RoleChange, CancellationToken, Task> tell)
+    private void Add(string name, string target, Func<RoleChange, CancellationToken, Task> deliver)
     {
         if (target.Length > 0)
         {
             var waiting = Channel.CreateBounded<RoleChange>(MaxQueued);
-            _recipients.Add((name, waiting, DeliverInOrder(name, waiting.Reader, tell)));
+            _recipients.Add((name, waiting, DeliverInOrder(name, waiting.Reader, deliver)));
         }
     }
 
     private async Task DeliverInOrder(
-        string name, ChannelReader<RoleChange> changes, Func<RoleChange, CancellationToken, Task> tell)
+        string name, ChannelReader<RoleChange> changes, Func<RoleChange, CancellationToken, Task> deliver)
     {
         await foreach (var change in changes.ReadAllAsync())
         {
@@ -76,7 +76,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
             limit.CancelAfter(_timeout);
             try
             {
-                await tell(change, limit.Token);
+                await deliver(change, limit.Token);
             }
             catch (OperationCanceledException)
             {

@@ -14,26 +14,26 @@ public sealed class RoleNotifier : IAsyncDisposable
     // The queue size per router. Further notifications are dropped and logged.
     private const int MaxQueued = 256;
 
-    private readonly VrrpPlan _plan;
+    private readonly ResolvedVrrpConfig _config;
     private readonly Action<string> _log;
     private readonly Channel<RoleChange>[] _programs;
     private readonly RoleAlerts _alerts;
     private readonly List<Task> _running = [];
 
     /// <summary>Starts the background tasks.</summary>
-    /// <param name="plan">The VRRP configuration, with the notify scripts and alert recipients.</param>
+    /// <param name="config">The VRRP configuration, with the notify scripts and alert recipients.</param>
     /// <param name="host">This host's name.</param>
     /// <param name="log">Writes a log message.</param>
-    public RoleNotifier(VrrpPlan plan, string host, Action<string> log)
+    public RoleNotifier(ResolvedVrrpConfig config, string host, Action<string> log)
     {
-        (_plan, _log) = (plan, log);
-        _alerts = new RoleAlerts(plan.Alerts, host, log);
-        _programs = [.. plan.Routers.Select(_ => Channel.CreateBounded<RoleChange>(MaxQueued))];
+        (_config, _log) = (config, log);
+        _alerts = new RoleAlerts(config.Alerts, host, log);
+        _programs = [.. config.Routers.Select(_ => Channel.CreateBounded<RoleChange>(MaxQueued))];
         for (var router = 0; router < _programs.Length; router++)
         {
-            if (HasNotifyScript(plan.Routers[router].Source))
+            if (HasNotifyScript(config.Routers[router].Source))
             {
-                _running.Add(CallInOrder(plan.Routers[router].Source, _programs[router].Reader));
+                _running.Add(CallInOrder(config.Routers[router].Source, _programs[router].Reader));
             }
         }
     }
@@ -41,7 +41,7 @@ public sealed class RoleNotifier : IAsyncDisposable
     /// <summary>Queues a role change for the router's scripts and the alert recipients without blocking.</summary>
     public void Enqueue(int router, RoleChange change)
     {
-        if (HasNotifyScript(_plan.Routers[router].Source) && !_programs[router].Writer.TryWrite(change))
+        if (HasNotifyScript(_config.Routers[router].Source) && !_programs[router].Writer.TryWrite(change))
         {
             _log($"notify of '{change.Router}' is {MaxQueued} calls behind; this one is lost: {change}");
         }
@@ -103,17 +103,17 @@ public sealed class RoleNotifier : IAsyncDisposable
         _ => "STOP",
     };
 
-    private static async Task<string> Call(VrrpRouter router, IReadOnlyList<string> words)
+    private static async Task<string> Call(VrrpRouter router, IReadOnlyList<string> arguments)
     {
-        if (ScriptAccount.Prepare(router.NotifyUser, words, out var command) is { Length: > 0 } refusal)
+        if (ScriptAccount.Prepare(router.NotifyUser, arguments, out var command) is { Length: > 0 } refusal)
         {
             return refusal;
         }
 
         var end = await ChildProcess.Run(
-            command[0], command, NotifyEnvironment.Plain, "", router.NotifyTimeout, CancellationToken.None, 1024);
+            command[0], command, NotifyEnvironment.Minimal, "", router.NotifyTimeout, CancellationToken.None, 1024);
         return end.ExitCode == 0 ? ""
-            : end.SpawnError != 0 ? $"{words[0]} cannot be started: error {end.SpawnError}"
+            : end.SpawnError != 0 ? $"{arguments[0]} cannot be started: error {end.SpawnError}"
             : end.TimedOut ? $"killed after {router.NotifyTimeout.TotalSeconds} s"
             : $"ended with {end.ExitCode}: {SafeText.Of(end.Errors.Trim())}";
     }

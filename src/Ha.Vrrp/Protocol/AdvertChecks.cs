@@ -16,14 +16,14 @@ public static class AdvertChecks
     /// <param name="routers">The virtual routers on the interface.</param>
     /// <param name="own">This host's IPv4 and IPv6 source addresses on the interface, if any.</param>
     /// <param name="payload">The IP payload.</param>
-    /// <param name="carrier">The packet's source, destination and TTL.</param>
+    /// <param name="ipHeader">The packet's source, destination and TTL.</param>
     /// <param name="policy">Which RFC's rules to apply.</param>
     /// <param name="advert">The decoded advertisement; the default value if the payload is malformed.</param>
     public static VrrpVerdict Validate(
         ReadOnlySpan<VirtualRouterSettings> routers, ReadOnlySpan<VrrpAddress> own, ReadOnlySpan<byte> payload,
-        in VrrpCarrier carrier, VrrpPolicy policy, out VrrpAdvert advert)
+        in IpHeaderFields ipHeader, VrrpPolicy policy, out VrrpAdvert advert)
     {
-        if (!VrrpCodec.TryDecode(payload, carrier, out advert, out var error))
+        if (!VrrpCodec.TryDecode(payload, ipHeader, out advert, out var error))
         {
             return new VrrpVerdict(-1, DiscardOf(error), VrrpRemarks.None);
         }
@@ -37,11 +37,11 @@ public static class AdvertChecks
 
         var router = routers[index];
         var discard = advert.Version == 2
-            ? ValidateVersion2(router, payload, advert, carrier, out var remarks)
-            : ValidateVersion3(router, payload, advert, carrier, policy, out remarks);
+            ? ValidateVersion2(router, payload, advert, ipHeader, out var remarks)
+            : ValidateVersion3(router, payload, advert, ipHeader, policy, out remarks);
         if (discard == VrrpDiscard.None)
         {
-            discard = ValidateEndpoints(router, own, carrier);
+            discard = ValidateEndpoints(router, own, ipHeader);
         }
 
         return new VrrpVerdict(
@@ -90,7 +90,7 @@ public static class AdvertChecks
     }
 
     private static VrrpDiscard ValidateVersion3(
-        VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert, in VrrpCarrier carrier,
+        VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert, in IpHeaderFields ipHeader,
         VrrpPolicy policy, out VrrpRemarks remarks)
     {
         remarks = VrrpRemarks.None;
@@ -103,7 +103,7 @@ public static class AdvertChecks
         var isStrict = policy != VrrpPolicy.Rfc5798;
         var discard = true switch
         {
-            _ when !IsTtlRight(router, carrier) => VrrpDiscard.Ttl,
+            _ when !IsTtlRight(router, ipHeader) => VrrpDiscard.Ttl,
             _ when (advert.Checksum & accepted) == 0 => VrrpDiscard.Checksum,
             _ when isStrict && advert.Count == 0 => VrrpDiscard.Count,
             _ when isStrict && advert.IntervalCs == 0 => VrrpDiscard.Interval,
@@ -127,14 +127,14 @@ public static class AdvertChecks
     }
 
     private static VrrpDiscard ValidateVersion2(
-        VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert, in VrrpCarrier carrier,
+        VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert, in IpHeaderFields ipHeader,
         out VrrpRemarks remarks)
     {
         var isSame = HasSameAddresses(router, payload, advert);
         remarks = isSame ? VrrpRemarks.None : VrrpRemarks.Addresses;
         return true switch
         {
-            _ when !IsTtlRight(router, carrier) => VrrpDiscard.Ttl,
+            _ when !IsTtlRight(router, ipHeader) => VrrpDiscard.Ttl,
             _ when (advert.Checksum & VrrpChecksumForms.MessageOnly) == 0 => VrrpDiscard.Checksum,
             _ when advert.AuthenticationType != (byte)router.Authentication => VrrpDiscard.AuthType,
             _ when router.Authentication == VrrpAuthentication.Password && !IsPasswordRight(router, advert)
@@ -148,18 +148,18 @@ public static class AdvertChecks
     // Checks source and destination. A multicast router accepts multicast, and unicast from its configured peers. A
     // unicast router accepts only unicast from its peers.
     private static VrrpDiscard ValidateEndpoints(
-        VirtualRouterSettings router, ReadOnlySpan<VrrpAddress> own, in VrrpCarrier carrier)
+        VirtualRouterSettings router, ReadOnlySpan<VrrpAddress> own, in IpHeaderFields ipHeader)
     {
         foreach (var address in own)
         {
-            if (address == carrier.Source)
+            if (address == ipHeader.Source)
             {
                 return VrrpDiscard.Own;
             }
         }
 
-        var isPeer = PeerOf(router, carrier.Source) is not null;
-        return (router.Transport, carrier.Destination.IsMulticast) switch
+        var isPeer = PeerOf(router, ipHeader.Source) is not null;
+        return (router.Transport, ipHeader.Destination.IsMulticast) switch
         {
             (VrrpTransport.Multicast, true) => VrrpDiscard.None,
             (VrrpTransport.Multicast, false) => isPeer ? VrrpDiscard.None : VrrpDiscard.Destination,
@@ -168,10 +168,10 @@ public static class AdvertChecks
         };
     }
 
-    private static bool IsTtlRight(VirtualRouterSettings router, in VrrpCarrier carrier) =>
-        carrier.Destination.IsMulticast || PeerOf(router, carrier.Source) is not { } peer
-            ? carrier.Ttl == FullTtl
-            : carrier.Ttl >= peer.MinTtl && carrier.Ttl <= peer.MaxTtl;
+    private static bool IsTtlRight(VirtualRouterSettings router, in IpHeaderFields ipHeader) =>
+        ipHeader.Destination.IsMulticast || PeerOf(router, ipHeader.Source) is not { } peer
+            ? ipHeader.Ttl == FullTtl
+            : ipHeader.Ttl >= peer.MinTtl && ipHeader.Ttl <= peer.MaxTtl;
 
     private static VrrpPeer? PeerOf(VirtualRouterSettings router, VrrpAddress source)
     {

@@ -22,21 +22,21 @@ internal static class VirtualRouterActions
         {
             SendAdvert(
                 settings, state, VirtualRouterTimes.ResignPriority, copies, ref effects,
-                settings.Class == VipClass.Fenced && !isKept ? state.Epoch : 0, waitsForAddresses: !isKept);
+                settings.Class == VipClass.Fenced && !isKept ? state.GrantNumber : 0, waitsForAddresses: !isKept);
         }
     }
 
     /// <summary>Emits an effect that sends the given number of copies of one advertisement.</summary>
     internal static void SendAdvert(
         VirtualRouterSettings settings, in VirtualRouterState state, byte priority, int copies,
-        ref EffectBuffer effects, ulong releasedEpoch = 0, bool waitsForAddresses = false) => effects.Add(
+        ref EffectBuffer effects, ulong releasedGrant = 0, bool waitsForAddresses = false) => effects.Add(
         new VirtualRouterEffect
         {
             Kind = VirtualRouterEffectKind.SendAdvert,
             WaitsForAddresses = waitsForAddresses,
             Priority = priority,
             Copies = copies,
-            IntervalCs = (int)(VirtualRouterTimes.IntervalNs(settings, state.FloorNs)
+            IntervalCs = (int)(VirtualRouterTimes.IntervalNs(settings, state.MinIntervalNs)
                 / VirtualRouterTimes.CentisecondNs),
             WithPseudoHeader = settings.IsIpv6 || settings.Checksum switch
             {
@@ -44,7 +44,7 @@ internal static class VirtualRouterActions
                 VrrpChecksumChoice.Rfc5798 => true,
                 _ => false,
             },
-            ReleasedEpoch = releasedEpoch,
+            ReleasedGrant = releasedGrant,
         });
 
     /// <summary>Sends the periodic advertisement. Until a router of class "free" has received a peer's advertisement,
@@ -56,9 +56,9 @@ internal static class VirtualRouterActions
     {
         var isAlone = state.PeerChecksum == VrrpChecksumForms.None && settings.Class == VipClass.Free;
         var next = isAlone ? state with { AdvertsWithoutPeer = state.AdvertsWithoutPeer + 1 } : state;
-        var said = isAlone && next.AdvertsWithoutPeer % OtherChecksumEvery == 0
+        var sendState = isAlone && next.AdvertsWithoutPeer % OtherChecksumEvery == 0
             ? next with { PeerChecksum = VrrpChecksumForms.PseudoHeader } : next;
-        SendAdvert(settings, said, VirtualRouterTimes.Priority(settings, state.Weight), 1, ref effects);
+        SendAdvert(settings, sendState, VirtualRouterTimes.Priority(settings, state.Weight), 1, ref effects);
         return next;
     }
 
@@ -72,7 +72,7 @@ internal static class VirtualRouterActions
         return state with
         {
             IsYielding = true,
-            LeavingAt = nowNs + VirtualRouterTimes.LeaveNs(settings, state.FloorNs),
+            HandoverEndsAt = nowNs + VirtualRouterTimes.HandoverTimeoutNs(settings, state.MinIntervalNs),
             AdvertAt = VirtualRouterTimes.Never,
             AnnounceAt = VirtualRouterTimes.Never,
         };
@@ -87,9 +87,9 @@ internal static class VirtualRouterActions
             settings, state, VirtualRouterTimes.Priority(settings, state.Weight), 1, ref effects);
         return state with
         {
-            LeavingAt = VirtualRouterTimes.Never,
+            HandoverEndsAt = VirtualRouterTimes.Never,
             IsYielding = false,
-            AdvertAt = nowNs + VirtualRouterTimes.IntervalNs(settings, state.FloorNs),
+            AdvertAt = nowNs + VirtualRouterTimes.IntervalNs(settings, state.MinIntervalNs),
         };
     }
 
@@ -108,7 +108,8 @@ internal static class VirtualRouterActions
     internal static VirtualRouterState AnnounceAgain(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
-        if (state.Role != VirtualRouterRole.Active || state.IsLeaving || nowNs - state.AnnouncedFrom < AnnounceAgainNs)
+        if (state.Role != VirtualRouterRole.Active || state.IsHandingOver
+            || nowNs - state.AnnouncedFrom < AnnounceAgainNs)
         {
             return state;
         }
@@ -151,7 +152,7 @@ internal static class VirtualRouterActions
         AdvertAt = VirtualRouterTimes.Never,
         AnnounceAt = VirtualRouterTimes.Never,
         PreemptAt = VirtualRouterTimes.Never,
-        LeavingAt = VirtualRouterTimes.Never,
+        HandoverEndsAt = VirtualRouterTimes.Never,
         IsReadyToTakeOver = false,
         IsResignReceived = false,
         IsPreempting = false,

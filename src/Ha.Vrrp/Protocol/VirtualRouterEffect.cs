@@ -85,7 +85,7 @@ public readonly record struct VirtualRouterEffect
 
     /// <summary>The number of the grant that this priority 0 advertisement gives up; 0 for none. The grant's addresses
     /// are removed before the advertisement is sent.</summary>
-    public ulong ReleasedEpoch { get; init; }
+    public ulong ReleasedGrant { get; init; }
 
     /// <summary>The previous role.</summary>
     public VirtualRouterRole From { get; init; }

@@ -61,8 +61,8 @@ internal static class VirtualRouterElection
     {
         var own = VirtualRouterTimes.Priority(settings, state.Weight);
         var theirs = received.Advert.Priority;
-        var order = theirs != own ? theirs.CompareTo(own) : received.Address.CompareTo(state.Own);
-        if (received.Address == state.Own)
+        var order = theirs != own ? theirs.CompareTo(own) : received.Address.CompareTo(state.SourceAddress);
+        if (received.Address == state.SourceAddress)
         {
             AddNote(VirtualRouterNote.DuplicateAddress, ref effects);
             return state;
@@ -70,10 +70,10 @@ internal static class VirtualRouterElection
 
         if (theirs == VirtualRouterTimes.ResignPriority)
         {
-            return state.IsLeaving ? state : AdvertiseNow(settings, state, own, nowNs, ref effects);
+            return state.IsHandingOver ? state : AdvertiseNow(settings, state, own, nowNs, ref effects);
         }
 
-        if (state.IsLeaving)
+        if (state.IsHandingOver)
         {
             return StepDown(settings, state, received, own, RoleCause.YieldOrdered, ref effects);
         }
@@ -127,7 +127,7 @@ internal static class VirtualRouterElection
         VirtualRouterSettings settings, in VirtualRouterState state, byte own, long nowNs, ref EffectBuffer effects)
     {
         SendAdvert(settings, state, own, 1, ref effects);
-        return state with { AdvertAt = nowNs + VirtualRouterTimes.IntervalNs(settings, state.FloorNs) };
+        return state with { AdvertAt = nowNs + VirtualRouterTimes.IntervalNs(settings, state.MinIntervalNs) };
     }
 
     // The active router sent priority 0, so shorten the down timer (rule S05 in conformance.md). Repeated copies count
@@ -141,7 +141,7 @@ internal static class VirtualRouterElection
         }
 
         var interval = settings.Version == 2 || state.ActiveIntervalNs == 0
-            ? VirtualRouterTimes.IntervalNs(settings, state.FloorNs) : state.ActiveIntervalNs;
+            ? VirtualRouterTimes.IntervalNs(settings, state.MinIntervalNs) : state.ActiveIntervalNs;
         return state with
         {
             IsResignReceived = true,
@@ -168,6 +168,6 @@ internal static class VirtualRouterElection
     private static long ActiveIntervalOf(
         VirtualRouterSettings settings, in VirtualRouterState state, in VrrpAdvert advert) =>
         settings.Version == 2 || advert.IntervalCs == 0
-            ? VirtualRouterTimes.IntervalNs(settings, state.FloorNs)
+            ? VirtualRouterTimes.IntervalNs(settings, state.MinIntervalNs)
             : advert.IntervalCs * VirtualRouterTimes.CentisecondNs;
 }

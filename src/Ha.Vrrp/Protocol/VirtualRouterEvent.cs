@@ -34,16 +34,16 @@ public enum VirtualRouterEventKind
     /// or the "none" address if the interface has none.</summary>
     OwnAddressChanged,
 
-    /// <summary>The cluster issued or renewed a grant. <see cref="VirtualRouterEvent.Epoch"/> is its number and
-    /// <see cref="VirtualRouterEvent.At"/> is its expiry time. <see cref="VirtualRouterEvent.Awaited"/> is the number
-    /// of an earlier grant that must be released first, or 0.</summary>
+    /// <summary>The cluster issued or renewed a grant. <see cref="VirtualRouterEvent.GrantNumber"/> is its number and
+    /// <see cref="VirtualRouterEvent.At"/> is its expiry time. <see cref="VirtualRouterEvent.AwaitedGrant"/> is the
+    /// number of an earlier grant that must be released first, or 0.</summary>
     Granted,
 
     /// <summary>The cluster revoked the grant.</summary>
     GrantCalledBack,
 
     /// <summary>The holder of an earlier grant has released it or has been fenced.
-    /// <see cref="VirtualRouterEvent.Epoch"/> is that grant's number.</summary>
+    /// <see cref="VirtualRouterEvent.GrantNumber"/> is that grant's number.</summary>
     Released,
 
     /// <summary>The resource that the router is bound to started or stopped. <see cref="VirtualRouterEvent.IsOn"/> is
@@ -121,11 +121,11 @@ public readonly record struct VirtualRouterEvent
     public bool IsKept { get; init; }
 
     /// <summary>The number of the grant that is issued, renewed or released.</summary>
-    public ulong Epoch { get; init; }
+    public ulong GrantNumber { get; init; }
 
     /// <summary>The number of an earlier grant that its holder must release before the new grant takes effect; 0 for
     /// none.</summary>
-    public ulong Awaited { get; init; }
+    public ulong AwaitedGrant { get; init; }
 
     /// <summary>The reason for a sync group's demotion.</summary>
     public RoleCause Cause { get; init; }
@@ -161,17 +161,17 @@ public readonly record struct VirtualRouterEvent
         new() { Kind = VirtualRouterEventKind.LinkChanged, IsOn = isUp };
 
     /// <summary>Creates the event for a new or renewed grant.</summary>
-    public static VirtualRouterEvent Granted(ulong epoch, long endsAt, ulong awaitedRelease = 0) => new()
+    public static VirtualRouterEvent Granted(ulong grantNumber, long endsAt, ulong awaitedRelease = 0) => new()
     {
         Kind = VirtualRouterEventKind.Granted,
-        Epoch = epoch,
+        GrantNumber = grantNumber,
         At = endsAt,
-        Awaited = awaitedRelease,
+        AwaitedGrant = awaitedRelease,
     };
 
     /// <summary>Creates the event for an earlier grant that has been released.</summary>
-    public static VirtualRouterEvent Released(ulong epoch) =>
-        new() { Kind = VirtualRouterEventKind.Released, Epoch = epoch };
+    public static VirtualRouterEvent Released(ulong grantNumber) =>
+        new() { Kind = VirtualRouterEventKind.Released, GrantNumber = grantNumber };
 
     /// <summary>Creates an event of a kind that needs no data other than <see cref="IsOn"/>.</summary>
     public static VirtualRouterEvent Of(VirtualRouterEventKind kind, bool isOn = true) =>

@@ -44,12 +44,12 @@ public static class VirtualRouterMachine
             Kind.TrackerChanged => ChangeTrackers(settings, state, happened, nowNs, ref effects),
             Kind.LinkChanged => ChangeLink(settings, state, happened.IsOn, nowNs, ref effects),
             Kind.OwnAddressChanged => UpdateFaultState(
-                settings, state with { Own = happened.Address }, RoleCause.NoAddress, nowNs, ref effects),
+                settings, state with { SourceAddress = happened.Address }, RoleCause.NoAddress, nowNs, ref effects),
             Kind.GroupFaultChanged => UpdateFaultState(
                 settings, state with { IsGroupFaulted = happened.IsOn }, RoleCause.SyncGroup, nowNs, ref effects),
             Kind.Granted => Grant(settings, state, happened, nowNs, ref effects),
             Kind.GrantCalledBack => EndGrant(settings, state, nowNs, ref effects),
-            Kind.Released when state.AwaitedRelease == happened.Epoch => PromoteIfReady(
+            Kind.Released when state.AwaitedRelease == happened.GrantNumber => PromoteIfReady(
                 settings, state with { AwaitedRelease = 0 }, RoleCause.Granted, nowNs, ref effects),
             Kind.BoundChanged => happened.IsOn
                 ? PromoteIfReady(
@@ -61,7 +61,7 @@ public static class VirtualRouterMachine
                 : ResignIfIneligible(
                     settings, state with { HasQuorum = false }, RoleCause.QuorumLost, nowNs, ref effects),
             Kind.RankChanged => state with { Rank = happened.Number },
-            Kind.FloorChanged => state with { FloorNs = happened.At },
+            Kind.FloorChanged => state with { MinIntervalNs = happened.At },
             Kind.Yield => Yield(settings, state, nowNs, ref effects),
             Kind.TakeOver => TakeOver(settings, state, nowNs, ref effects),
             Kind.ConflictSeen => AnnounceAgain(settings, state, nowNs, ref effects),
@@ -98,7 +98,7 @@ public static class VirtualRouterMachine
         settings.Version == 2 || state.ActiveIntervalNs == 0 ? OwnInterval(settings, state) : state.ActiveIntervalNs;
 
     private static long OwnInterval(VirtualRouterSettings settings, in VirtualRouterState state) =>
-        VirtualRouterTimes.IntervalNs(settings, state.FloorNs);
+        VirtualRouterTimes.IntervalNs(settings, state.MinIntervalNs);
 
     private static long Skew(VirtualRouterSettings settings, in VirtualRouterState state) =>
         VirtualRouterTimes.SkewNs(settings.Version, PriorityOf(settings, state), ActiveInterval(settings, state));
@@ -112,7 +112,7 @@ public static class VirtualRouterMachine
             return state;
         }
 
-        var begun = state with { Own = started.Address, IsLinkUp = started.IsOn };
+        var begun = state with { SourceAddress = started.Address, IsLinkUp = started.IsOn };
         return settings.StartupDelayNs > 0 && !started.IsKept
             ? begun with { StartAt = nowNs + settings.StartupDelayNs }
             : Begin(
@@ -152,7 +152,7 @@ public static class VirtualRouterMachine
     {
         { IsLinkUp: false } => RoleCause.LinkDown,
         { Faults: > 0 } => RoleCause.TrackerFailed,
-        { Own.IsNone: true } => RoleCause.NoAddress,
+        { SourceAddress.IsNone: true } => RoleCause.NoAddress,
         _ => RoleCause.SyncGroup,
     };
 
@@ -188,7 +188,7 @@ public static class VirtualRouterMachine
             return UpdateFaultState(settings, cut, RoleCause.LinkDown, nowNs, ref effects);
         }
 
-        if (state.LeavingAt <= nowNs)
+        if (state.HandoverEndsAt <= nowNs)
         {
             ReleaseAddresses(settings, state, isKept: false, copies: 0, ref effects);
             return SetRole(
@@ -298,19 +298,19 @@ public static class VirtualRouterMachine
         VirtualRouterSettings settings, in VirtualRouterState state, in VirtualRouterEvent granted, long nowNs,
         ref EffectBuffer effects)
     {
-        if (granted.Epoch < state.Epoch || granted.Epoch <= state.ReleasedEpoch)
+        if (granted.GrantNumber < state.GrantNumber || granted.GrantNumber <= state.ReleasedGrant)
         {
             AddNote(VirtualRouterNote.OldGrant, ref effects);
             return state;
         }
 
-        var isRenewed = granted.Epoch == state.Epoch && state.HasGrant;
+        var isRenewed = granted.GrantNumber == state.GrantNumber && state.HasGrant;
         var holder = state with
         {
             HasGrant = true,
-            Epoch = granted.Epoch,
+            GrantNumber = granted.GrantNumber,
             GrantEndsAt = granted.At,
-            AwaitedRelease = isRenewed && state.AwaitedRelease == 0 ? 0 : granted.Awaited,
+            AwaitedRelease = isRenewed && state.AwaitedRelease == 0 ? 0 : granted.AwaitedGrant,
         };
         return PromoteIfReady(settings, holder, RoleCause.Granted, nowNs, ref effects);
     }
@@ -330,7 +330,7 @@ public static class VirtualRouterMachine
         HasGrant = false,
         GrantEndsAt = VirtualRouterTimes.Never,
         AwaitedRelease = 0,
-        ReleasedEpoch = state.Epoch,
+        ReleasedGrant = state.GrantNumber,
     };
 
     // Gives up the active role for a planned move; this router will not preempt its successor. A "free" router outside
@@ -341,7 +341,7 @@ public static class VirtualRouterMachine
         state switch
         {
             { Role: not VirtualRouterRole.Active } => DropGrant(state),
-            { IsLeaving: true } => state,
+            { IsHandingOver: true } => state,
             _ when settings is { Class: VipClass.Free, SyncGroup.Length: 0, IsOwner: false } =>
                 BeginHandover(settings, state, nowNs, ref effects),
             _ => Resign(settings, state with { IsYielding = true }, RoleCause.YieldOrdered, nowNs, ref effects),
@@ -349,7 +349,7 @@ public static class VirtualRouterMachine
 
     private static VirtualRouterState TakeOver(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects) =>
-        state.IsLeaving ? CancelHandover(settings, state, nowNs, ref effects)
+        state.IsHandingOver ? CancelHandover(settings, state, nowNs, ref effects)
         : MayBeActive(settings, state, nowNs) && state.Role == VirtualRouterRole.Backup
             ? Promote(settings, state, RoleCause.TakeoverOrdered, nowNs, ref effects) : state;
 
@@ -397,7 +397,7 @@ public static class VirtualRouterMachine
     {
         // Keep the interval learned from the active router. This router's own interval is always read from the
         // settings, so only the pending advertisement needs rescheduling.
-        var next = state.Role == VirtualRouterRole.Active && !state.IsLeaving
+        var next = state.Role == VirtualRouterRole.Active && !state.IsHandingOver
             ? state with { AdvertAt = Math.Min(state.AdvertAt, nowNs + OwnInterval(settings, state)) }
             : state;
         return ResignIfIneligible(settings, next, RoleCause.GrantEnded, nowNs, ref effects);
@@ -439,7 +439,7 @@ public static class VirtualRouterMachine
             case VirtualRouterRole.Fault when !isUnfit:
                 return Begin(settings, state, RoleCause.Recovered, nowNs, ref effects);
             case VirtualRouterRole.Active when isUnfit:
-                var copies = state.IsLinkUp && !state.Own.IsNone ? ResignCopies : 0;
+                var copies = state.IsLinkUp && !state.SourceAddress.IsNone ? ResignCopies : 0;
                 ReleaseAddresses(settings, state, isKept: false, copies, ref effects);
                 return SetRole(DropGrant(ResetTimers(state)), VirtualRouterRole.Fault, cause, ref effects);
             case VirtualRouterRole.Backup when isUnfit:

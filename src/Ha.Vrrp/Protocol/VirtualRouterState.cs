@@ -102,7 +102,7 @@ public readonly record struct VirtualRouterState
         AnnounceAt = VirtualRouterTimes.Never,
         PreemptAt = VirtualRouterTimes.Never,
         LinkDownAt = VirtualRouterTimes.Never,
-        LeavingAt = VirtualRouterTimes.Never,
+        HandoverEndsAt = VirtualRouterTimes.Never,
         GrantEndsAt = VirtualRouterTimes.Never,
         HasQuorum = true,
     };
@@ -112,7 +112,7 @@ public readonly record struct VirtualRouterState
 
     /// <summary>This host's source address for advertisements; the "none" address if the interface has no usable
     /// one.</summary>
-    public VrrpAddress Own { get; init; }
+    public VrrpAddress SourceAddress { get; init; }
 
     /// <summary>True if the link has carrier.</summary>
     public bool IsLinkUp { get; init; }
@@ -127,7 +127,7 @@ public readonly record struct VirtualRouterState
     public int Weight { get; init; }
 
     /// <summary>The shortest advertisement interval that this host can sustain.</summary>
-    public long FloorNs { get; init; }
+    public long MinIntervalNs { get; init; }
 
     /// <summary>The RFC's Active_Adver_Interval: the active router's interval, learned from its advertisements in
     /// version 3.</summary>
@@ -153,7 +153,7 @@ public readonly record struct VirtualRouterState
 
     /// <summary>The deadline of a planned handover. The router has resigned and stopped advertising, but keeps the
     /// addresses until a successor advertises or this time passes.</summary>
-    public long LeavingAt { get; init; }
+    public long HandoverEndsAt { get; init; }
 
     /// <summary>When the grant expires, on this node's monotonic clock.</summary>
     public long GrantEndsAt { get; init; }
@@ -163,7 +163,7 @@ public readonly record struct VirtualRouterState
     public bool HasGrant { get; init; }
 
     /// <summary>The number of the newest grant. Grants with lower numbers are ignored.</summary>
-    public ulong Epoch { get; init; }
+    public ulong GrantNumber { get; init; }
 
     /// <summary>The number of an earlier grant that its holder must release before this router may become active; 0 for
     /// none.</summary>
@@ -171,7 +171,7 @@ public readonly record struct VirtualRouterState
 
     /// <summary>The number of the newest grant that this node has released, or may have reported as released. That
     /// grant is never accepted again.</summary>
-    public ulong ReleasedEpoch { get; init; }
+    public ulong ReleasedGrant { get; init; }
 
     /// <summary>True if the resource that the router is bound to is active on this node.</summary>
     public bool IsBoundActive { get; init; }
@@ -219,12 +219,12 @@ public readonly record struct VirtualRouterState
     public long NextDeadline => Math.Min(
         Math.Min(Math.Min(StartAt, DownAt), Math.Min(AdvertAt, AnnounceAt)),
         Math.Min(
-            Math.Min(LinkDownAt, LeavingAt),
+            Math.Min(LinkDownAt, HandoverEndsAt),
             Role == VirtualRouterRole.Active ? GrantEndsAt : VirtualRouterTimes.Never));
 
     /// <summary>True during a planned handover, while the router waits for a successor.</summary>
-    public bool IsLeaving => LeavingAt != VirtualRouterTimes.Never;
+    public bool IsHandingOver => HandoverEndsAt != VirtualRouterTimes.Never;
 
     /// <summary>True if the router has a fault of its own, as opposed to one in its sync group.</summary>
-    public bool IsUnfit => Faults > 0 || !IsLinkUp || Own.IsNone;
+    public bool IsUnfit => Faults > 0 || !IsLinkUp || SourceAddress.IsNone;
 }

@@ -24,8 +24,8 @@ public static class VirtualRouterTimes
 
     // Extra time that a resigning router keeps its addresses beyond the successor's skew time, so that the successor
     // can complete the takeover.
-    private const long LeaveMarginNs = 100_000_000;
-    private const long LongestLeaveNs = 2 * SecondNs;
+    private const long HandoverMarginNs = 100_000_000;
+    private const long LongestHandoverNs = 2 * SecondNs;
 
     // The times after a takeover at which gratuitous ARPs are sent. There are several because packets get lost, and
     // because the former active router may still have answered the first ones.
@@ -45,19 +45,19 @@ public static class VirtualRouterTimes
 
     /// <summary>Returns how long a resigning router keeps its addresses if no successor appears. This covers a backup's
     /// skew time, which is less than one interval, or less than one second in version 2.</summary>
-    public static long LeaveNs(VirtualRouterSettings settings, long floorNs) => LeaveMarginNs + Math.Min(
-        LongestLeaveNs, settings.Version == 2 ? SecondNs : IntervalNs(settings, floorNs));
+    public static long HandoverTimeoutNs(VirtualRouterSettings settings, long floorNs) => HandoverMarginNs + Math.Min(
+        LongestHandoverNs, settings.Version == 2 ? SecondNs : IntervalNs(settings, floorNs));
 
     /// <summary>Returns the effective advertisement interval. It is the configured interval or
     /// <paramref name="floorNs"/>, the shortest that this host can sustain, whichever is longer. The result is rounded
     /// up to a value that the protocol version can encode.</summary>
     public static long IntervalNs(VirtualRouterSettings settings, long floorNs)
     {
-        var (step, most) = settings.Version == 2
+        var (step, max) = settings.Version == 2
             ? (SecondNs, VrrpCodec.MaxIntervalSeconds * SecondNs)
             : (CentisecondNs, VrrpCodec.MaxIntervalCs * CentisecondNs);
-        var wanted = Math.Max(settings.IntervalNs, Math.Min(floorNs, most));
-        return Math.Min(most, (wanted + step - 1) / step * step);
+        var wanted = Math.Max(settings.IntervalNs, Math.Min(floorNs, max));
+        return Math.Min(max, (wanted + step - 1) / step * step);
     }
 
     /// <summary>Returns the configured priority plus the checks' weight, clamped to the range 1 to 254. The owner's

@@ -76,4 +76,4 @@ public readonly record struct VrrpAdvert
 /// <param name="Source">The source address.</param>
 /// <param name="Destination">The multicast group or the receiver's unicast address.</param>
 /// <param name="Ttl">The TTL or hop limit, as received.</param>
-public readonly record struct VrrpCarrier(VrrpAddress Source, VrrpAddress Destination, byte Ttl);
+public readonly record struct IpHeaderFields(VrrpAddress Source, VrrpAddress Destination, byte Ttl);

@@ -53,10 +53,10 @@ public static class VrrpCodec
     /// <returns>False, with the reason, if the payload is malformed. Checksum, interval and addresses are validated by
     /// <see cref="AdvertChecks"/>.</returns>
     public static bool TryDecode(
-        ReadOnlySpan<byte> payload, in VrrpCarrier carrier, out VrrpAdvert advert, out VrrpDecodeError error)
+        ReadOnlySpan<byte> payload, in IpHeaderFields ipHeader, out VrrpAdvert advert, out VrrpDecodeError error)
     {
         advert = default;
-        var isIpv6 = carrier.Source.IsIpv6;
+        var isIpv6 = ipHeader.Source.IsIpv6;
         error = payload switch
         {
             { Length: < HeaderBytes } => VrrpDecodeError.TooShort,
@@ -83,7 +83,7 @@ public static class VrrpCodec
             AuthenticationType = version == 2 ? payload[4] : (byte)0,
             AuthenticationData = version == 2
                 ? BinaryPrimitives.ReadUInt64BigEndian(payload[(length - AuthenticationBytes)..]) : 0,
-            Checksum = FormsOf(payload[..length], carrier),
+            Checksum = FormsOf(payload[..length], ipHeader),
             MessageBytes = length,
             TrailingBytes = payload.Length - length,
         };
@@ -104,13 +104,13 @@ public static class VrrpCodec
     /// <param name="target">The buffer for the message.</param>
     /// <param name="advert">Supplies the version, VRID, priority, interval, authentication and checksum form. If it
     /// names both forms or neither, the RFC 9568 form is used.</param>
-    /// <param name="addresses">At most 255 addresses, of the same family as <paramref name="carrier"/>.</param>
-    /// <param name="carrier">The source and destination, for the pseudo-header.</param>
+    /// <param name="addresses">At most 255 addresses, of the same family as <paramref name="ipHeader"/>.</param>
+    /// <param name="ipHeader">The source and destination, for the pseudo-header.</param>
     /// <returns>The number of bytes written; 0 if the message does not fit.</returns>
     public static int Encode(
-        Span<byte> target, in VrrpAdvert advert, ReadOnlySpan<VrrpAddress> addresses, in VrrpCarrier carrier)
+        Span<byte> target, in VrrpAdvert advert, ReadOnlySpan<VrrpAddress> addresses, in IpHeaderFields ipHeader)
     {
-        var isIpv6 = carrier.Source.IsIpv6;
+        var isIpv6 = ipHeader.Source.IsIpv6;
         var length = MessageBytesOf(advert.Version, addresses.Length, isIpv6);
         if (addresses.Length > 255 || target.Length < length)
         {
@@ -145,7 +145,7 @@ public static class VrrpCodec
         var usesPseudoHeader = advert.Version != 2 && (isIpv6 || advert.Checksum == VrrpChecksumForms.PseudoHeader);
         BinaryPrimitives.WriteUInt16BigEndian(
             message[ChecksumAt..],
-            InternetChecksum(Sum(message) + (usesPseudoHeader ? PseudoHeaderSum(carrier, length) : 0)));
+            InternetChecksum(Sum(message) + (usesPseudoHeader ? PseudoHeaderSum(ipHeader, length) : 0)));
         return length;
     }
 
@@ -167,18 +167,18 @@ public static class VrrpCodec
         + (version == 2 ? AuthenticationBytes : 0);
 
     /// <summary>Returns the checksum forms under which a message is valid.</summary>
-    public static VrrpChecksumForms FormsOf(ReadOnlySpan<byte> message, in VrrpCarrier carrier)
+    public static VrrpChecksumForms FormsOf(ReadOnlySpan<byte> message, in IpHeaderFields ipHeader)
     {
         var sum = Sum(message);
         return (InternetChecksum(sum) == 0 ? VrrpChecksumForms.MessageOnly : VrrpChecksumForms.None)
-            | (InternetChecksum(sum + PseudoHeaderSum(carrier, message.Length)) == 0
+            | (InternetChecksum(sum + PseudoHeaderSum(ipHeader, message.Length)) == 0
                 ? VrrpChecksumForms.PseudoHeader : VrrpChecksumForms.None);
     }
 
     private static bool IsKnownVersion(int version, bool isIpv6) => version == 3 || (version == 2 && !isIpv6);
 
-    private static uint PseudoHeaderSum(in VrrpCarrier carrier, int length) =>
-        Protocol + (uint)length + SumOf(carrier.Source) + SumOf(carrier.Destination);
+    private static uint PseudoHeaderSum(in IpHeaderFields ipHeader, int length) =>
+        Protocol + (uint)length + SumOf(ipHeader.Source) + SumOf(ipHeader.Destination);
 
     private static uint SumOf(VrrpAddress address)
     {

@@ -4,7 +4,7 @@ namespace Ha.Vrrp.Track;
 internal static class NotifyEnvironment
 {
     /// <summary>The minimal environment: only PATH and LC_ALL.</summary>
-    public static IReadOnlyDictionary<string, string> Plain { get; } = new Dictionary<string,
+    public static IReadOnlyDictionary<string, string> Minimal { get; } = new Dictionary<string,
         string>(StringComparer.Ordinal)
     {
         ["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",

@@ -7,11 +7,11 @@ namespace Ha.Vrrp.Track;
 public static class ScriptChecks
 {
     /// <summary>Returns one message for each script that would be refused.</summary>
-    public static IReadOnlyList<string> Of(VrrpPlan plan)
+    public static IReadOnlyList<string> Of(ResolvedVrrpConfig config)
     {
-        var calls = plan.Checks.Where(check => !check.Command.IsEmpty)
+        var calls = config.Checks.Where(check => !check.Command.IsEmpty)
             .Select(check => (Name: $"check '{check.Id}'", User: check.User, Command: check.Command))
-            .Concat(plan.Routers.Where(router => !router.Source.Notify.IsEmpty)
+            .Concat(config.Routers.Where(router => !router.Source.Notify.IsEmpty)
                 .Select(router => (Name: $"notify of '{router.Settings.Id}'", User: router.Source.NotifyUser, Command: router.Source.Notify)));
         return
         [

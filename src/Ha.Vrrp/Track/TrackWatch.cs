@@ -17,7 +17,7 @@ public sealed class TrackWatch : IAsyncDisposable
     private const int MaxFileBytes = 1024;
     private static readonly TimeSpan s_linkWait = TimeSpan.FromMilliseconds(500);
 
-    private readonly VrrpPlan _plan;
+    private readonly ResolvedVrrpConfig _config;
     private readonly TrackState?[] _states;
     private readonly Action<int, int, int> _report;
     private readonly Action<string> _log;
@@ -27,17 +27,17 @@ public sealed class TrackWatch : IAsyncDisposable
     private readonly Dictionary<string, int> _processes = new(StringComparer.Ordinal);
 
     /// <summary>Prepares the checks without running them.</summary>
-    /// <param name="plan">The VRRP configuration, with the routers and their checks.</param>
+    /// <param name="config">The VRRP configuration, with the routers and their checks.</param>
     /// <param name="report">Called with a router's index, its fault count and its priority adjustment.</param>
     /// <param name="log">Writes a log message.</param>
-    public TrackWatch(VrrpPlan plan, Action<int, int, int> report, Action<string> log)
+    public TrackWatch(ResolvedVrrpConfig config, Action<int, int, int> report, Action<string> log)
     {
-        (_plan, _report, _log) = (plan, report, log);
-        _states = new TrackState?[plan.Checks.Count];
+        (_config, _report, _log) = (config, report, log);
+        _states = new TrackState?[config.Checks.Count];
     }
 
-    /// <summary>The state of each check, in the order of <see cref="VrrpPlan.Checks"/>; null for a check that has no
-    /// result yet.</summary>
+    /// <summary>The state of each check, in the order of <see cref="ResolvedVrrpConfig.Checks"/>; null for a check that
+    /// has no result yet.</summary>
     public IReadOnlyList<TrackState?> States
     {
         get
@@ -53,8 +53,8 @@ public sealed class TrackWatch : IAsyncDisposable
     /// startup.</summary>
     public async Task RunInitialChecks()
     {
-        await Task.WhenAll(Enumerable.Range(0, _plan.Checks.Count).Select(RunCheck));
-        for (var router = 0; router < _plan.Routers.Count; router++)
+        await Task.WhenAll(Enumerable.Range(0, _config.Checks.Count).Select(RunCheck));
+        for (var router = 0; router < _config.Routers.Count; router++)
         {
             Report(router);
         }
@@ -63,15 +63,15 @@ public sealed class TrackWatch : IAsyncDisposable
     /// <summary>Starts running the checks in the background until this object is disposed.</summary>
     public void Start()
     {
-        for (var check = 0; check < _plan.Checks.Count; check++)
+        for (var check = 0; check < _config.Checks.Count; check++)
         {
-            if (_plan.Checks[check].Interface.Length == 0)
+            if (_config.Checks[check].Interface.Length == 0)
             {
                 _running.Add(Repeat(check));
             }
         }
 
-        if (_plan.Checks.Any(check => check.Interface.Length > 0))
+        if (_config.Checks.Any(check => check.Interface.Length > 0))
         {
             _running.Add(Task.Factory.StartNew(
                 WatchLinks, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
@@ -88,7 +88,7 @@ public sealed class TrackWatch : IAsyncDisposable
 
     private async Task Repeat(int index)
     {
-        using var timer = new PeriodicTimer(_plan.Checks[index].Interval);
+        using var timer = new PeriodicTimer(_config.Checks[index].Interval);
         try
         {
             while (await timer.WaitForNextTickAsync(_end.Token))
@@ -115,9 +115,9 @@ public sealed class TrackWatch : IAsyncDisposable
                 }
             }
 
-            for (var index = 0; index < _plan.Checks.Count; index++)
+            for (var index = 0; index < _config.Checks.Count; index++)
             {
-                if (_plan.Checks[index].Interface is { Length: > 0 } name)
+                if (_config.Checks[index].Interface is { Length: > 0 } name)
                 {
                     RecordResult(index, LinkDevice.IsRunning(name), 0);
                 }
@@ -127,7 +127,7 @@ public sealed class TrackWatch : IAsyncDisposable
 
     private async Task RunCheck(int index)
     {
-        var check = _plan.Checks[index];
+        var check = _config.Checks[index];
         if (check.Interface.Length > 0)
         {
             RecordResult(index, LinkDevice.IsRunning(check.Interface), 0);
@@ -150,7 +150,7 @@ public sealed class TrackWatch : IAsyncDisposable
             }
 
             var end = await ChildProcess.Run(
-                command[0], command, NotifyEnvironment.Plain, "", check.Timeout, _end.Token, 1024);
+                command[0], command, NotifyEnvironment.Minimal, "", check.Timeout, _end.Token, 1024);
             if (!_end.IsCancellationRequested)
             {
                 RecordResult(index, end.ExitCode == 0 && !end.TimedOut, 0, ReasonOf(check, end));
@@ -171,7 +171,7 @@ public sealed class TrackWatch : IAsyncDisposable
         lock (_gate)
         {
             before = _states[index];
-            after = TrackVerdict.Update(_plan.Checks[index], before, isGood, value);
+            after = TrackVerdict.Update(_config.Checks[index], before, isGood, value);
             _states[index] = after;
         }
 
@@ -182,12 +182,12 @@ public sealed class TrackWatch : IAsyncDisposable
 
         if (before is null ? !after.IsGood : before.Value.IsGood != after.IsGood)
         {
-            _log($"check '{_plan.Checks[index].Id}' is {(after.IsGood ? "good" : "bad")}{(reason.Length > 0 ? $": {reason}" : "")}");
+            _log($"check '{_config.Checks[index].Id}' is {(after.IsGood ? "good" : "bad")}{(reason.Length > 0 ? $": {reason}" : "")}");
         }
 
-        for (var router = 0; router < _plan.Routers.Count && before is not null; router++)
+        for (var router = 0; router < _config.Routers.Count && before is not null; router++)
         {
-            if (_plan.Routers[router].Checks.Contains(index))
+            if (_config.Routers[router].Checks.Contains(index))
             {
                 Report(router);
             }
@@ -199,11 +199,11 @@ public sealed class TrackWatch : IAsyncDisposable
         List<(VrrpCheck, TrackState)> known = [];
         lock (_gate)
         {
-            foreach (var check in _plan.Routers[router].Checks)
+            foreach (var check in _config.Routers[router].Checks)
             {
                 if (_states[check] is { } state)
                 {
-                    known.Add((_plan.Checks[check], state));
+                    known.Add((_config.Checks[check], state));
                 }
             }
         }
@@ -221,9 +221,9 @@ public sealed class TrackWatch : IAsyncDisposable
                 return true;
             }
 
-            foreach (var folder in Directory.EnumerateDirectories("/proc"))
+            foreach (var directory in Directory.EnumerateDirectories("/proc"))
             {
-                if (int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out pid)
+                if (int.TryParse(Path.GetFileName(directory), NumberStyles.None, CultureInfo.InvariantCulture, out pid)
                     && NameOf(pid) == name)
                 {
                     _processes[name] = pid;

@@ -21,7 +21,7 @@ internal static class Ours
 
     /// <summary>All that is compared, or checked.</summary>
     public static SimulationRequest Request { get; } =
-        new() { Now = Now, WithGraph = true, WithScores = true, AppliesAll = true };
+        new() { Now = Now, WithGraph = true, WithScores = true, AppliesAllEffects = true };
 
     public static Cib? Read(XDocument document) =>
         CibXmlReader.Read(document.ToString(), "cib.xml", new DiagnosticList());

@@ -25,7 +25,7 @@ internal static class PlanChecks
             return "it cannot be read";
         }
 
-        if (GraphChecks.Fault(GraphSelection.Select(Scheduler.Run(cib, Ours.Now))) is { } fault
+        if (GraphChecks.FindProblem(GraphSelection.Select(Scheduler.Run(cib, Ours.Now))) is { } fault
             && !(fault.StartsWith(Loop, StringComparison.Ordinal) && Contradicts(plan)))
         {
             return fault;

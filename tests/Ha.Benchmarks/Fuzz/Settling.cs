@@ -66,7 +66,7 @@ internal static class Settling
         var cib = plan.Result!.After;
         for (var further = 0; further < MostPlans; further++)
         {
-            var next = PolicySimulation.Run(cib, new SimulationRequest { Now = Ours.Now, AppliesAll = true });
+            var next = PolicySimulation.Run(cib, new SimulationRequest { Now = Ours.Now, AppliesAllEffects = true });
             cib = next.After;
             if (next.Actions == 0)
             {

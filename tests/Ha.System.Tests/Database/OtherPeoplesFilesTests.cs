@@ -43,12 +43,12 @@ public sealed class OtherPeoplesFilesTests
         var (bin, said) = ($"{farm.Folder}/chosen", $"{farm.Folder}/who");
         await ServerFarm.As("/bin/mkdir", bin);
         await ServerFarm.As("/bin/sh", "-c", $"printf '#!/bin/sh\nid -un >> {said}\n' > {bin}/postgres; chmod 755 {bin}/postgres");
-        await PostgresHostInspection.Of(Parameters(farm, ("bindir", bin)), [], default);
+        await PostgresHostInspection.Inspect(Parameters(farm, ("bindir", bin)), [], default);
         Assert.Equal("postgres\n", await File.ReadAllTextAsync(said));
 
         // The version is a number, and no way to another folder.
         await File.WriteAllTextAsync($"{farm.DataOf("n1")}/PG_VERSION", $"../../..{farm.Folder}/chosen/..\n");
-        var found = await PostgresHostInspection.Of(Parameters(farm), [], default);
+        var found = await PostgresHostInspection.Inspect(Parameters(farm), [], default);
         Assert.Contains(found, one => one.Text.Contains("PG_VERSION is no number", StringComparison.Ordinal));
         Assert.Equal("postgres\n", await File.ReadAllTextAsync(said));
     }

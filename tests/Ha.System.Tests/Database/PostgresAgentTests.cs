@@ -16,7 +16,7 @@ public sealed class PostgresAgentTests
         await farm.Until("n1 to be primary", async () => (await farm.Order("n1", "monitor")).Code == 8);
 
         // The second is cloned from the first, and counts once it has everything.
-        await farm.Until("n2 to count", () => Task.FromResult(farm.Record is { Needed: 1, Voters: [ "n2" ] }));
+        await farm.Until("n2 to count", () => Task.FromResult(farm.Record is { Needed: 1, SyncStandbys: [ "n2" ] }));
         await farm.Until("n2 to be well", async () => (await farm.Order("n2", "monitor")).Code == 0);
         await farm.Ask("n1", "create table t (i int); insert into t values (1); select 1");
 
@@ -36,7 +36,7 @@ public sealed class PostgresAgentTests
         await farm.Until("n2 to run again", async () => (await farm.Order("n2", "monitor")).Code == 0);
         await farm.Done("n2", "promote");
         Assert.Equal("1", await farm.Ask("n2", "select count(*) from t"));
-        await farm.Until("n1 to follow", () => Task.FromResult(farm.Record is { Needed: 1, Voters: [ "n1" ] }));
+        await farm.Until("n1 to follow", () => Task.FromResult(farm.Record is { Needed: 1, SyncStandbys: [ "n1" ] }));
         await farm.Ask("n2", "insert into t values (2); select 1");
 
         // Switchover: the old primary follows without being rewound.
@@ -44,7 +44,7 @@ public sealed class PostgresAgentTests
         var demotion = await farm.Done("n2", "demote");
         var promotion = await farm.Done("n1", "promote");
         Console.WriteLine($"failover promotion {took.TotalMilliseconds:0} ms; switchover: demotion {demotion.TotalMilliseconds:0} ms, promotion {promotion.TotalMilliseconds:0} ms");
-        await farm.Until("n2 to follow", () => Task.FromResult(farm.Record is { Primary: "n1", Needed: 1, Voters: [ "n2" ] }));
+        await farm.Until("n2 to follow", () => Task.FromResult(farm.Record is { Primary: "n1", Needed: 1, SyncStandbys: [ "n2" ] }));
         Assert.Equal("2", await farm.Ask("n1", "select count(*) from t"));
         Assert.Equal("2", await farm.Ask("n2", "select count(*) from t"));
         Assert.Equal(before, farm.Log.Split("rewinds").Length);

@@ -19,7 +19,7 @@ public sealed class PostgresHostInspectionTests
     [InlineData("", "", "")]
     public void A_refusal_is_told_from_a_server_that_is_not_ready(string state, string code, string fix)
     {
-        var found = PostgresHostInspection.Servers(s_settings, "n1", 7, ReplicationAnswer.OfError("rep", state, "no")).ToList();
+        var found = PostgresHostInspection.FindingsOf(s_settings, "n1", 7, ReplicationAnswer.OfError("rep", state, "no")).ToList();
         Assert.Equal(code, string.Concat(found.Select(one => one.Code)));
         Assert.All(found, one => Assert.Contains(fix, one.Fix, StringComparison.Ordinal));
     }
@@ -29,7 +29,7 @@ public sealed class PostgresHostInspectionTests
     [InlineData(7UL, 8UL, "HA2142")]
     [InlineData(null, 8UL, "")]
     public void Data_of_another_database_is_found(ulong? own, ulong other, string code) => Assert.Equal(
-        code, string.Concat(PostgresHostInspection.Servers(s_settings, "n1", own, new ReplicationAnswer.Accepted(other))
+        code, string.Concat(PostgresHostInspection.FindingsOf(s_settings, "n1", own, new ReplicationAnswer.Accepted(other))
             .Select(one => one.Code)));
 
     [Theory]
@@ -138,5 +138,5 @@ public sealed class PostgresHostInspectionTests
 
     private static async Task<string> Look(
         KeyValuePair<string, string>[] parameters, (string Node, string Address)[] nodes) => string.Join(
-            '\n', (await PostgresHostInspection.Of(ValueMap<string>.Of(parameters), nodes, default)).Select(one => $"{one.Code} {one.Text} ({one.Fix})"));
+            '\n', (await PostgresHostInspection.Inspect(ValueMap<string>.Of(parameters), nodes, default)).Select(one => $"{one.Code} {one.Text} ({one.Fix})"));
 }

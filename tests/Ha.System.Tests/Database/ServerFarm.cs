@@ -123,7 +123,7 @@ internal sealed class ServerFarm : IDisposable
     /// <summary>Waits until a standby has all that its primary has.</summary>
     public Task Follows(string node, string primary) => Until($"{node} to follow {primary}", async () =>
         await Ask(primary, $"select count(*) from pg_stat_replication where application_name = '{node}' and state = 'streaming'") is "1"
-        && Record is { Needed: 1 } record && record.Voters.SequenceEqual([node]));
+        && Record is { Needed: 1 } record && record.SyncStandbys.SequenceEqual([node]));
 
     /// <summary>Adds to a node's configuration.</summary>
     public void Set(string node, params string[] lines) => File.AppendAllLines(DataOf(node) + ".conf", lines);

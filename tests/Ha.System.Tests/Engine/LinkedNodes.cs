@@ -142,7 +142,7 @@ internal sealed class MemoryFiles(NodeList list, byte[] secret) : IEngineFiles
 
     public JoinData? ReadJoinData() => new(List, ClusterKey.Write(secret));
 
-    public void Accepted(byte[] publicKey)
+    public void MarkUsed(byte[] publicKey)
     {
         lock (Invited)
         {

@@ -50,7 +50,7 @@ public sealed class HistoryServerTests : IDisposable
             Assert.DoesNotContain("hunter2", string.Join(' ', _news), StringComparison.Ordinal);
             var answer = await away.Read("events", new HistoryQuery { Max = 9 }, CancellationToken.None);
             Assert.Equal(4, Assert.Single(answer.Items).Number);
-            Assert.StartsWith(server.Address.ToString(), answer.Trouble, StringComparison.Ordinal);
+            Assert.StartsWith(server.Address.ToString(), answer.Error, StringComparison.Ordinal);
 
             server.Start();
             await Until(away, "1 2 3 4", isKept: true);
@@ -125,7 +125,7 @@ public sealed class HistoryServerTests : IDisposable
             var answer = await keeper.Read("events", new HistoryQuery { Max = 100 }, limit.Token);
             var isSpooled = isKept && Directory.EnumerateFiles(_folder, "history.db.*", SearchOption.AllDirectories)
                 .Any(file => file.EndsWith(".new", StringComparison.Ordinal) || file.EndsWith(".taken", StringComparison.Ordinal));
-            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble + (isSpooled ? " (not yet written)" : "");
+            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Error + (isSpooled ? " (not yet written)" : "");
         },
         () => string.Join("; ", _news));
 

@@ -184,7 +184,7 @@ internal sealed class MariadbFarm : IDisposable
 
     /// <summary>Waits until these nodes and no others count as having each row.</summary>
     public Task Voters(params string[] nodes) =>
-        Until($"the voters {string.Join(", ", nodes)}", () => Task.FromResult(Record?.Voters.SequenceEqual(nodes) == true));
+        Until($"the voters {string.Join(", ", nodes)}", () => Task.FromResult(Record?.SyncStandbys.SequenceEqual(nodes) == true));
 
     public void Dispose()
     {

@@ -74,6 +74,6 @@ public sealed class PendingAttributesTests
         }
 
         Assert.Equal("said", Assert.IsType<CibChange.SetAttribute>(Assert.Single(node.Proposed).Change).Name);
-        Assert.Equal("DISCONNECT", node.View.Cib.Configuration.Nodes.First(one => one.Name == "n1").Attributes.Winner("db-data"));
+        Assert.Equal("DISCONNECT", node.View.Cib.Configuration.Nodes.First(one => one.Name == "n1").Attributes.EffectiveValue("db-data"));
     }
 }

@@ -69,10 +69,10 @@ public sealed class DampeningTests
         Assert.StartsWith("0 ", await Ask("attrd_updater  -n ping -U 100 -d 1s"), StringComparison.Ordinal);
         Assert.StartsWith("0 ", await Ask("attrd_updater  -n ping -U 0 -d 1s"), StringComparison.Ordinal);
         Assert.Contains("value=\"0\"", await Ask("attrd_updater  -n ping -Q"), StringComparison.Ordinal);
-        Assert.Equal("100", node.View.Cib.Status.Find("n1")!.Attributes.Winner("ping"));
+        Assert.Equal("100", node.View.Cib.Status.Find("n1")!.Attributes.EffectiveValue("ping"));
         await Eventually.TrueAsync(
-            () => Task.FromResult(node.View.Cib.Status.Find("n1")!.Attributes.Winner("later#ping") is null));
-        Assert.Equal("0", node.View.Cib.Status.Find("n1")!.Attributes.Winner("ping"));
+            () => Task.FromResult(node.View.Cib.Status.Find("n1")!.Attributes.EffectiveValue("later#ping") is null));
+        Assert.Equal("0", node.View.Cib.Status.Find("n1")!.Attributes.EffectiveValue("ping"));
     }
 
     [Fact]

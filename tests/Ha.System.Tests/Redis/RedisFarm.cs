@@ -193,7 +193,7 @@ internal sealed class RedisFarm : IDisposable
 
     /// <summary>Waits until these nodes and no others count as having what clients wait for.</summary>
     public Task Voters(params string[] nodes) =>
-        Until($"the voters {string.Join(", ", nodes)}", () => Task.FromResult(Record?.Voters.SequenceEqual(nodes) == true));
+        Until($"the voters {string.Join(", ", nodes)}", () => Task.FromResult(Record?.SyncStandbys.SequenceEqual(nodes) == true));
 
     public void Dispose()
     {

@@ -165,7 +165,7 @@ public sealed class AgentDescriptionTests : IDisposable
         foreach (var agent in agents)
         {
             var name = new AgentName("ocf", "heartbeat", Path.GetFileName(agent));
-            var description = await descriptions.Of(name, TimeSpan.FromSeconds(20), CancellationToken.None);
+            var description = await descriptions.Describe(name, TimeSpan.FromSeconds(20), CancellationToken.None);
             Assert.True(description is AgentDescription.Known, $"{name}: {description}");
         }
 
@@ -179,7 +179,7 @@ public sealed class AgentDescriptionTests : IDisposable
         {
             BuiltIn = agent => BuiltInAgents.Catalog.Find(agent)?.Metadata,
         };
-        return await descriptions.Of(name!, TimeSpan.FromSeconds(1), CancellationToken.None) switch
+        return await descriptions.Describe(name!, TimeSpan.FromSeconds(1), CancellationToken.None) switch
         {
             AgentDescription.Known known => $"known {known.Metadata.Parameters.Count}",
             AgentDescription.Absent absent => $"absent {absent.Reason}",

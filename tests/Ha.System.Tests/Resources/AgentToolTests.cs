@@ -159,13 +159,13 @@ public sealed class AgentToolTests
     [Fact]
     public void Cibadmin_shows_the_lines_that_agents_cut_values_out_of()
     {
-        var all = Assert.IsType<ToolStep.Print>(Decide("cibadmin -Q")).Text;
+        var all = Assert.IsType<ToolOutcome.Print>(Decide("cibadmin -Q")).Text;
         Assert.StartsWith("<cib ", all.TrimStart(), StringComparison.Ordinal);
 
         // Word for word: agents count the hosts that are there with it.
         Assert.Contains("<node_state id=\"1\" uname=\"n1\" in_ccm=\"true\" crmd=\"online\"", all, StringComparison.Ordinal);
         Assert.Contains($"crm_feature_set=\"{EmulatedPacemaker.FeatureSet}\"", all, StringComparison.Ordinal);
-        var two = Assert.IsType<ToolStep.Print>(Decide("cibadmin --query --xpath //node_state//nvpair")).Text;
+        var two = Assert.IsType<ToolOutcome.Print>(Decide("cibadmin --query --xpath //node_state//nvpair")).Text;
         Assert.StartsWith("<xpath-query>\n", two, StringComparison.Ordinal);
         Assert.Contains("name=\"ping\" value=\"100\"", two, StringComparison.Ordinal);
         Assert.StartsWith("64 ", Show("cibadmin", Decide("cibadmin -Q --xpath //[")), StringComparison.Ordinal);
@@ -175,11 +175,11 @@ public sealed class AgentToolTests
     [Fact]
     public void Crm_simulate_says_what_the_running_cluster_is_about_to_do()
     {
-        var text = Assert.IsType<ToolStep.Print>(Decide("crm_simulate -Ls")).Text;
+        var text = Assert.IsType<ToolOutcome.Print>(Decide("crm_simulate -Ls")).Text;
         Assert.Contains("\n    * Online: [ n1 n2 ]\n", text, StringComparison.Ordinal);
         Assert.Contains("\nAssignment Scores:\n  * ", text, StringComparison.Ordinal);
         Assert.Contains("\nTransition Summary:", text, StringComparison.Ordinal);
-        Assert.DoesNotContain("Assignment", Assert.IsType<ToolStep.Print>(Decide("crm_simulate -L")).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("Assignment", Assert.IsType<ToolOutcome.Print>(Decide("crm_simulate -L")).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -200,10 +200,10 @@ public sealed class AgentToolTests
                 Status = scene.Cib.Status with { HasQuorum = true },
             },
         };
-        string After(string line) => Assert.IsType<ToolStep.Print>(Decide(line, scene)).Text.Split("Revised Cluster Status:")[1];
+        string After(string line) => Assert.IsType<ToolOutcome.Print>(Decide(line, scene)).Text.Split("Revised Cluster Status:")[1];
         Assert.Contains("Stopped", After("crm_simulate -O /tmp/x --simulate --live-check"), StringComparison.Ordinal);
         Assert.Contains("Started n", After("crm_simulate -O /tmp/x --ticket-grant other --simulate --live-check"), StringComparison.Ordinal);
-        var granted = Assert.IsType<ToolStep.Change>(Decide("crm_ticket -t other -g --force", scene)).Wanted;
+        var granted = Assert.IsType<ToolOutcome.Change>(Decide("crm_ticket -t other -g --force", scene)).Wanted;
         var cib = CibChanges.Apply(scene.Cib, granted).Cib;
         Assert.True(cib.Status.Tickets.Single(ticket => ticket.Id == "other").IsGranted);
         Assert.NotEmpty(PolicyEngine.Plan(cib, 5).Resources.First(one => one.Id == "web").Targets);
@@ -225,7 +225,7 @@ public sealed class AgentToolTests
     [InlineData("1", "")] // less than it needs
     public void What_an_agent_measured_counts_as_the_nodes_capacity(string measured, string expected)
     {
-        var set = Assert.IsType<ToolStep.Change>(Decide($"crm_attribute -t nodes -N n1 -z -n cpu -v {measured}")).Wanted;
+        var set = Assert.IsType<ToolOutcome.Change>(Decide($"crm_attribute -t nodes -N n1 -z -n cpu -v {measured}")).Wanted;
         var cib = CibChanges.Apply(
             Cib.Empty with
             {
@@ -271,13 +271,13 @@ public sealed class AgentToolTests
             + "pending=\"false\" unclean=\"false\" is_dc=\"true\"", MonitorXml.Of(scene, isOld: false), StringComparison.Ordinal);
         var (known, decide) = AgentTools.Find("crmadmin");
         Assert.True(ToolOptions.TryParse(["-D", "-q"], known, out var options, out _));
-        Assert.Equal(new ToolStep.Print("n2"), decide(options, scene));
+        Assert.Equal(new ToolOutcome.Print("n2"), decide(options, scene));
     }
 
     [Fact]
     public void Crm_mon_shows_nodes_and_resources_in_the_lines_that_agents_look_for()
     {
-        var text = Assert.IsType<ToolStep.Print>(Decide("crm_mon -1 --output-as=xml")).Text;
+        var text = Assert.IsType<ToolOutcome.Print>(Decide("crm_mon -1 --output-as=xml")).Text;
         Assert.Contains("<node name=\"n3\" id=\"3\" online=\"false\"", text, StringComparison.Ordinal);
         Assert.Contains("<node name=\"n1\" id=\"1\" online=\"true\" standby=\"false\"", text, StringComparison.Ordinal);
         Assert.Contains("<resource id=\"db\" resource_agent=\"ocf:heartbeat:pgsql\" role=\"Promoted\" active=\"true\"",
@@ -368,13 +368,13 @@ public sealed class AgentToolTests
         Assert.StartsWith("crm_node: no node answers at", await File.ReadAllTextAsync(folder.File("out")), StringComparison.Ordinal);
     }
 
-    private static ToolStep Decide(string line, ToolContext? scene = null)
+    private static ToolOutcome Decide(string line, ToolContext? scene = null)
     {
         var words = line.Split(' ');
         var (known, decide) = AgentTools.Find(words[0]);
         return ToolOptions.TryParse(words[1..], known, out var options, out var error)
             ? decide(options, scene ?? Scene())
-            : new ToolStep.Print("error " + error);
+            : new ToolOutcome.Print("error " + error);
     }
 
     internal static ToolContext Scene()
@@ -461,19 +461,19 @@ public sealed class AgentToolTests
         return new ToolContext(Cib.Empty with { Configuration = configuration, Status = status }, "n1", true, "db:0");
     }
 
-    private static string Show(string line, ToolStep step) => step switch
+    private static string Show(string line, ToolOutcome step) => step switch
     {
-        ToolStep.Print say => say.Text,
-        ToolStep.Fail fail => $"{fail.ExitCode} {line.Split(' ')[0]}: {fail.Text}",
-        ToolStep.Change { Wanted: CibChange.SetAttribute set } =>
+        ToolOutcome.Print say => say.Text,
+        ToolOutcome.Fail fail => $"{fail.ExitCode} {line.Split(' ')[0]}: {fail.Text}",
+        ToolOutcome.Change { Wanted: CibChange.SetAttribute set } =>
             $"set {set.Node} {set.Name}={set.Value} {(set.IsPermanent ? "forever" : "reboot")}",
-        ToolStep.Change { Wanted: CibChange.SetProperty set } => $"option {set.Name}={set.Value}",
-        ToolStep.Change { Wanted: CibChange.SetMeta set } => $"meta {set.ResourceId} {set.Name}={set.Value}",
-        ToolStep.Change { Wanted: CibChange.SetTicket set } =>
+        ToolOutcome.Change { Wanted: CibChange.SetProperty set } => $"option {set.Name}={set.Value}",
+        ToolOutcome.Change { Wanted: CibChange.SetMeta set } => $"meta {set.ResourceId} {set.Name}={set.Value}",
+        ToolOutcome.Change { Wanted: CibChange.SetTicket set } =>
             $"ticket {set.Id} {string.Join(' ', set.Attributes.Select(pair => $"{pair.Name}={pair.Value}"))}",
-        ToolStep.Fencing { Wanted: CibChange.RequestFencing { Record: var record } } => $"fence {record.Action} {record.Target}",
-        ToolStep.Change { Wanted: CibChange.Cleanup cleanup } => $"cleanup {cleanup.ResourceId} {cleanup.Node}",
-        ToolStep.Change { Wanted: CibChange.RequestMove move } => $"move {move.ResourceId}",
+        ToolOutcome.Fencing { Wanted: CibChange.RequestFencing { Record: var record } } => $"fence {record.Action} {record.Target}",
+        ToolOutcome.Change { Wanted: CibChange.Cleanup cleanup } => $"cleanup {cleanup.ResourceId} {cleanup.Node}",
+        ToolOutcome.Change { Wanted: CibChange.RequestMove move } => $"move {move.ResourceId}",
         _ => step.ToString()!,
     };
 
@@ -483,8 +483,8 @@ public sealed class AgentToolTests
     public void An_expression_that_asks_for_everything_of_everything_is_given_up(string path)
     {
         var text = $"<cib>{string.Concat(Enumerable.Repeat("<a><b x=\"1\">text</b></a>", 2_000))}</cib>";
-        var fail = Assert.IsType<ToolStep.Fail>(CibQuery.Find(text, path, 5_000_000));
+        var fail = Assert.IsType<ToolOutcome.Fail>(CibQuery.Find(text, path, 5_000_000));
         Assert.Contains("it takes too many steps", fail.Text, StringComparison.Ordinal);
-        Assert.IsType<ToolStep.Print>(CibQuery.Find(text, "//b[@x='1'][1]", 5_000_000));
+        Assert.IsType<ToolOutcome.Print>(CibQuery.Find(text, "//b[@x='1'][1]", 5_000_000));
     }
 }

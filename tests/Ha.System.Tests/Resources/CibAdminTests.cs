@@ -80,10 +80,10 @@ public sealed class CibAdminTests
     public void A_file_is_changed_as_cibadmin_says(string line, int code, string found)
     {
         var step = Decide(line, FileScene(Small));
-        Assert.Equal(code, (step as ToolStep.Fail)?.ExitCode ?? 0);
+        Assert.Equal(code, (step as ToolOutcome.Fail)?.ExitCode ?? 0);
         if (code == 0)
         {
-            var text = (step as ToolStep.Rewrite)?.Text ?? Small;
+            var text = (step as ToolOutcome.Rewrite)?.Text ?? Small;
             Assert.NotEmpty(CibEdit.Find(XElement.Parse(text), found, 1_000_000));
         }
     }
@@ -109,15 +109,15 @@ public sealed class CibAdminTests
     [Fact]
     public void A_difference_holds_where_nothing_else_changed()
     {
-        var changed = Assert.IsType<ToolStep.Rewrite>(Decide($"-C|-o|constraints|-X|{Fence}", FileScene(Small))).Text;
-        var patch = Assert.IsType<ToolStep.Print>(Diff(Small, changed));
+        var changed = Assert.IsType<ToolOutcome.Rewrite>(Decide($"-C|-o|constraints|-X|{Fence}", FileScene(Small))).Text;
+        var patch = Assert.IsType<ToolOutcome.Print>(Diff(Small, changed));
         Assert.Equal(1, patch.Code);
-        Assert.Equal("", Assert.IsType<ToolStep.Print>(Diff(Small, Small)).Text);
-        var patched = Assert.IsType<ToolStep.Rewrite>(Decide($"--patch|--xml-text={patch.Text}", FileScene(Small)));
+        Assert.Equal("", Assert.IsType<ToolOutcome.Print>(Diff(Small, Small)).Text);
+        var patched = Assert.IsType<ToolOutcome.Rewrite>(Decide($"--patch|--xml-text={patch.Text}", FileScene(Small)));
         Assert.Contains("by-handler-e", patched.Text, StringComparison.Ordinal);
         Assert.Equal(
-            ExitCode.RevisionMoved,
-            Assert.IsType<ToolStep.Fail>(Decide($"--patch|--xml-text={patch.Text}", FileScene(changed))).ExitCode);
+            ExitCode.RevisionConflict,
+            Assert.IsType<ToolOutcome.Fail>(Decide($"--patch|--xml-text={patch.Text}", FileScene(changed))).ExitCode);
         if (File.Exists(Installed))
         {
             using var folder = new AgentFolder();
@@ -131,7 +131,7 @@ public sealed class CibAdminTests
     public void What_DRBDs_handler_asks_for_keeps_old_data_from_being_promoted()
     {
         var cib = Cluster();
-        var change = Assert.IsType<CibChange.SetConfiguration>(Assert.IsType<ToolStep.Change>(
+        var change = Assert.IsType<CibChange.SetConfiguration>(Assert.IsType<ToolOutcome.Change>(
             Decide($"-C|-o|constraints|-X|{Fence}", Live(cib))).Wanted);
         var next = CibChanges.Apply(cib, change).Cib;
         Assert.Equal(
@@ -145,7 +145,7 @@ public sealed class CibAdminTests
         var without = cib.Configuration with { Resources = cib.Configuration.Resources.Where(one => one.Id != "ms").ToValueList() };
         Assert.DoesNotContain(EditedConfiguration.WithCibadminConstraints(next.Configuration, without).Constraints, one => one.Id == "by-handler");
 
-        var gone = Assert.IsType<ToolStep.Change>(Decide("-D|-X|<rsc_location rsc='ms' id='by-handler'/>", Live(next)));
+        var gone = Assert.IsType<ToolOutcome.Change>(Decide("-D|-X|<rsc_location rsc='ms' id='by-handler'/>", Live(next)));
         Assert.Equal(cib.Configuration, CibChanges.Apply(next, gone.Wanted).Cib.Configuration);
     }
 
@@ -167,8 +167,8 @@ public sealed class CibAdminTests
         var step = Decide(line, Live(cib));
         Assert.Equal(expected, step switch
         {
-            ToolStep.Fail fail => $"{fail.ExitCode}",
-            ToolStep.Change change => string.Join('\n', Shown(cib, CibChanges.Apply(cib, change.Wanted).Cib)),
+            ToolOutcome.Fail fail => $"{fail.ExitCode}",
+            ToolOutcome.Change change => string.Join('\n', Shown(cib, CibChanges.Apply(cib, change.Wanted).Cib)),
             _ => "",
         });
     }
@@ -194,14 +194,14 @@ public sealed class CibAdminTests
     private static ToolContext FileScene(string text) => new(
         CibXmlReader.Read(text, "cib.xml", new Ha.Hocon.DiagnosticList())!, "n1", HasQuorum: true, null) { FileText = text };
 
-    private static ToolStep Decide(string line, ToolContext scene) => ToolOptions.TryParse(
+    private static ToolOutcome Decide(string line, ToolContext scene) => ToolOptions.TryParse(
         line.Split('|'), CibAdmin.Options, out var options, out var error)
-        ? CibAdmin.Decide(options, scene) : new ToolStep.Fail(ExitCode.Usage, error);
+        ? CibAdmin.Decide(options, scene) : new ToolOutcome.Fail(ExitCode.Usage, error);
 
-    private static ToolStep Diff(string before, string after) => ToolOptions.TryParse(
+    private static ToolOutcome Diff(string before, string after) => ToolOptions.TryParse(
         ["-O", before, "-N", after], CibPatch.Options, out var options, out var error)
         ? CibPatch.Diff(options, Live(Cib.Empty) with { InputTexts = [before, after] })
-        : new ToolStep.Fail(ExitCode.Usage, error);
+        : new ToolOutcome.Fail(ExitCode.Usage, error);
 
     private static (int Code, string Text) Run(IReadOnlyList<string> words, string file)
     {

@@ -18,7 +18,7 @@ public sealed class NodeActorTests : PatientTestKit
         var asked = new ReplicaMessage.Propose("r1", "ana", new CibChange.SetProperty("a", "b", ""), TimeSpan.FromMilliseconds(50));
         node.Tell(asked);
         var answer = ExpectMsg<ChangeAnswer>();
-        Assert.Same(asked, answer.Asked);
+        Assert.Same(asked, answer.Request);
         Assert.IsType<ChangeOutcome.Fail>(answer.Outcome);
         Assert.Empty(_failures);
     }

@@ -44,7 +44,7 @@ public sealed class DecisionTests
         string own, string record, string reports, string expected, long maxLoss = -1, long accepted = 0)
     {
         var self = Report(own);
-        var answer = PromotionChecks.May(new PromotionView(
+        var answer = PromotionChecks.Decide(new PromotionView(
             self.Node, SyncRecord.TryParse(record, out var parsed) ? parsed : null, self,
             reports.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(Report).ToValueList(),
             ["n1", "n2", "n3"], maxLoss < 0 ? null : (ulong)maxLoss, accepted));
@@ -54,7 +54,7 @@ public sealed class DecisionTests
             {
                 PromotionAnswer.Yes yes => "yes " + yes.Reason,
                 PromotionAnswer.No no => "no " + no.Reason,
-                PromotionAnswer.After after => $"after {after.Node} {after.Position}",
+                PromotionAnswer.AfterCatchUp after => $"after {after.Node} {after.Position}",
                 _ => "",
             },
             StringComparison.Ordinal);
@@ -71,7 +71,7 @@ public sealed class DecisionTests
     [InlineData(ServerState.Silent, "7 9 n2 1 1:0/100 n2", "", null)]
     [InlineData(ServerState.Standby, "", "n1=1:0/100", 99)]
     public void Scores_order_who_may_be_promoted(ServerState state, string record, string known, int? expected) =>
-        Assert.Equal(expected, PromotionScoreRules.Of(new ScoreView(
+        Assert.Equal(expected, PromotionScoreRules.Compute(new ScoreView(
             "n2", state, SyncRecord.TryParse(record, out var parsed) ? parsed : null, new WalPosition(1, 0x100),
             ValueMap<string>.Of(known.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(pair =>
                 new KeyValuePair<string, string>(pair.Split('=')[0], pair.Split('=')[1]))))));

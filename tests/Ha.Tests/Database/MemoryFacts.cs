@@ -62,7 +62,7 @@ internal sealed class MemoryCluster(params string[] nodes)
 
         public ValueList<string> Members => nodesOf().Where(node => !cluster._gone.Contains(node)).ToValueList();
 
-        public bool HasHost(string node) => !cluster._gone.Contains(node);
+        public bool IsHostUp(string node) => !cluster._gone.Contains(node);
 
         public bool IsOff(string node) => cluster._gone.Contains(node);
 

@@ -43,7 +43,8 @@ public sealed class PromiseTests
         var found = 0;
         for (var seed = 1; seed <= 300 && found == 0; seed++)
         {
-            var world = new World(4, new SyncRule(1, GoesOnAlone: false), new Random(seed)) { Mistake = mistake };
+            var world = new World(
+                4, new SyncRule(1, ContinuesWithoutStandbys: false), new Random(seed)) { Mistake = mistake };
             for (var step = 0; step < 600 && found == 0; step++)
             {
                 found += world.Step().Length > 0 ? 1 : 0;
@@ -157,7 +158,7 @@ public sealed class PromiseTests
                     continue;
                 }
 
-                var copies = _obeyed.Voters.Count(voter => _connected.Contains(voter) && _logs[voter].Count > at
+                var copies = _obeyed.Standbys.Count(voter => _connected.Contains(voter) && _logs[voter].Count > at
                     && _logs[voter][at] == log[at]);
                 if (copies >= _obeyed.Needed)
                 {
@@ -175,10 +176,10 @@ public sealed class PromiseTests
                 IsNew: _random.Next(4) == 0);
             switch (SyncListMachine.Next(view))
             {
-                case SyncStep.Commit commit when Mistake == "list first" && commit.Record.Voters.Count > _record.Voters.Count
+                case SyncStep.Commit commit when Mistake == "list first" && commit.Record.SyncStandbys.Count > _record.SyncStandbys.Count
                     && _random.Next(4) > 0:
                     _obeyed = new SyncList(
-                        commit.Record.Voters.Where(name => name != _primary).ToValueList(), _rule.Needed);
+                        commit.Record.SyncStandbys.Where(name => name != _primary).ToValueList(), _rule.Needed);
                     _obeyedFrom = null;
                     break;
                 case SyncStep.Commit commit when _random.Next(4) > 0:
@@ -200,9 +201,9 @@ public sealed class PromiseTests
             }
 
             // The primary may be among its own voters for a while: it counts once.
-            var needed = _record.Needed - (_record.Voters.Contains(_primary!) ? 1 : 0);
+            var needed = _record.Needed - (_record.SyncStandbys.Contains(_primary!) ? 1 : 0);
             var thin = _acknowledged.FirstOrDefault(id =>
-                _record.Voters.Count(voter => _logs[voter].Any(entry => entry.Id == id)) < needed);
+                _record.SyncStandbys.Count(voter => _logs[voter].Any(entry => entry.Id == id)) < needed);
             return Mistake.Length == 0 && thin > 0
                 ? $"{thin} is on too few of {_record.Text}" : "";
         }
@@ -215,19 +216,19 @@ public sealed class PromiseTests
                 .ToList();
             if (Mistake == "majority forgotten")
             {
-                answering = [.. _record.Voters.Where(name => name != candidate && name != _record.Primary)];
+                answering = [.. _record.SyncStandbys.Where(name => name != candidate && name != _record.Primary)];
             }
 
             for (var round = 0; round < 3; round++)
             {
-                var answer = PromotionChecks.May(new PromotionView(
+                var answer = PromotionChecks.Decide(new PromotionView(
                     candidate, _record, ReportOf(candidate),
                     answering.Select(name => Mistake == "majority forgotten"
                         ? ReportOf(name) with { Position = default } : ReportOf(name)).ToValueList(),
                     All, MaxLoss: null, AcceptedSerial: 0));
                 switch (answer)
                 {
-                    case PromotionAnswer.After after:
+                    case PromotionAnswer.AfterCatchUp after:
                         _logs[candidate].Clear();
                         _logs[candidate].AddRange(_logs[after.Node]);
                         continue;

@@ -11,12 +11,12 @@ public sealed class StandbyPromiseTests
     public void It_ends_with_its_time()
     {
         var promise = new StandbyPromise(_clock);
-        Assert.False(promise.Holds("n1"));
+        Assert.False(promise.IsInEffect("n1"));
         promise.Give("n1");
         _clock.Now = StandbyPromise.Length - TimeSpan.FromSeconds(1);
-        Assert.True(promise.Holds("n1"));
+        Assert.True(promise.IsInEffect("n1"));
         _clock.Now = StandbyPromise.Length;
-        Assert.False(promise.Holds("n1"));
+        Assert.False(promise.IsInEffect("n1"));
     }
 
     // A standby kept away from n1 for half a minute after n1 had lost its place, and had it back.
@@ -25,10 +25,10 @@ public sealed class StandbyPromiseTests
     {
         var promise = new StandbyPromise(_clock);
         promise.Give("n1");
-        Assert.False(promise.Holds("n2"));
-        Assert.False(promise.Holds("n1"));
+        Assert.False(promise.IsInEffect("n2"));
+        Assert.False(promise.IsInEffect("n1"));
         promise.Give("n1");
-        Assert.True(promise.Holds("n1"));
+        Assert.True(promise.IsInEffect("n1"));
         Assert.Equal(2, promise.Count);
     }
 

@@ -41,14 +41,14 @@ public sealed class WorkloadCheckTests
     [InlineData("a 1/1 0-10 t1; a 1/2 11-20 t1; r 15-31 t1 1:1; row 1/1 t1; row 1/2 t1", "")]
     public void Finds_what_is_planted_and_nothing_else(string history, string expected)
     {
-        var verdict = WorkloadChecks.Judge(Parse(history));
+        var verdict = WorkloadChecks.Check(Parse(history));
         Assert.Equal(expected, Show(verdict));
         Assert.Equal(expected is "" or "early 1", verdict.IsGood);
     }
 
     [Fact]
     public void A_run_in_which_nothing_was_acknowledged_is_not_good() =>
-        Assert.False(WorkloadChecks.Judge(Parse("f 1/1 0-10 t0")).IsGood);
+        Assert.False(WorkloadChecks.Check(Parse("f 1/1 0-10 t0")).IsGood);
 
     [Theory]
     [InlineData("a 1/1 0-10 t1; a 1/2 20-500 t1; a 2/1 0-100 t1; a 2/2 110-400 t1; row 1/1 t1", 100, 490, 10, 300)]
@@ -58,7 +58,7 @@ public sealed class WorkloadCheckTests
     {
         var parsed = Parse(history);
         var length = Ms(Math.Max(lengthMs, (int)parsed.Length.TotalMilliseconds));
-        var verdict = WorkloadChecks.Judge(parsed with { Length = length });
+        var verdict = WorkloadChecks.Check(parsed with { Length = length });
         Assert.Equal(
             (Ms(gap), Ms(from), Ms(silence)), (verdict.LongestGap, verdict.GapBeganAt, verdict.LongestSilence));
     }
@@ -83,7 +83,7 @@ public sealed class WorkloadCheckTests
     }
 
     private static WorkloadVerdict Judge(List<WorkloadAttempt> attempts, List<WorkloadRow> rows) =>
-        WorkloadChecks.Judge(new WorkloadHistory(attempts.ToValueList(), [], rows.ToValueList(), Ms(2000)));
+        WorkloadChecks.Check(new WorkloadHistory(attempts.ToValueList(), [], rows.ToValueList(), Ms(2000)));
 
     private static string Show(WorkloadVerdict verdict) => string.Join(", ", new (string Name, int Count)[]
     {

@@ -69,7 +69,7 @@ public sealed class WatchdogFencingTests
         string option, string? policy, int nodes, int watchdog, string expected)
     {
         var cib = Cib.Empty with { Configuration = ConfigurationOf(option, policy, nodes) };
-        var promise = WatchdogPromise.Wanted(cib, TimeSpan.FromSeconds(watchdog), out var why);
+        var promise = WatchdogPromise.Desired(cib, TimeSpan.FromSeconds(watchdog), out var why);
         if (expected is "" || char.IsDigit(expected[0]))
         {
             Assert.Equal((expected, ""), (promise is { } time ? WatchdogPromise.Text(time) : "", why));

@@ -124,7 +124,7 @@ public sealed class HistoryExchangeTests : IDisposable
         {
             using var limit = new CancellationTokenSource(Eventually.Limit);
             var answer = await node.History.Read("events", new HistoryQuery { Max = 100_000 }, limit.Token);
-            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble;
+            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Error;
         });
 
     private sealed class Node : IDisposable
@@ -148,7 +148,7 @@ public sealed class HistoryExchangeTests : IDisposable
                     },
                 ],
                 (order, _) => HistoryWriter.Run(order), static _ => { });
-            var pace = new ExchangePace
+            var pace = new BackfillTiming
             {
                 SettleDelay = TimeSpan.Zero,
                 PageDelay = TimeSpan.Zero,

@@ -261,7 +261,7 @@ public sealed class HistoryStoreTests : IDisposable
         },
         news =>
         {
-            _news.Enqueue($"{(news.IsTrouble ? "trouble: " : "")}{news.Text}");
+            _news.Enqueue($"{(news.IsError ? "trouble: " : "")}{news.Text}");
             _told.Release();
         });
 
@@ -271,6 +271,6 @@ public sealed class HistoryStoreTests : IDisposable
         {
             using var limit = new CancellationTokenSource(Eventually.Limit);
             var answer = await keeper.Read("events", query ?? new HistoryQuery { Max = 100_000 }, limit.Token);
-            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Trouble;
+            return string.Join(' ', answer.Items.Select(item => item.Number)) + answer.Error;
         });
 }

@@ -31,18 +31,18 @@ public sealed class MariadbDecisionTests
         var record = new SyncRecord(7, 9, "n1", SyncRecord.Sorted(voters.Split(',', StringSplitOptions.RemoveEmptyEntries)), 1, new(3, 100));
         var seen = others.Split(' ').Select(text => text.Split('/')).Select(one => new MariadbReplicaView(
             one[0], one[1] == "follows", one[2] == "-" ? null : long.Parse(one[2]), long.Parse(one[3]), long.Parse(one[4])));
-        var step = VoterMachine.Next(new VoterView("n1", record, point, seen.ToValueList()));
+        var step = SyncStandbyMachine.Next(new SyncStandbyView("n1", record, point, seen.ToValueList()));
         Assert.StartsWith(
             expected,
             step switch
             {
-                VoterStep.NewPoint mark => $"point {mark.Number}",
-                VoterStep.Commit commit => $"voters {string.Join(',', commit.Record.Voters)}",
-                VoterStep.Idle rest => $"rest {rest.Note}",
+                SyncStandbyStep.NewPoint mark => $"point {mark.Number}",
+                SyncStandbyStep.Commit commit => $"voters {string.Join(',', commit.Record.SyncStandbys)}",
+                SyncStandbyStep.Idle rest => $"rest {rest.Note}",
                 _ => "",
             },
             StringComparison.Ordinal);
-        Assert.True(step is not VoterStep.Commit { Record.Serial: not 8 });
+        Assert.True(step is not SyncStandbyStep.Commit { Record.Serial: not 8 });
     }
 
     [Theory]
@@ -52,7 +52,7 @@ public sealed class MariadbDecisionTests
     [InlineData(2, 101, false)]
     [InlineData(1, 5, false)]
     public void Data_is_the_beginning_of_the_primarys_or_that_is_not_known(int era, ulong number, bool expected) =>
-        Assert.Equal(expected, VoterMachine.IsPrefix(new SyncRecord(7, 9, "n1", [], 1, new(3, 100)), new(era, number)));
+        Assert.Equal(expected, SyncStandbyMachine.IsPrefix(new SyncRecord(7, 9, "n1", [], 1, new(3, 100)), new(era, number)));
 
     [Theory]
     [InlineData(DataKind.None, "", 0UL, false, MariadbJoinStep.Wait)]
@@ -109,7 +109,8 @@ public sealed class MariadbDecisionTests
     [InlineData("mariadbd  Ver 10.9.8-MariaDB", "MariaDB 10.9.8 can lose")]
     [InlineData("mysqld  Ver 10.3.39-MariaDB", "MariaDB 10.3.39 is too old")]
     public void Versions_that_lose_rows_are_refused(string said, string expected) =>
-        Assert.StartsWith(expected, MariadbVersions.CheckVersion(MariadbVersions.Of(said)!), StringComparison.Ordinal);
+        Assert.StartsWith(
+            expected, MariadbVersions.CheckVersion(MariadbVersions.Parse(said)!), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("", "")]
@@ -130,12 +131,12 @@ public sealed class MariadbDecisionTests
     public void The_promise_does_not_rest_on_the_configuration()
     {
         var settings = MariadbSettings.Read(ValueMap<string>.Of([new("config", "/etc/my.cnf")])).Settings!;
-        var plain = MariadbPrograms.Arguments(ServerDialect.Mariadb, settings, 1, isWhole: true, ["--slave_parallel_threads=2", "--log_bin=/logs/bin"]);
+        var plain = MariadbPrograms.Arguments(ServerDialect.Mariadb, settings, 1, keepsBinlog: true, ["--slave_parallel_threads=2", "--log_bin=/logs/bin"]);
         Assert.Equal("--defaults-file=/etc/my.cnf", plain[0]);
         Assert.Contains("--slave-parallel-threads=4", plain);
         Assert.Contains("--init-rpl-role=MASTER", plain);
         Assert.DoesNotContain(plain, word => word.StartsWith("--log-bin", StringComparison.Ordinal));
-        var follower = MariadbPrograms.Arguments(ServerDialect.Mariadb, settings, 2, isWhole: false, ["--slave-parallel-threads=16"]);
+        var follower = MariadbPrograms.Arguments(ServerDialect.Mariadb, settings, 2, keepsBinlog: false, ["--slave-parallel-threads=16"]);
         Assert.Contains("--slave-parallel-threads=16", follower);
         Assert.Contains("--init-rpl-role=SLAVE", follower);
         Assert.Contains("--log-bin=ha-bin", follower);

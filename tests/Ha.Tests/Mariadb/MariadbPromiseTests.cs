@@ -80,7 +80,7 @@ public sealed class MariadbPromiseTests
         private readonly HashSet<int> _acknowledged = [];
         private readonly Dictionary<string, long> _silent = new(StringComparer.Ordinal);
         private string? _primary = "n1";
-        private SyncRecord _record = VoterMachine.AtPromotion("n1", null, 1, 0);
+        private SyncRecord _record = SyncStandbyMachine.AtPromotion("n1", null, 1, 0);
         private (long Number, int At) _point;
         private int _ids;
 
@@ -171,7 +171,8 @@ public sealed class MariadbPromiseTests
             server.Log.RemoveRange(server.Applied, server.Log.Count - server.Applied);
             (server.IsOn, server.IsConnected, server.IsAcknowledging) = (false, false, false);
             server.IsComplete = (server.IsComplete && isRest && _random.Next(2) == 0) || Mistake == "restart forgotten";
-            server.Word = server.IsComplete ? server.Word : server.Word with { Wanted = ReplicaAttribute.Unreachable };
+            server.Word = server.IsComplete
+                ? server.Word : server.Word with { RequiredPoint = ReplicaAttribute.Unreachable };
         }
 
         // What its agent does, by the record that it has seen.
@@ -181,7 +182,7 @@ public sealed class MariadbPromiseTests
             var era = record.Reached.Timeline;
             if (!server.IsOn)
             {
-                server.Word = server.Word with { SilentUnder = record.Serial, IsFollowing = false };
+                server.Word = server.Word with { NotAckingSerial = record.Serial, IsFollowing = false };
                 server.IsOn = _random.Next(2) == 0;
                 return;
             }
@@ -201,26 +202,26 @@ public sealed class MariadbPromiseTests
             if (server.IsConnected && era == _record.Reached.Timeline && _point.Number > 0
                 && server.Log.Count >= _point.At)
             {
-                server.Word = server.Word with { Covered = new WalPosition(era, (ulong)_point.Number) };
+                server.Word = server.Word with { ReachedPoint = new WalPosition(era, (ulong)_point.Number) };
             }
 
             server.IsComplete |= server.Word.IsComplete;
             if (!server.IsAcknowledging
-                && VoterMachine.MayAcknowledge(record, name, server.IsComplete, server.Word.SilentUnder))
+                && SyncStandbyMachine.MayAcknowledge(record, name, server.IsComplete, server.Word.NotAckingSerial))
             {
-                server.Word = server.Word with { SilentUnder = null };
+                server.Word = server.Word with { NotAckingSerial = null };
                 server.IsAcknowledging = true;
             }
             else if (!server.IsAcknowledging)
             {
-                server.Word = server.Word with { SilentUnder = record.Serial };
+                server.Word = server.Word with { NotAckingSerial = record.Serial };
             }
         }
 
         private void Turn(string name, Server server, SyncRecord record)
         {
             var own = new WalPosition(server.Era, (ulong)server.Log.Count);
-            if (!VoterMachine.IsPrefix(record, own))
+            if (!SyncStandbyMachine.IsPrefix(record, own))
             {
                 if (record.Primary != _primary || record.Reached.Timeline != _record.Reached.Timeline)
                 {
@@ -235,11 +236,11 @@ public sealed class MariadbPromiseTests
 
             server.Applied = server.Log.Count;
             server.Era = record.Reached.Timeline;
-            var may = VoterMachine.MayAcknowledge(record, name, server.IsComplete, server.Word.SilentUnder);
+            var may = SyncStandbyMachine.MayAcknowledge(record, name, server.IsComplete, server.Word.NotAckingSerial);
             var next = new WalPosition(
                 server.Era, (ulong)(server.Era == _record.Reached.Timeline ? _point.Number : 0) + 2);
             server.Word = new ReplicaAttribute(
-                may ? null : record.Serial, true, server.Word.Covered, may ? server.Word.Wanted : next);
+                may ? null : record.Serial, true, server.Word.ReachedPoint, may ? server.Word.RequiredPoint : next);
             (server.IsAcknowledging, server.IsConnected) = (may, true);
         }
 
@@ -250,8 +251,8 @@ public sealed class MariadbPromiseTests
             long NumberOf(WalPosition point) => point.Timeline == era ? (long)point.Lsn : 0;
             foreach (var (name, server) in _servers.Where(pair => pair.Key != _primary))
             {
-                var isSilent = server.Word.SilentUnder == _record.Serial
-                    || (Mistake == "silence believed for ever" && server.Word.SilentUnder is not null);
+                var isSilent = server.Word.NotAckingSerial == _record.Serial
+                    || (Mistake == "silence believed for ever" && server.Word.NotAckingSerial is not null);
                 if (!isSilent)
                 {
                     _silent.Remove(name);
@@ -262,16 +263,16 @@ public sealed class MariadbPromiseTests
                 }
             }
 
-            switch (VoterMachine.Next(new VoterView(
+            switch (SyncStandbyMachine.Next(new SyncStandbyView(
                 _primary!, _record, _point.Number,
                 _servers.Where(pair => pair.Key != _primary).Select(pair => new MariadbReplicaView(
                     pair.Key, pair.Value.Word.IsFollowing, _silent.TryGetValue(pair.Key, out var since) ? since : null,
-                    NumberOf(pair.Value.Word.Covered), NumberOf(pair.Value.Word.Wanted))).ToValueList())))
+                    NumberOf(pair.Value.Word.ReachedPoint), NumberOf(pair.Value.Word.RequiredPoint))).ToValueList())))
             {
-                case VoterStep.Commit commit:
+                case SyncStandbyStep.Commit commit:
                     _record = commit.Record;
                     break;
-                case VoterStep.NewPoint mark:
+                case SyncStandbyStep.NewPoint mark:
                     _point = (mark.Number, _servers[_primary!].Log.Count);
                     break;
             }
@@ -294,11 +295,11 @@ public sealed class MariadbPromiseTests
                 return "";
             }
 
-            switch (PromotionChecks.May(new PromotionView(
+            switch (PromotionChecks.Decide(new PromotionView(
                 candidate, _record, own, answering.Select(ReportOf).OfType<DataReport>().ToValueList(), _names, null,
                     0)))
             {
-                case PromotionAnswer.After after:
+                case PromotionAnswer.AfterCatchUp after:
                     _servers[candidate].Log.Clear();
                     _servers[candidate].Log.AddRange(_servers[after.Node].Log);
                     _servers[candidate].Era = after.Position.Timeline;
@@ -322,7 +323,7 @@ public sealed class MariadbPromiseTests
         private string Promote(string name)
         {
             var server = _servers[name];
-            _record = VoterMachine.AtPromotion(name, _record, 1, (ulong)server.Log.Count);
+            _record = SyncStandbyMachine.AtPromotion(name, _record, 1, (ulong)server.Log.Count);
             (_primary, _point, Promotions) = (name, default, Promotions + 1);
             _silent.Clear();
             (server.Seen, server.Applied, server.Era) = (_record, server.Log.Count, _record.Reached.Timeline);

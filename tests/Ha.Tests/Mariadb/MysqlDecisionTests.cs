@@ -43,7 +43,7 @@ public sealed class MysqlDecisionTests
     [InlineData("A:1-10,B:load:1", "B:load:1", "B:load:1", "")]
     public void What_no_primary_had_is_found(string logged, string received, string foreign, string errant)
     {
-        var lineage = LineageChecks.Of(new GtidStatus(Guid.Parse(Long("B")), Set("A:1-10"), GtidSet.Empty));
+        var lineage = LineageChecks.LineageOf(new GtidStatus(Guid.Parse(Long("B")), Set("A:1-10"), GtidSet.Empty));
         var own = new GtidStatus(Guid.Parse(Long("C")), Set(logged), Set(received));
         Assert.Equal(Set(foreign), LineageChecks.Foreign(own, lineage));
         Assert.Equal(Set(errant), LineageChecks.Errant(own, lineage));
@@ -61,7 +61,7 @@ public sealed class MysqlDecisionTests
         var view = new PromotionView(
             "n2", new SyncRecord(7, 9, "n1", ["n2", "n3"], 1, new(3, 0)), new DataReport("n2", 9, new(3, Set(own).Count), true),
             [new DataReport("n3", 9, new(era, Set(other).Count), true)], ["n2", "n3"], null, accepted);
-        Assert.Equal(expected, LineageChecks.May(view, Set(own), _ => Set(other)).GetType().Name);
+        Assert.Equal(expected, LineageChecks.Decide(view, Set(own), _ => Set(other)).GetType().Name);
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class MysqlDecisionTests
     public void What_cannot_work_is_refused(string version, int password, string expected) => Assert.Equal(
         expected,
         ServerDialect.Mysql.CheckVersion(
-            MariadbVersions.Of($"/srv/1.2.3/mysqld  Ver {version} for Linux")!,
+            MariadbVersions.Parse($"/srv/1.2.3/mysqld  Ver {version} for Linux")!,
             MariadbSettings.Read(ValueMap<string>.Of([new("replication_password", new string('x', password))])).Settings!).Split(';')[0]);
 
     private static string Long(string text) =>

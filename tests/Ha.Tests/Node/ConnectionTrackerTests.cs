@@ -114,7 +114,7 @@ public sealed class ConnectionTrackerTests
         ];
         Assert.Equal(
             ["10.0.0.100:5432 10.0.0.7:40000", "10.0.0.100:80 10.0.0.7:40002"],
-            ClientConnection.In(lines, [s_vip]).Select(one => $"{one.Local} {one.Client}"));
+            ClientConnection.ParseTable(lines, [s_vip]).Select(one => $"{one.Local} {one.Client}"));
     }
 
     private static ClientConnection Client(int port) =>

@@ -81,7 +81,7 @@ public sealed class EventLogTests
             new CommittedChange(1, 1, "r", "n1", new CibChange.LeaveNode("n2", now.ToUnixTimeSeconds() - 30), ""),
             new CommittedChange(1, 2, "r", "n1", new CibChange.LeaveNode("n2", now.ToUnixTimeSeconds() - 20), ""),
         ];
-        _events.Add(changes, now, behind: TimeSpan.FromSeconds(20));
+        _events.Add(changes, now, clockOffset: TimeSpan.FromSeconds(20));
         Assert.Equal(
             [ReplyTime.Of(now.AddSeconds(-10)), ReplyTime.Of(now)], _events.After(0).Select(item => item.At));
     }

@@ -13,10 +13,10 @@ public sealed class AlikeStatesTests
     [InlineData("stonith-enabled", false)] // an old name
     [InlineData("batch-limit", false)]
     public void A_property_tells_states_apart_when_planning_reads_it(string name, bool isAlike) =>
-        Assert.Equal(isAlike, PolicyEngine.IsAlike(
+        Assert.Equal(isAlike, PolicyEngine.YieldsSamePlan(
             Cib.Empty, CibChanges.Apply(Cib.Empty, new CibChange.SetProperty(name, "1", "")).Cib));
 
     [Fact]
-    public void A_node_that_comes_tells_states_apart() => Assert.False(PolicyEngine.IsAlike(
+    public void A_node_that_comes_tells_states_apart() => Assert.False(PolicyEngine.YieldsSamePlan(
         Cib.Empty, CibChanges.Apply(Cib.Empty, new CibChange.StartEpoch(1, [new EpochMember("n1", "i")], ["n1"], "n1", [], 5)).Cib));
 }

@@ -47,18 +47,18 @@ public sealed class RedisDecisionTests
         string own, string record, string reports, string off, string expected, long accepted = 0)
     {
         var self = Report(own);
-        var answer = RedisPromotionChecks.May(
+        var answer = RedisPromotionChecks.Decide(
             new PromotionView(
                 self.Node, SyncRecord.TryParse(record, out var parsed) ? parsed : null, self,
                 reports.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(Report).ToValueList(), ["n1", "n2", "n3"], null, accepted),
-            off.Split(' ', StringSplitOptions.RemoveEmptyEntries).ToValueList(), isKept: true);
+            off.Split(' ', StringSplitOptions.RemoveEmptyEntries).ToValueList(), isAofEnabled: true);
         Assert.StartsWith(
             expected,
             answer switch
             {
                 PromotionAnswer.Yes yes => "yes " + yes.Reason,
                 PromotionAnswer.No no => "no " + no.Reason,
-                PromotionAnswer.After after => "after " + after.Node,
+                PromotionAnswer.AfterCatchUp after => "after " + after.Node,
                 _ => "",
             },
             StringComparison.Ordinal);
@@ -82,12 +82,12 @@ public sealed class RedisDecisionTests
             words[0], words[1] == "w", words[1] == "o", words[1] == "g", ulong.Parse(words[2], CultureInfo.InvariantCulture),
             words.Length > 3 ? ulong.Parse(words[3], CultureInfo.InvariantCulture) : null)).ToValueList();
         Assert.True(SyncRecord.TryParse($"5 7 n1 1 2:0/64 {voters}", out var record));
-        Assert.Equal(expected, RedisVoterMachine.Next("n1", record!, seen) switch
+        Assert.Equal(expected, RedisSyncStandbyMachine.Next("n1", record!, seen) switch
         {
-            VoterStep.Commit commit => $"commit {string.Join(',', commit.Record.Voters)}",
-            VoterStep.Deny shut => $"shut {string.Join(',', shut.Nodes)}",
-            VoterStep.Allow open => $"open {string.Join(',', open.Nodes)}",
-            VoterStep.Idle { HasCopy: true } => "rest",
+            RedisSyncStandbyStep.Commit commit => $"commit {string.Join(',', commit.Record.SyncStandbys)}",
+            RedisSyncStandbyStep.Deny shut => $"shut {string.Join(',', shut.Nodes)}",
+            RedisSyncStandbyStep.Allow open => $"open {string.Join(',', open.Nodes)}",
+            RedisSyncStandbyStep.Idle { HasCopy: true } => "rest",
             _ => "alone",
         });
     }
@@ -142,7 +142,7 @@ public sealed class RedisDecisionTests
         Assert.Equal([new RedisReplica("10.0.0.2", true, 358), new RedisReplica("10.0.0.3", false, 0)], look.Replicas);
         Assert.Null(RedisStatus.Parse("role:sentinel\r\n"));
         Assert.Equal("7 3 - ef1b", RedisMarker.Parse("7 3 - ef1b\n")!.Text);
-        Assert.Equal(new WalPosition(3, 12), RedisMarker.Parse("7 3 12 rest")!.At(99));
+        Assert.Equal(new WalPosition(3, 12), RedisMarker.Parse("7 3 12 rest")!.PositionAt(99));
     }
 
     [Theory]

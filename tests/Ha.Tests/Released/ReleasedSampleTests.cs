@@ -144,7 +144,7 @@ public sealed class ReleasedSampleTests
 
         File.WriteAllText(path, $"{expiry.AddYears(50).ToUnixTimeSeconds()}");
         Assert.True(files.IsInvited(guest));
-        files.Accepted(guest);
+        files.MarkUsed(guest);
         Assert.False(files.IsInvited(guest));
     }
 

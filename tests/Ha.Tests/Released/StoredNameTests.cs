@@ -24,7 +24,7 @@ public sealed class StoredNameTests
     [Fact]
     public void The_attributes_through_which_nodes_coordinate_keep_their_names() => Assert.Equal(
         ["#alerts-told", "#ha-watchdog", "later#"],
-        (string[])[CibChange.AlertsTold, WatchdogPromise.Attribute, DampenedValues.Prefix]);
+        (string[])[CibChange.AlertCursorAttribute, WatchdogPromise.Attribute, DampenedValues.Prefix]);
 
     private static void AssertContainsAll(string file, IEnumerable<string> present)
     {

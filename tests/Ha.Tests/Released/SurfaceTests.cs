@@ -146,7 +146,7 @@ public sealed class SurfaceTests
             new("rsc-defaults", "", PropertyCatalog.Meta),
             new("op-defaults", "", PropertyCatalog.Operation),
             .. SchemaCatalog.All,
-            .. agents.FileRules.Sections.SelectMany(section => section.Schema),
+            .. agents.Validation.Sections.SelectMany(section => section.Schema),
             .. agents.Metadata.Select(SectionOf),
         ];
         AssertPresent(recorded, sections.SelectMany(section => section.Keys.Select(key =>

@@ -35,7 +35,7 @@ public sealed class UnitAdviceTests
         {
             Parts = [.. words.Where(part => part[0] == "part").Select(part => part[1])],
         };
-        var advice = UnitAdvice.Of(new UnitDependents(
+        var advice = UnitAdvice.Check(new UnitDependents(
             unit, [.. words.Where(part => part[0] == "on").Select(part => Unit(part[1], part[2]))],
             [.. words.Where(part => part[0] == "by").Select(part => Unit(part[1], part[2]))],
             words.Any(part => part[0] == "empty")));

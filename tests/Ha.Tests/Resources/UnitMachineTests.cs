@@ -75,7 +75,7 @@ public sealed class UnitMachineTests
     [InlineData("a/b", null)]
     [InlineData("@", null)]
     public void The_ending_of_a_service_may_be_left_out(string type, string? expected) =>
-        Assert.Equal(expected, UnitNames.Of(type));
+        Assert.Equal(expected, UnitNames.Normalize(type));
 
     private static UnitState Unit(string text)
     {

@@ -39,7 +39,7 @@ public sealed class WatchdogTests
                 new WatchdogView(isActive, runs, "freeze", TimeSpan.Zero)
                 {
                     Promise = s_timeout * 2,
-                    SinceHeard = TimeSpan.FromSeconds(sinceHeard),
+                    SinceContact = TimeSpan.FromSeconds(sinceHeard),
                     IsBeingFenced = isBeingFenced,
                 },
                 s_timeout));
@@ -65,7 +65,7 @@ public sealed class WatchdogTests
         var device = new Counted();
         var view = new WatchdogView(true, true, null, TimeSpan.Zero) { Promise = s_timeout * 2 };
         using var keeper = new WatchdogFeeder(device, s_timeout);
-        Assert.False(keeper.TryFeed(view with { SinceHeard = s_timeout }));
+        Assert.False(keeper.TryFeed(view with { SinceContact = s_timeout }));
         Assert.True(keeper.TryFeed(view));
         keeper.DisarmOnExit();
         Assert.False(device.Pats != 1 || device.Disarms != 1);
@@ -79,7 +79,7 @@ public sealed class WatchdogTests
         var path = Path.GetTempFileName();
         var record = new WatchdogRecordFile(path, "boot");
         Assert.True(record.Write(new SavedWatchdogState(s_timeout * 2, TimeSpan.FromSeconds(12))));
-        Assert.InRange(record.Read()!.SinceHeard, TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(60));
+        Assert.InRange(record.Read()!.SinceContact, TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(60));
         Assert.Null(new WatchdogRecordFile(path, "next boot").Read());
 
         // It was heard too long ago: opening the device would begin its time anew.
@@ -87,7 +87,7 @@ public sealed class WatchdogTests
         var watchdog = NodeWatchdog.Open(
             () => (new Counted(), TimeSpan.FromSeconds(++opened)), s_timeout, record, _ => true);
         Assert.Equal(0, opened);
-        watchdog.Keeper.TryFeed(new WatchdogView(true, true, null, TimeSpan.Zero));
+        watchdog.Feeder.TryFeed(new WatchdogView(true, true, null, TimeSpan.Zero));
         Assert.Equal(1, opened);
         Assert.True(record.Write(null));
         NodeWatchdog.Open(() => (new Counted(), TimeSpan.FromSeconds(++opened)), s_timeout, record, _ => true);

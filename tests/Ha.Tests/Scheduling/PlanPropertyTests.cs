@@ -20,7 +20,7 @@ public sealed class PlanPropertyTests
         {
             var cib = recorded.Read();
             var run = Scheduler.Run(cib, recorded.RequestFor(cib).Now);
-            if (GraphChecks.Fault(GraphSelection.Select(run)) is { } fault)
+            if (GraphChecks.FindProblem(GraphSelection.Select(run)) is { } fault)
             {
                 faults.Add($"{recorded.Name}: {fault}");
             }
@@ -40,7 +40,7 @@ public sealed class PlanPropertyTests
         foreach (var recorded in RecordedCase.All())
         {
             var cib = recorded.Read();
-            var request = recorded.RequestFor(cib) with { WithScores = false, AppliesAll = true };
+            var request = recorded.RequestFor(cib) with { WithScores = false, AppliesAllEffects = true };
             var result = PolicySimulation.Run(cib, request);
             var again = PolicySimulation.Run(result.After, request with { WithExecution = false });
             var kinds = KindsOf(again.Graph);
@@ -80,15 +80,15 @@ public sealed class PlanPropertyTests
     {
         var (one, two, three) = (ActionOf("one"), ActionOf("two"), ActionOf("three"));
         Synapse Step(PolicyAction action, params PolicyAction[] inputs) => new(action, inputs, 0);
-        Assert.Null(GraphChecks.Fault([Step(one), Step(two, one), Step(three, one, two)]));
+        Assert.Null(GraphChecks.FindProblem([Step(one), Step(two, one), Step(three, one, two)]));
         Assert.Equal("two waits for three, which is not in the graph",
-            GraphChecks.Fault([Step(one), Step(two, one, three)]));
-        Assert.Equal("one is in the graph twice", GraphChecks.Fault([Step(one), Step(one)]));
+            GraphChecks.FindProblem([Step(one), Step(two, one, three)]));
+        Assert.Equal("one is in the graph twice", GraphChecks.FindProblem([Step(one), Step(one)]));
         Assert.Equal("a loop: two waits for three waits for two",
-            GraphChecks.Fault([Step(one), Step(two, one, three), Step(three, two)]));
+            GraphChecks.FindProblem([Step(one), Step(two, one, three), Step(three, two)]));
         one.IsRunnable = false;
         two.Before.Add(new PolicyLink { Action = one, Kind = OrderKind.UnrunnableFirstBlocks });
-        Assert.Equal("two must follow one, which cannot be done", GraphChecks.Fault([Step(two)]));
+        Assert.Equal("two must follow one, which cannot be done", GraphChecks.FindProblem([Step(two)]));
     }
 
     private static PolicyAction ActionOf(string key) => new() { Id = 0, Task = "start", Key = key };

@@ -21,7 +21,7 @@ public sealed partial class RandomClusterTests
             + "<rsc_location id='y' rsc='a' node='beta' score='-INFINITY'/>";
         var cib = Read(Primitive("vm", Guest) + Primitive("a") + Primitive("c"), order);
         var graph = GraphSelection.Select(Scheduler.Run(cib, Now));
-        Assert.Null(GraphChecks.Fault(graph));
+        Assert.Null(GraphChecks.FindProblem(graph));
         Assert.Contains(graph, synapse => synapse.Action.Is("start") && synapse.Action.Resource!.Id == "a");
     }
 
@@ -32,7 +32,7 @@ public sealed partial class RandomClusterTests
             + "<resource_ref id='a'/></resource_set><resource_set id='t' sequential='false' require-all='false'>"
             + "<resource_ref id='a'/></resource_set></rsc_order>");
         var graph = GraphSelection.Select(Scheduler.Run(cib, Now));
-        Assert.Null(GraphChecks.Fault(graph));
+        Assert.Null(GraphChecks.FindProblem(graph));
         Assert.Contains(graph, synapse => synapse.Action.Is("start"));
     }
 
@@ -43,7 +43,7 @@ public sealed partial class RandomClusterTests
             "<rsc_order id='o' first='k' then='g'/>");
         var graph = GraphSelection.Select(Scheduler.Run(cib, Now));
         Assert.Contains(graph, synapse => synapse.Action.Is("start") && synapse.Action.Node is { IsRemoteKind: true });
-        Assert.Null(GraphChecks.Fault(graph));
+        Assert.Null(GraphChecks.FindProblem(graph));
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed partial class RandomClusterTests
             "<nvpair id='s' name='placement-strategy' value='utilization'/>");
         var graph = GraphSelection.Select(Scheduler.Run(cib, Now));
         Assert.Contains(graph, synapse => synapse.Action.Is("stop") && synapse.Action.Resource!.Id == "a");
-        Assert.Null(GraphChecks.Fault(graph));
+        Assert.Null(GraphChecks.FindProblem(graph));
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed partial class RandomClusterTests
             + "<rsc_location id='x' rsc='b' node='g' score='-INFINITY'/>");
         var graph = GraphSelection.Select(Scheduler.Run(cib, Now));
         Assert.Contains(graph, synapse => synapse.Action.Is("start") && synapse.Action.Node is { IsGuest: true });
-        Assert.Null(GraphChecks.Fault(graph));
+        Assert.Null(GraphChecks.FindProblem(graph));
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed partial class RandomClusterTests
         var graph = GraphSelection.Select(Scheduler.Run(cib, Now));
         Assert.Contains(graph, synapse => synapse.Action.Is("migrate_to"));
         Assert.Contains(graph, synapse => synapse.Action.Is("stop") && synapse.Action.Resource!.Id == "vm");
-        Assert.Null(GraphChecks.Fault(graph));
+        Assert.Null(GraphChecks.FindProblem(graph));
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed partial class RandomClusterTests
             + (isUp ? "<rsc_location id='y' rsc='vm' node='beta' score='-INFINITY'/>" : ""),
             isUp ? Started("vm") + Started("g", "remote") + inside + Started("a") : "");
         var graph = GraphSelection.Select(Scheduler.Run(cib, Now));
-        Assert.Null(GraphChecks.Fault(graph));
+        Assert.Null(GraphChecks.FindProblem(graph));
         Assert.Contains(graph, synapse => synapse.Action.Is("start") && synapse.Action.Resource!.Id == "a");
         Assert.Equal(isUp, graph.Any(synapse => synapse.Action.Is("stop") && synapse.Action.Resource!.Id == "a"));
     }

@@ -16,7 +16,7 @@ public sealed partial class RandomClusterTests
             + $"<clone id='l'>{Primitive("b")}</clone>", "<rsc_order id='o' first='k' then='l'/>",
             History("vm", "Dummy", Failed("vm", "monitor", 10_000)),
             "<nvpair id='q' name='no-quorum-policy' value='ignore'/>");
-        var request = new SimulationRequest { Now = Now, AppliesAll = true };
+        var request = new SimulationRequest { Now = Now, AppliesAllEffects = true };
         for (var plan = 0; plan < 3; plan++)
         {
             cib = PolicySimulation.Run(cib, request).After;

@@ -138,7 +138,7 @@ public sealed partial class RandomClusterTests
         var cib = Read(Primitive("a") + Primitive("b"),
             $"<rsc_order id='x' first='a' then='b' kind='{kind}'/>"
             + $"<rsc_order id='y' first='b' then='a' kind='{other}'/>");
-        Assert.Null(GraphChecks.Fault(GraphSelection.Select(Scheduler.Run(cib, Now))));
+        Assert.Null(GraphChecks.FindProblem(GraphSelection.Select(Scheduler.Run(cib, Now))));
     }
 
     [Fact]

@@ -15,11 +15,11 @@ internal sealed class MarkerAgent(AgentContext around) : IResourceAgents
         Metadata = new AgentMetadata
         {
             Agent = new AgentName("ha", null, "marker"),
-            Meaning = "A file that is on one host",
+            ShortDescription = "A file that is on one host",
             Parameters =
             [
-                new AgentParameter { Name = "path", IsRequired = true, IsUnique = true, Meaning = "The file" },
-                new AgentParameter { Name = "text", Default = "here", Meaning = "What is in it" },
+                new AgentParameter { Name = "path", IsRequired = true, IsUnique = true, ShortDescription = "The file" },
+                new AgentParameter { Name = "text", Default = "here", ShortDescription = "What is in it" },
             ],
             Actions =
             [
@@ -62,9 +62,9 @@ internal sealed class MarkerAgent(AgentContext around) : IResourceAgents
 
     private static void CheckFile(Configuration configuration, DiagnosticList diagnostics)
     {
-        foreach (var marker in DatabaseFileChecks.Of(configuration, Registration.Metadata.Agent))
+        foreach (var marker in DatabaseFileChecks.PrimitivesOf(configuration, Registration.Metadata.Agent))
         {
-            if (marker.Parameters.Written("path") is { Value: ['/', 't', 'm', 'p', '/', ..] } written)
+            if (marker.Parameters.FindFirst("path") is { Value: ['/', 't', 'm', 'p', '/', ..] } written)
             {
                 DatabaseFileChecks.Warn(
                     "HA2199", written.Origin, $"'{marker.Id}': anybody can write into /tmp", "choose another folder", diagnostics);

@@ -27,7 +27,7 @@ public sealed class GuardChecksTests
     {
         var settings = Router(intervalMs: intervalMs) with { Class = vipClass };
         var held = new HeldRouter(AddressHolder.Process, intervalMs / 10, Ns(10_000 - ageMs), Own, false);
-        var plan = GuardChecks.PlanOf(settings, held, Ns(10_000), restarts);
+        var plan = GuardChecks.ScheduleOf(settings, held, Ns(10_000), restarts);
         var resigns = plan.ResignAt == VirtualRouterTimes.Never ? "-" : $"{(plan.ResignAt / 1_000_000) - 10_000}";
         Assert.Equal(expected, $"{resigns} {(plan.DropAt / 1_000_000) - 10_000}");
     }
@@ -47,10 +47,10 @@ public sealed class GuardChecksTests
         var plan = PlanOf(Router(), Router() with { Vrid = 52 });
         using var guard = GuardSharedMemory.Create(plan);
         using var process = GuardSharedMemory.Open(guard.Name, plan);
-        process.Hold(1, isHeld: true);
-        process.Sent(1, 30, true, Own, 77);
-        Assert.Equal(new HeldRouter(AddressHolder.Process, 30, 77, Own, true), guard.Of(1));
-        Assert.Equal(AddressHolder.Nobody, guard.Of(0).Holder);
+        process.SetHeld(1, isHeld: true);
+        process.RecordAdvert(1, 30, true, Own, 77);
+        Assert.Equal(new HeldRouter(AddressHolder.Process, 30, 77, Own, true), guard.ReadSlot(1));
+        Assert.Equal(AddressHolder.Nobody, guard.ReadSlot(0).Holder);
         Assert.True(guard.TryTransfer(1, AddressHolder.Process, AddressHolder.Guard));
         Assert.True(process.TryTransfer(1, AddressHolder.Guard, AddressHolder.Process));
         Assert.False(guard.TryTransfer(1, AddressHolder.Guard, AddressHolder.Nobody));
@@ -60,7 +60,7 @@ public sealed class GuardChecksTests
     public void A_process_with_another_plan_is_refused()
     {
         using var guard = GuardSharedMemory.Create(PlanOf(Router()));
-        foreach (var other in (VrrpPlan[])[PlanOf(Router() with { Vrid = 52 }), PlanOf(Router(), Router())])
+        foreach (var other in (ResolvedVrrpConfig[])[PlanOf(Router() with { Vrid = 52 }), PlanOf(Router(), Router())])
         {
             var error = Assert.Throws<LinkException>(() => GuardSharedMemory.Open(guard.Name, other));
             Assert.Contains("another one than at the start", error.Message, StringComparison.Ordinal);
@@ -72,8 +72,8 @@ public sealed class GuardChecksTests
         }
     }
 
-    private static VrrpPlan PlanOf(params VirtualRouterSettings[] routers) => new(
-        [.. routers.Select(settings => new RouterPlan(
+    private static ResolvedVrrpConfig PlanOf(params VirtualRouterSettings[] routers) => new(
+        [.. routers.Select(settings => new ResolvedRouter(
             settings, new VrrpRouter { Id = settings.Id }, [], 0, []))],
         [], [.. routers.Select((_, index) => new RouterGroup("", index, 1))], new VrrpAlerts());
 }

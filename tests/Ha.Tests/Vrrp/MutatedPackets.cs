@@ -102,8 +102,8 @@ internal sealed class MutatedPackets
     private byte[] FrameOf(VirtualRouterSettings router, VrrpChecksumForms form, byte priority, bool withTrailer)
     {
         var carrier = router.IsIpv6
-            ? new VrrpCarrier(Address("fe80::9"), VrrpAddress.Ipv6Group, 255)
-            : new VrrpCarrier(Address("192.0.2.9"), VrrpAddress.Ipv4Group, 255);
+            ? new IpHeaderFields(Address("fe80::9"), VrrpAddress.Ipv6Group, 255)
+            : new IpHeaderFields(Address("192.0.2.9"), VrrpAddress.Ipv4Group, 255);
         var message = new byte[128];
         var length = VrrpCodec.Encode(
             message,
@@ -206,24 +206,25 @@ internal sealed class MutatedPackets
         // Now and then nothing comes for a while.
         _nowNs += Next(8, 0) == 0 ? 5_000_000_000 : 1_000_000;
         var payload = frame.Slice(parts.PayloadAt, parts.PayloadBytes);
-        AdvertChecks.Validate(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Rfc5798, out _);
-        AdvertChecks.Validate(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Rfc9568, out _);
-        var verdict = AdvertChecks.Validate(_routers, [s_own], payload, parts.Carrier, VrrpPolicy.Dual, out var advert);
+        AdvertChecks.Validate(_routers, [s_own], payload, parts.IpHeader, VrrpPolicy.Rfc5798, out _);
+        AdvertChecks.Validate(_routers, [s_own], payload, parts.IpHeader, VrrpPolicy.Rfc9568, out _);
+        var verdict = AdvertChecks.Validate(
+            _routers, [s_own], payload, parts.IpHeader, VrrpPolicy.Dual, out var advert);
         Verdicts[(int)verdict.Discard]++;
         if (verdict.IsAccepted)
         {
-            Wrong += IsAsItSays(payload, advert, parts.Carrier) ? 0 : 1;
+            Wrong += IsAsItSays(payload, advert, parts.IpHeader) ? 0 : 1;
             if (advert.TrailingBytes == VrrpTrailer.Bytes)
             {
-                VrrpTrailer.Check(payload, advert, parts.Carrier.Source, _keys, 0, 1_000_000_000, 5, out _);
+                VrrpTrailer.Check(payload, advert, parts.IpHeader.Source, _keys, 0, 1_000_000_000, 5, out _);
             }
 
-            Step(verdict.Router, VirtualRouterEvent.AdvertReceived(advert, parts.Carrier.Source, _nowNs));
+            Step(verdict.Router, VirtualRouterEvent.AdvertReceived(advert, parts.IpHeader.Source, _nowNs));
         }
     }
 
     // Written anew from its fields it is the same, but for what a receiver ignores, and the checksum that covers it.
-    private bool IsAsItSays(ReadOnlySpan<byte> payload, in VrrpAdvert advert, in VrrpCarrier carrier)
+    private bool IsAsItSays(ReadOnlySpan<byte> payload, in VrrpAdvert advert, in IpHeaderFields carrier)
     {
         for (var index = 0; index < advert.Count; index++)
         {

@@ -116,7 +116,7 @@ internal sealed class RouterScript
     private static string Show(in VirtualRouterEffect effect) => effect.Kind switch
     {
         VirtualRouterEffectKind.SendAdvert => $"send({effect.Priority}{(effect.Copies > 1 ? $"x{effect.Copies}" : "")}"
-            + $"{(effect.WithPseudoHeader ? ",pseudo" : "")}{(effect.ReleasedEpoch > 0 ? $",released {effect.ReleasedEpoch}" : "")})",
+            + $"{(effect.WithPseudoHeader ? ",pseudo" : "")}{(effect.ReleasedGrant > 0 ? $",released {effect.ReleasedGrant}" : "")})",
         VirtualRouterEffectKind.Announce => "announce",
         VirtualRouterEffectKind.InstallAddresses => "install",
         VirtualRouterEffectKind.RemoveAddresses => "remove",

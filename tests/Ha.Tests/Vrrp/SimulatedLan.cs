@@ -68,7 +68,7 @@ internal sealed class SimulatedLan
 
     public void Heal() => _cuts.Clear();
 
-    public void Carry(SimulatedRouterHost from, int lan, byte[] packet, VrrpCarrier carrier, ulong released)
+    public void Carry(SimulatedRouterHost from, int lan, byte[] packet, IpHeaderFields carrier, ulong released)
     {
         foreach (var to in Hosts)
         {

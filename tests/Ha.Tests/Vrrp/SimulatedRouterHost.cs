@@ -17,7 +17,7 @@ internal sealed class SimulatedRouterHost
     private readonly bool[] _resumes;
     private readonly long[] _advertAt;
     private readonly VrrpPolicy _policy;
-    private readonly Queue<(int Lan, byte[] Packet, VrrpCarrier Carrier, long At, ulong Released)> _waiting = new();
+    private readonly Queue<(int Lan, byte[] Packet, IpHeaderFields Carrier, long At, ulong Released)> _waiting = new();
     private long _leaseEndsAt = long.MaxValue;
     private long _wakeToken;
     private int _deaths;
@@ -98,7 +98,7 @@ internal sealed class SimulatedRouterHost
             var held = new HeldRouter(
                 AddressHolder.Process, (int)(_routers[router].IntervalNs / VirtualRouterTimes.CentisecondNs),
                 _advertAt[router], Own, false);
-            var plan = GuardChecks.PlanOf(_routers[router], held, _lan.Now, restarts);
+            var plan = GuardChecks.ScheduleOf(_routers[router], held, _lan.Now, restarts);
             _isGuarded[router] = _isHeld[router] && _lan.Now < leaseEndsAt && plan.DropAt > _lan.Now;
             if (_isGuarded[router])
             {
@@ -153,7 +153,7 @@ internal sealed class SimulatedRouterHost
         _leaseEndsAt = long.MaxValue;
     }
 
-    public void Receive(int lan, byte[] packet, VrrpCarrier carrier, long at, ulong released)
+    public void Receive(int lan, byte[] packet, IpHeaderFields carrier, long at, ulong released)
     {
         if (!IsRunning)
         {
@@ -226,7 +226,7 @@ internal sealed class SimulatedRouterHost
     private void Send(in VirtualRouterEffect effect)
     {
         var (lan, router) = (effect.Router, _routers[effect.Router]);
-        var carrier = new VrrpCarrier(Own, VrrpAddress.Ipv4Group, 255);
+        var carrier = new IpHeaderFields(Own, VrrpAddress.Ipv4Group, 255);
         var packet = new byte[64];
         var length = VrrpCodec.Encode(
             packet,
@@ -239,7 +239,7 @@ internal sealed class SimulatedRouterHost
                 Checksum = effect.WithPseudoHeader ? VrrpChecksumForms.PseudoHeader : VrrpChecksumForms.MessageOnly,
             },
             router.Advertised, carrier);
-        var released = effect.ReleasedEpoch;
+        var released = effect.ReleasedGrant;
         var mayOverlap = router is { Class: VipClass.Free, SyncGroup.Length: 0 };
         Hold(effect.Priority != 0 || mayOverlap || !_isHeld[lan], "resigns with its addresses");
         _advertAt[lan] = _lan.Now;

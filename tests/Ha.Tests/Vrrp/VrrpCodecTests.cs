@@ -6,8 +6,8 @@ namespace Ha.Tests.Vrrp;
 /// <summary>Adverts and trailers on the wire.</summary>
 public sealed class VrrpCodecTests
 {
-    private static readonly VrrpCarrier s_ipv4 = new(Address("10.79.0.15"), VrrpAddress.Ipv4Group, 255);
-    private static readonly VrrpCarrier s_ipv6 = new(Address("fe80::f"), VrrpAddress.Ipv6Group, 255);
+    private static readonly IpHeaderFields s_ipv4 = new(Address("10.79.0.15"), VrrpAddress.Ipv4Group, 255);
+    private static readonly IpHeaderFields s_ipv6 = new(Address("fe80::f"), VrrpAddress.Ipv6Group, 255);
 
     [Theory] // T07 to T16: what our sender writes, octet by octet
     [InlineData(3, 130, 50, "MessageOnly", "314d82010032417c0a4f00b4")]
@@ -201,7 +201,7 @@ public sealed class VrrpCodecTests
             Advertised = [Address("10.79.0.180")],
             Peers = [new VrrpPeer(Address("10.79.0.15"), 250, 255, true)],
         };
-        var carrier = new VrrpCarrier(Address(source), Address(destination), ttl);
+        var carrier = new IpHeaderFields(Address(source), Address(destination), ttl);
         var packet = new byte[12];
         VrrpCodec.Encode(packet, Advert(3, 130, 50), router.Advertised, carrier);
         var verdict = AdvertChecks.Validate([router], [Address("10.79.0.6")], packet, carrier, VrrpPolicy.Dual, out _);

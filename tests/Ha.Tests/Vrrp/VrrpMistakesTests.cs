@@ -93,7 +93,7 @@ public sealed class VrrpMistakesTests
             ];
         }
 
-        return VrrpPlanner.Of(section, "a", AddressesOf).Mistakes;
+        return VrrpConfigResolver.Of(section, "a", AddressesOf).Mistakes;
     }
 
     private static IReadOnlyList<InterfaceAddress>? AddressesOf(string name) => name == "eth0"

@@ -37,7 +37,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
 
         Constraint[] all =
             [.. kinds.SelectMany(kind => section.Objects(kind.Name).Select(item => kind.Read(item.Id, item.Body)))];
-        section.RejectOthers(Whole);
+        section.RejectUnknownKeys(Whole);
         return all;
     }
 

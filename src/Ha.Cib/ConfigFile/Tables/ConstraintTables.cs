@@ -79,9 +79,9 @@ internal static class ConstraintTables
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started")
             .Key("with-rsc-role", s_role, "Role of the second",
                 one => one.WithResourceRole, (one, role) => one with { WithResourceRole = role }, "Started")
-            .Legacy("rsc-instance", s_text, "single instances cannot be named",
+            .XmlOnly("rsc-instance", s_text, "single instances cannot be named",
                 one => one.ResourceInstance, (one, number) => one with { ResourceInstance = number })
-            .Legacy("with-rsc-instance", s_text, "single instances cannot be named",
+            .XmlOnly("with-rsc-instance", s_text, "single instances cannot be named",
                 one => one.WithResourceInstance, (one, number) => one with { WithResourceInstance = number })
             .Key("score", s_score, "How much; -INFINITY keeps them apart",
                 one => one.Score, (one, score) => one with { Score = score }, "INFINITY")
@@ -112,13 +112,13 @@ internal static class ConstraintTables
                 one => one.FirstAction, (one, action) => one with { FirstAction = action }, "start")
             .Key("then-action", s_orderedAction, "The later action; the same as the first",
                 one => one.ThenAction, (one, action) => one with { ThenAction = action })
-            .Legacy("first-instance", s_text, "single instances cannot be named",
+            .XmlOnly("first-instance", s_text, "single instances cannot be named",
                 one => one.FirstInstance, (one, number) => one with { FirstInstance = number })
-            .Legacy("then-instance", s_text, "single instances cannot be named",
+            .XmlOnly("then-instance", s_text, "single instances cannot be named",
                 one => one.ThenInstance, (one, number) => one with { ThenInstance = number })
             .Key("kind", new WordForm(s_kinds), "How strictly",
                 one => one.Kind, (one, kind) => one with { Kind = kind }, "Mandatory")
-            .Legacy("score", s_score, "", one => one.Score, (one, score) => one with { Score = score })
+            .XmlOnly("score", s_score, "", one => one.Score, (one, score) => one with { Score = score })
             .Key("symmetrical", s_flag, "The reverse holds for the opposite actions",
                 one => one.Symmetrical, (one, flag) => one with { Symmetrical = flag }, "true")
             .Key("require-all", s_flag, "All instances of a clone must be active first",

@@ -52,7 +52,7 @@ internal sealed class ElementTable<T>(string path, string meaning)
     /// <param name="refusal">The reason why an element that sets it cannot be imported; empty if it can be.</param>
     /// <param name="get">Gets the value from the element.</param>
     /// <param name="set">Returns a copy of the element with the value set.</param>
-    public ElementTable<T> Legacy<TValue>(
+    public ElementTable<T> XmlOnly<TValue>(
         string name, ValueForm<TValue> form, string refusal, Func<T, TValue> get, Func<T, TValue, T> set) =>
         Add(new ElementKey<T, TValue>(name, form, get, set) { IsLegacy = true, ImportError = refusal }, "");
 
@@ -60,7 +60,7 @@ internal sealed class ElementTable<T>(string path, string meaning)
     public T Read(FileScope body, T start, string owner = "")
     {
         var element = _keys.Where(key => !key.IsLegacy).Aggregate(start, (one, key) => key.Read(body, one, owner));
-        body.RejectOthers(Section);
+        body.RejectUnknownKeys(Section);
         return element;
     }
 

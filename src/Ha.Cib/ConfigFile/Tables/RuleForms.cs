@@ -61,7 +61,7 @@ internal sealed class BooleanOpForm : ValueForm<bool>
 
     public override bool IsSet(bool value) => value;
 
-    public override bool Read(FileScope body, string name, string owner) => IsOr(body.Word(name, [.. Words]));
+    public override bool Read(FileScope body, string name, string owner) => IsOr(body.Keyword(name, [.. Words]));
 
     public override void Write(TreeFields fields, string name, bool value, string owner) =>
         fields.Text(name, value ? "or" : null);

@@ -93,7 +93,7 @@ internal class WordForm(
 
     public override ValueList<string> Words => words;
 
-    public override string? Read(FileScope body, string name, string owner) => body.Word(name, [.. words]);
+    public override string? Read(FileScope body, string name, string owner) => body.Keyword(name, [.. words]);
 
     public override (string? Value, string Problem) Import(string? value, string owner, ImportedNames names) =>
         noun.Length == 0 ? (value, "")
@@ -108,20 +108,20 @@ internal sealed class RoleForm() : WordForm(["Started", "Stopped", "Promoted", "
     public static readonly string[] All = ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"];
 
     /// <summary>Returns the modern name of a role; null if the text is not a role.</summary>
-    public static string? Of(string text) => ImportedValues.WordOf(text, All) switch
+    public static string? Normalize(string text) => ImportedValues.WordOf(text, All) switch
     {
         "Master" => "Promoted",
         "Slave" => "Unpromoted",
         var known => known,
     };
 
-    public override string? Read(FileScope body, string name, string owner) => body.Word(name, All);
+    public override string? Read(FileScope body, string name, string owner) => body.Keyword(name, All);
 
     public override void Write(CibOutput output, string name, string? value, string owner) =>
         output.Role(name, value);
 
     public override (string? Value, string Problem) Import(string? value, string owner, ImportedNames names) =>
-        Of(value!) is { } role ? (role, "") : (null, $"'{value}' is no role");
+        Normalize(value!) is { } role ? (role, "") : (null, $"'{value}' is no role");
 }
 
 /// <summary>Reads and writes a score. The text is validated but stored as written.</summary>

@@ -92,7 +92,7 @@ public static class CibImport
         {
             Values = set.Values
                 .Where(pair => !s_information.Contains(pair.Name, StringComparer.Ordinal))
-                .Select(pair => pair with { Name = OptionNames.New(pair.Name) })
+                .Select(pair => pair with { Name = OptionNames.ToPacemaker3(pair.Name) })
                 .ToValueList(),
         });
         return ImportedValues.Of(

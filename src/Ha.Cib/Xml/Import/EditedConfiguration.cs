@@ -21,7 +21,7 @@ public static class EditedConfiguration
     /// element's index in the current section, or null if the element is new or changed. To compare a whole section,
     /// the ID is empty, and 0 means unchanged.</param>
     /// <returns>The new configuration, or null and an error message if the edit is not supported.</returns>
-    public static (Configuration? Configuration, string Problem) Of(
+    public static (Configuration? Configuration, string Problem) Apply(
         Configuration present, Configuration edited, Func<string, string, int?> placeOf)
     {
         if (FindDuplicateId(edited) is { } id)
@@ -96,7 +96,8 @@ public static class EditedConfiguration
             ? present.Resources[place - present.Templates.Count] : null;
         var changed = edited.Resources.Where(one => Old(one.Id) is null).ToValueList();
         var converted = ImportedResources.Of(edited with { Resources = changed }, present.Nodes, notes);
-        var isNew = converted.Resources.ToDictionary(one => one.Id, one => Marked(one), StringComparer.Ordinal);
+        var isNew = converted.Resources.ToDictionary(
+            one => one.Id, one => WithCibadminOrigin(one), StringComparer.Ordinal);
         var all = edited.Resources.Select(one => Old(one.Id) ?? isNew.GetValueOrDefault(one.Id)).OfType<Resource>()
             .ToList();
 
@@ -118,24 +119,24 @@ public static class EditedConfiguration
             .ToDictionary(one => one.Id, StringComparer.Ordinal);
         return ConstraintSection.Known.InOrder([.. edited.Constraints.Where(one => converted.ContainsKey(one.Id))
             .Select(one => placeOf("constraints", one.Id) is { } place
-                ? present.Constraints[place] : Marked(converted[one.Id]))]);
+                ? present.Constraints[place] : WithCibadminOrigin(converted[one.Id]))]);
     }
 
-    private static Resource Marked(Resource one) => one with { Origin = OriginOf(one.Id) };
+    private static Resource WithCibadminOrigin(Resource one) => one with { Origin = OriginOf(one.Id) };
 
     // Replaces the constraint's source positions with the cibadmin origin. The positions refer to the edited XML, which
     // is not stored.
-    private static Constraint Marked(Constraint one) => one switch
+    private static Constraint WithCibadminOrigin(Constraint one) => one switch
     {
         LocationConstraint location => location with
         {
             Origin = OriginOf(one.Id),
-            Rules = location.Rules.Select(Marked).ToValueList(),
+            Rules = location.Rules.Select(WithCibadminOrigin).ToValueList(),
         },
         _ => one with { Origin = OriginOf(one.Id) },
     };
 
-    private static Rule Marked(Rule rule) => rule with { Origin = OriginOf(rule.Id) };
+    private static Rule WithCibadminOrigin(Rule rule) => rule with { Origin = OriginOf(rule.Id) };
 
     private static Origin OriginOf(string id) => new(Source, 0, 0) { ElementId = id };
 }

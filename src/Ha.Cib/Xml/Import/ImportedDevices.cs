@@ -25,7 +25,7 @@ internal static class ImportedDevices
 
     /// <summary>Converts external/sbd to fence_sbd. Other plugins are left unchanged, because the parameters differ,
     /// and a note tells the user what to do.</summary>
-    public static Primitive Of(Primitive device, ImportNotes notes)
+    public static Primitive Convert(Primitive device, ImportNotes notes)
     {
         if (device.Agent?.Type is not { } type || !type.StartsWith(Glue, StringComparison.Ordinal))
         {
@@ -52,7 +52,7 @@ internal static class ImportedDevices
                 .Select(pair => pair.Name == "sbd_device" ? pair with { Name = "devices" } : pair).ToValueList(),
         }).ToValueList();
         notes.AddIf(
-            parameters.Winner("devices") is null, "HA4126", device.Origin,
+            parameters.EffectiveValue("devices") is null, "HA4126", device.Origin,
             $"'{device.Id}' is {agent} now, which must be told its disks: params {{ devices = ... }}, as SBD_DEVICE has them "
                 + "in /etc/default/sbd or /etc/sysconfig/sbd");
         return device with { Agent = new AgentName(device.Agent!.Class, null, agent), Parameters = parameters };

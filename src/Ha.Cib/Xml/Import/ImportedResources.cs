@@ -174,7 +174,7 @@ internal static class ImportedResources
                 : primitive;
         }
 
-        whole = whole.IsFencingDevice ? ImportedDevices.Of(whole, notes) : whole;
+        whole = whole.IsFencingDevice ? ImportedDevices.Convert(whole, notes) : whole;
         var agent = whole.Agent ?? templates[whole.TemplateId!].Agent;
         if (agent is null || !s_classes.Contains(agent.Class) || (agent.Class == "ocf") != agent.Provider is not null)
         {

@@ -9,7 +9,7 @@ internal static class ImportedRules
     /// <summary>True if a configuration file can express the rule.</summary>
     public static bool IsSupported(Rule rule) => !rule.Expressions.IsEmpty
         && (rule.Score is null || Score.TryParse(rule.Score, out _))
-        && (rule.Role is null || RoleForm.Of(rule.Role) is not null)
+        && (rule.Role is null || RoleForm.Normalize(rule.Role) is not null)
         && rule.Expressions.All(expression => expression switch
         {
             Rule inner => IsSupported(inner),
@@ -23,7 +23,7 @@ internal static class ImportedRules
     /// <summary>Returns the rule with its keywords, roles and intervals in canonical form.</summary>
     public static Rule Normalize(Rule rule) => rule with
     {
-        Role = rule.Role is null ? null : RoleForm.Of(rule.Role),
+        Role = rule.Role is null ? null : RoleForm.Normalize(rule.Role),
         Expressions = rule.Expressions.Select(expression => expression switch
         {
             Rule inner => Normalize(inner),

@@ -97,7 +97,7 @@ internal static class ImportedValues
             notes.Add("HA4106", pair.Origin,
                 $"{owner}: '{pair.Name} = {pair.Value}' is left out: it has no meaning here");
         }
-        else if (FormOf(definition, pair.Value) is { } form)
+        else if (CanonicalValueOf(definition, pair.Value) is { } form)
         {
             if (!values.Exists(one => one.Name == definition.Name))
             {
@@ -111,7 +111,7 @@ internal static class ImportedValues
         }
     }
 
-    private static string? FormOf(PropertyDefinition definition, string text)
+    private static string? CanonicalValueOf(PropertyDefinition definition, string text)
     {
         var trimmed = text.Trim();
         switch (definition.Kind)

@@ -48,9 +48,9 @@ internal static class ChangeRun
 #pragma warning disable RS0030 // The command line's time is the time of day.
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 #pragma warning restore RS0030
-        if (check(cib) is { } mistake)
+        if (check(cib) is { } nameError)
         {
-            return call.Fail(ExitCode.NoSuchObject, mistake);
+            return call.Fail(ExitCode.NoSuchObject, nameError);
         }
 
         var change = make(parsed.GetValue(flags.Reason) ?? "", now);
@@ -63,9 +63,9 @@ internal static class ChangeRun
         Invocation call, NodeClient client, ParseResult parsed, ChangeFlags flags, CibReply state, Cib cib,
         CibChange change, IReadOnlyList<string>? named, long now, CancellationToken cancel, bool mustWait = false)
     {
-        if (NoQuorumError(state, change) is { } alone)
+        if (NoQuorumError(state, change) is { } quorumError)
         {
-            return call.Fail(ExitCode.NoQuorum, alone);
+            return call.Fail(ExitCode.NoQuorum, quorumError);
         }
 
         var request = new GuardedChange(
@@ -81,10 +81,10 @@ internal static class ChangeRun
             case GuardVerdict.Disturbs { Resources: var disturbed }:
                 return call.Fail(
                     ExitCode.Refused,
-                    $"refused, since only what a command names may stop or move: {string.Join(", ", disturbed.Select(id => Named(cib, id)))}; "
+                    $"refused, since only what a command names may stop or move: {string.Join(", ", disturbed.Select(id => WithSourceLocation(cib, id)))}; "
                     + $"look with --dry-run, then add --allow {string.Join(' ', disturbed)}, or --yes");
             case GuardVerdict.Unreachable unreachable:
-                return call.Fail(ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes");
+                return call.Fail(ExitCode.Infeasible, $"{unreachable.Reason}; to ask for it all the same: --yes");
         }
 
         var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
@@ -99,15 +99,15 @@ internal static class ChangeRun
                 reply.Outcome == "unknown" ? ExitCode.TimedOut
                 : change is CibChange.ConfirmOff ? ExitCode.Refused
                 : !state.Active ? state.Quorate ? ExitCode.NoCoordinator : ExitCode.NoQuorum
-                : reply.Text.Contains("revision", StringComparison.Ordinal) ? ExitCode.RevisionMoved
+                : reply.Text.Contains("revision", StringComparison.Ordinal) ? ExitCode.RevisionConflict
                 : ExitCode.Failed,
                 reply.Text);
         }
 
-        var wants = mustWait
+        var shouldWait = mustWait
             || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait));
         return await Report(
-            call, reply, wants ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null, cancel);
+            call, reply, shouldWait ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null, cancel);
     }
 
     // Prints the outcome and, if requested, waits until the cluster is idle. In JSON mode, one object is printed at the
@@ -139,7 +139,7 @@ internal static class ChangeRun
     private static int ExitCodeOfInvalid(Cib cib, CibChange change) => change switch
     {
         CibChange.SetConfiguration { ExpectedRevision: { } expected } when expected != cib.Revision =>
-            ExitCode.RevisionMoved,
+            ExitCode.RevisionConflict,
         CibChange.ConfirmOff or CibChange.SetConfiguration => ExitCode.Refused,
         _ => ExitCode.Failed,
     };
@@ -149,7 +149,7 @@ internal static class ChangeRun
             ? null
             : $"{state.Node} cannot change anything: {state.Reason}; look here and on the other nodes: ha status";
 
-    private static string Named(Cib cib, string id)
+    private static string WithSourceLocation(Cib cib, string id)
     {
         var origin = NameLookup.AllResources(cib.Configuration).FirstOrDefault(resource => resource.Id == id)?.Origin;
         return origin is { File.Length: > 0 } ? $"{id} ({origin})" : id;

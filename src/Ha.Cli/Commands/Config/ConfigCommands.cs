@@ -156,9 +156,9 @@ internal static class ConfigCommands
         }
 
         var full = Path.GetFullPath(path);
-        var folder = new DirectoryHoconFiles(Path.GetDirectoryName(full)!);
+        var includes = new DirectoryHoconFiles(Path.GetDirectoryName(full)!);
         var read = ClusterFileReader.Read(
-            [(Path.GetFileName(full), bytes)], folder, agents: call.Root.Agents.Validation);
+            [(Path.GetFileName(full), bytes)], includes, agents: call.Root.Agents.Validation);
         if (read.Configuration is { } configuration)
         {
             return (Cib.Empty with { Configuration = configuration }, ExitCode.Ok);

@@ -51,9 +51,9 @@ internal static class HistoryCommands
                 return call.Fail(answer.Error!);
             }
 
-            if (reply.Trouble is { } trouble && !call.Json)
+            if (reply.Trouble is { } historyError && !call.Json)
             {
-                call.Note($"older revisions are missing: {trouble}");
+                call.Note($"older revisions are missing: {historyError}");
             }
 
             call.Print(reply, ReplyJson.Default.RevisionsReply, RevisionsText.Of);
@@ -116,7 +116,7 @@ internal static class HistoryCommands
                 return code;
             }
 
-            var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } said ? said : $"back to revision {wanted}";
+            var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"back to revision {wanted}";
             // Make the change conditional on the current revision, so that the rollback cannot silently undo a
             // concurrent change.
             var change = new CibChange.SetConfiguration(old.Configuration, old.SourceText, cib.Revision, reason);

@@ -44,8 +44,8 @@ internal static class KeepalivedCommand
             return call.Fail(ExitCode.BadData, error);
         }
 
-        var folder = Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/";
-        var source = new KeepalivedSource(configId ?? node.Split('.')[0], folder, Included);
+        var directory = Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/";
+        var source = new KeepalivedSource(configId ?? node.Split('.')[0], directory, ReadIncludes);
         var result = KeepalivedImport.Of(BomText.Of(bytes), node, source);
         if (result.Text.Length == 0)
         {
@@ -80,9 +80,9 @@ internal static class KeepalivedCommand
     }
     // Resolves an include directive. Wildcards are supported only in the file name, as in
     // /etc/keepalived/conf.d/*.conf.
-    private static IReadOnlyList<(string Folder, string? Text)> Included(string name, string folder)
+    private static IReadOnlyList<(string Folder, string? Text)> ReadIncludes(string name, string directory)
     {
-        var path = Path.GetFullPath(Path.Combine(folder, name));
+        var path = Path.GetFullPath(Path.Combine(directory, name));
         var place = Path.GetDirectoryName(path) ?? "/";
         string[] Files() => Directory.Exists(place) ? Directory.GetFiles(place, Path.GetFileName(path)) : [];
         try

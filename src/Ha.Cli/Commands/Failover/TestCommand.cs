@@ -80,12 +80,12 @@ internal static class TestCommand
                 AttemptTimeout = Arguments.Duration(parsed.GetValue(attempt)) ?? s_default.AttemptTimeout,
                 SettleTimeout = Arguments.Duration(parsed.GetValue(settle)) ?? s_default.SettleTimeout,
             };
-            var breaking = parsed.GetValue(run) is { } text
+            var fault = parsed.GetValue(run) is { } text
                 ? new FaultInjection(
                     text, Arguments.Duration(parsed.GetValue(after)) ?? plan.Length / 3,
                     Arguments.Duration(parsed.GetValue(then)))
                 : null;
-            return Run(CommandRoot.InvocationOf(parsed), servers, plan, breaking, parsed.GetValue(keep), cancel);
+            return Run(CommandRoot.InvocationOf(parsed), servers, plan, fault, parsed.GetValue(keep), cancel);
         });
         return command;
     }
@@ -109,17 +109,17 @@ internal static class TestCommand
     }
 
     private static async Task<int> Run(
-        Invocation call, WorkloadKind kind, WorkloadPlan plan, FaultInjection? breaking, bool keep,
+        Invocation call, WorkloadKind kind, WorkloadPlan plan, FaultInjection? fault, bool keep,
         CancellationToken cancel)
     {
         int? exitCode = null;
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         async Task During(CancellationToken end)
         {
-            if (breaking is not null)
+            if (fault is not null)
             {
-                exitCode = await InjectFault(call, breaking, end);
-                if (breaking.Then is { } rest)
+                exitCode = await InjectFault(call, fault, end);
+                if (fault.Then is { } rest)
                 {
                     enough.CancelAfter(rest);
                 }
@@ -130,7 +130,7 @@ internal static class TestCommand
         {
             call.Note($"{plan.Writers} writers and {plan.Readers} readers at {UserText.Printable(plan.Host)} for {plan.Length.TotalSeconds:0.#} s");
             var history = await kind.Run(plan, During, TimeProvider.System, enough.Token);
-            var reply = FailoverText.Of(history, WorkloadChecks.Judge(history), exitCode);
+            var reply = FailoverText.Of(history, WorkloadChecks.Check(history), exitCode);
             call.Print(reply, ReplyJson.Default.FailoverReply, FailoverText.Text);
             if (!keep)
             {
@@ -162,19 +162,19 @@ internal static class TestCommand
     }
 
     // Runs the --run command with its stdout redirected to stderr, so that stdout contains only the report.
-    private static async Task<int?> InjectFault(Invocation call, FaultInjection breaking, CancellationToken end)
+    private static async Task<int?> InjectFault(Invocation call, FaultInjection fault, CancellationToken end)
     {
         try
         {
-            await Task.Delay(breaking.After, TimeProvider.System, end);
+            await Task.Delay(fault.After, TimeProvider.System, end);
         }
         catch (OperationCanceledException)
         {
             return null;
         }
 
-        call.Note($"runs: {UserText.Printable(breaking.Run)}");
-        using var process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", breaking.Run + " >&2"]))!;
+        call.Note($"runs: {UserText.Printable(fault.Run)}");
+        using var process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", fault.Run + " >&2"]))!;
         await process.WaitForExitAsync(CancellationToken.None);
         return process.ExitCode;
     }

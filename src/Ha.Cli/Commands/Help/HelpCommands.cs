@@ -101,7 +101,7 @@ internal static class HelpCommands
     private static HelpReply Describe(AgentMetadata agent) => new()
     {
         Command = agent.Agent.ToString(),
-        Description = agent.Meaning,
+        Description = agent.ShortDescription,
         Usage = $"resources {{ ID {{ agent = \"{agent.Agent}\", params {{ ... }} }} }}",
         Options = [.. agent.Parameters.Select(parameter => parameter.Name)],
         Commands = [],

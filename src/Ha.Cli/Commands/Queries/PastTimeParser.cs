@@ -24,18 +24,18 @@ internal static class PastTimeParser
         }
 
         // Accept a space between date and time, as printed by ha events.
-        var words = text.Trim().Replace(' ', 'T');
-        var (whole, fraction) = (words, s_second - s_millisecond);
-        if (words.LastIndexOf('.') is > 0 and var dot)
+        var normalized = text.Trim().Replace(' ', 'T');
+        var (whole, fraction) = (normalized, s_second - s_millisecond);
+        if (normalized.LastIndexOf('.') is > 0 and var dot)
         {
-            var digits = words[(dot + 1)..].TakeWhile(char.IsAsciiDigit).Count();
+            var digits = normalized[(dot + 1)..].TakeWhile(char.IsAsciiDigit).Count();
             if (digits is 0 or > 7 || !double.TryParse(
-                $"0.{words.AsSpan(dot + 1, digits)}", NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var part))
+                $"0.{normalized.AsSpan(dot + 1, digits)}", NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var part))
             {
                 return null;
             }
 
-            (whole, fraction) = (words[..dot] + words[(dot + 1 + digits)..], TimeSpan.FromSeconds(part));
+            (whole, fraction) = (normalized[..dot] + normalized[(dot + 1 + digits)..], TimeSpan.FromSeconds(part));
         }
 
         if (SimulationTime.Parse(whole, now.ToUnixTimeSeconds()) is not { } seconds)

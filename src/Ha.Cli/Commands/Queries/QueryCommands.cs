@@ -50,9 +50,9 @@ internal static class QueryCommands
             }
 
             var wanted = parsed.GetValue(names) ?? [];
-            if (StatusView.UnknownName(status, wanted) is { } mistake)
+            if (StatusView.UnknownName(status, wanted) is { } nameError)
             {
-                return call.Fail(ExitCode.NoSuchObject, mistake);
+                return call.Fail(ExitCode.NoSuchObject, nameError);
             }
 
             if (parsed.GetValue(watch))
@@ -61,7 +61,7 @@ internal static class QueryCommands
             }
 
             call.Print(
-                StatusView.Only(status, wanted), ReplyJson.Default.StatusReply,
+                StatusView.Filter(status, wanted), ReplyJson.Default.StatusReply,
                 StatusText.Of, Painter(call, status.State));
             return parsed.GetValue(exitCode) ? StateCode(status) : ExitCode.Ok;
         });
@@ -79,7 +79,7 @@ internal static class QueryCommands
         var last = "";
         while (!cancel.IsCancellationRequested)
         {
-            var shown = StatusView.Only(status, wanted);
+            var shown = StatusView.Filter(status, wanted);
             var text = StatusText.Of(shown);
             if (text != last)
             {
@@ -185,9 +185,9 @@ internal static class QueryCommands
     private static void Show(Invocation call, EventsReply events, bool isFollowing, bool isFirst, bool withCause)
     {
         var now = TimeProvider.System.GetUtcNow();
-        if (events.Trouble is { } trouble && isFirst && !call.Json)
+        if (events.Trouble is { } historyError && isFirst && !call.Json)
         {
-            call.Note($"older events are missing: {trouble}");
+            call.Note($"older events are missing: {historyError}");
         }
 
         if (!isFollowing)

@@ -70,7 +70,7 @@ internal static class ReportCommand
             foreach (var (name, words) in s_hostCommands)
             {
                 var heading = s_hostCommands.Count(part => part.File == name) > 1 ? $"$ {words}\n" : "";
-                Add(parts, name, heading + await Output(words.Split(' '), cancel));
+                Add(parts, name, heading + await RunAndCapture(words.Split(' '), cancel));
             }
 
             if (PrivateFile.Write(path, Pack(parts)) is { Length: > 0 } error)
@@ -121,7 +121,7 @@ internal static class ReportCommand
         return bytes.ToArray();
     }
 
-    private static async Task<string> Output(string[] words, CancellationToken cancel)
+    private static async Task<string> RunAndCapture(string[] words, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(s_commandTimeout);

@@ -91,7 +91,7 @@ internal static class WhyCommand
         if (on is not null && !report.Nodes.Any(node => node.Name == on))
         {
             return call.Fail(
-                ExitCode.NoSuchObject, NameLookup.Missing("node", on, [.. report.Nodes.Select(node => node.Name)]));
+                ExitCode.NoSuchObject, NameLookup.NotFoundMessage("node", on, [.. report.Nodes.Select(node => node.Name)]));
         }
 
         var why = parsed.GetValue(s_promoted)
@@ -101,7 +101,7 @@ internal static class WhyCommand
         {
             return call.Fail(
                 ExitCode.NoSuchObject,
-                NameLookup.Missing("resource or node", name, FileWhyView.Names(start.Cib, report)));
+                NameLookup.NotFoundMessage("resource or node", name, FileWhyView.Names(start.Cib, report)));
         }
 
         call.Print(WhyView.WithNextRuleChange(why, start.Cib, start.Now), ReplyJson.Default.WhyReply, WhyText.Of);

@@ -180,7 +180,7 @@ internal static class RehearseCommand
         var began = TimeProvider.System.GetTimestamp();
         var report = RehearsalBatch.Run(subject, kinds, parsed.GetValue(s_runs), cancel);
         var took = TimeProvider.System.GetElapsedTime(began);
-        if (parsed.GetValue(s_html) is { } page && !call.Write(page, RehearsalPage.Render(path, report)))
+        if (parsed.GetValue(s_html) is { } page && !call.WriteFile(page, RehearsalPage.Render(path, report)))
         {
             return ExitCode.Failed;
         }

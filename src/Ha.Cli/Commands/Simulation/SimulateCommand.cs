@@ -111,7 +111,7 @@ internal static class SimulateCommand
         foreach (var (option, text) in new[]
             { (s_summary, result.Summary), (s_scores, result.Scores), (s_dot, result.Dot) })
         {
-            if (parsed.GetValue(option) is { } file && !call.Write(file, text))
+            if (parsed.GetValue(option) is { } file && !call.WriteFile(file, text))
             {
                 return ExitCode.Failed;
             }
@@ -146,7 +146,7 @@ internal static class SimulateCommand
             foreach (var (end, text) in new[]
                 { (".summary", result.Summary), (".graph", result.Graph), (".scores", result.Scores) })
             {
-                if (!call.Write(Path.Combine(output, parts[0] + end), text))
+                if (!call.WriteFile(Path.Combine(output, parts[0] + end), text))
                 {
                     return ExitCode.Failed;
                 }

@@ -41,7 +41,7 @@ internal sealed record VrrpReceiver(VirtualRouterSettings[] Routers, VrrpAddress
             return (VerdictText.Of(piece), piece);
         }
 
-        var verdict = AdvertChecks.Validate(Routers, Own, message, parts.Carrier, policy, out _);
+        var verdict = AdvertChecks.Validate(Routers, Own, message, parts.IpHeader, policy, out _);
         if (parts.Protocol == AuthenticationHeader && verdict.IsAccepted)
         {
             // The IPsec authentication header is recognized but never accepted, because RFC 3768 removed it.

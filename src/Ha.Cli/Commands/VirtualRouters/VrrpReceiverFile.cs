@@ -24,14 +24,14 @@ internal static class VrrpReceiverFile
         var (section, diagnostics) = VrrpReader.ReadFile(Path.GetFileName(path), bytes, isClusterFile: true);
         if (section is null)
         {
-            DiagnosticsText.Print(call, path, diagnostics, always: true);
+            DiagnosticsText.Print(call, path, diagnostics, withSummary: true);
             return (ExitCode.BadConfiguration, null);
         }
 
-        var (plan, mistakes) = VrrpPlanner.Of(section, name ?? NodeOf(section), addressesOf: null);
+        var (plan, errors) = VrrpConfigResolver.Of(section, name ?? NodeOf(section), addressesOf: null);
         if (plan is null)
         {
-            return (call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", mistakes)), null);
+            return (call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", errors)), null);
         }
 
         var routers = plan.Routers.Select(router => router.Settings).ToArray();

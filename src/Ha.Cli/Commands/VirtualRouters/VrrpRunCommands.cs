@@ -88,12 +88,12 @@ internal static class VrrpRunCommands
                 var text = await System.IO.File.ReadAllTextAsync(path, CancellationToken.None);
                 var member = JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpMemberFile)
                     ?? throw new JsonException("it holds no parameters");
-                var (plan, mistake) = RouterChild.PlanOf(
+                var (plan, error) = RouterChild.ResolveConfig(
                     member.Resource, member.Node, ValueMap<string>.Of(member.Parameters));
                 var socket = parsed.GetValue(control)!;
                 await System.IO.File.WriteAllTextAsync($"{socket}.pid", $"{Environment.ProcessId}", CancellationToken.None);
                 return plan is null
-                    ? call.Fail(ExitCode.BadConfiguration, $"{path}: {mistake}")
+                    ? call.Fail(ExitCode.BadConfiguration, $"{path}: {error}")
                     : await RunMember(call, member.Node, plan, socket);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
@@ -106,12 +106,12 @@ internal static class VrrpRunCommands
 
     // Runs a cluster-managed virtual router. It needs no guard process, because the cluster daemon supervises it. If
     // this process is killed, the kernel removes its addresses when their lifetimes expire.
-    private static Task<int> RunMember(Invocation call, string host, VrrpPlan plan, string control) =>
+    private static Task<int> RunMember(Invocation call, string host, ResolvedVrrpConfig plan, string control) =>
         RunUntilSignaled(call, () => new VrrpProcess(host, plan, control, new ConsoleLog(LogLevel.InfoLevel)));
 
     // Starts a second copy of this executable, which runs the VRRP protocol. This process stays behind as the guard
     // that supervises the copy.
-    private static int Guard(Invocation call, VrrpPlan plan, string control, ConsoleLog log)
+    private static int Guard(Invocation call, ResolvedVrrpConfig plan, string control, ConsoleLog log)
     {
         try
         {
@@ -138,15 +138,15 @@ internal static class VrrpRunCommands
     }
 
     private static async Task<int> Run(
-        Invocation call, string host, VrrpPlan plan, string control, ConsoleLog log, string guard)
+        Invocation call, string host, ResolvedVrrpConfig plan, string control, ConsoleLog log, string guard)
     {
         try
         {
-            using var board = GuardSharedMemory.Open(guard, plan);
+            using var sharedMemory = GuardSharedMemory.Open(guard, plan);
             return await RunUntilSignaled(call, () =>
             {
-                var process = new VrrpProcess(host, plan, control, log, board);
-                board.WhenGuardEnds(process.Leave);
+                var process = new VrrpProcess(host, plan, control, log, sharedMemory);
+                sharedMemory.WhenGuardEnds(process.Leave);
                 return process;
             });
         }
@@ -208,7 +208,8 @@ internal static class VrrpRunCommands
         return command;
     }
 
-    private static (int Code, VrrpPlan? Plan) Load(Invocation call, string path, string host, bool isAgain = false)
+    private static (int Code, ResolvedVrrpConfig? Plan) Load(
+        Invocation call, string path, string host, bool isAgain = false)
     {
         var (bytes, error) = ClusterFileInput.ReadBytes(path);
         if (bytes is null)
@@ -227,8 +228,8 @@ internal static class VrrpRunCommands
             return (ExitCode.BadConfiguration, null);
         }
 
-        var (plan, mistakes) = VrrpPlanner.Of(section, host, InterfaceAddresses.Of);
-        return plan is null ? (call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", mistakes)), null) : (ExitCode.Ok, plan);
+        var (plan, errors) = VrrpConfigResolver.Of(section, host, InterfaceAddresses.Of);
+        return plan is null ? (call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", errors)), null) : (ExitCode.Ok, plan);
     }
 
     private static Command List()

@@ -75,7 +75,8 @@ internal static class WatchCommands
         new Option<string?>("--read") { Description = "Read a capture in place of an interface" });
 
     private static async Task<int> Watch(
-        Invocation call, string? device, string? file, string filter, Reader take, Func<TimeSpan, List<Sighting>> look,
+        Invocation call, string? device, string? file, string filter, Reader onFrame,
+        Func<TimeSpan, List<Sighting>> checkTimeouts,
         CancellationToken cancel)
     {
         if (device is null == file is null)
@@ -98,13 +99,14 @@ internal static class WatchCommands
 
         // Reading frames blocks, so it runs on a dedicated thread.
         await Task.Factory.StartNew(
-            () => Read(call, source, take, look, cancel), CancellationToken.None, TaskCreationOptions.LongRunning,
+            () => Read(call, source, onFrame, checkTimeouts, cancel), CancellationToken.None,
+            TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
         return ExitCode.Ok;
     }
 
     private static void Read(
-        Invocation call, CaptureSource source, Reader take, Func<TimeSpan, List<Sighting>> look,
+        Invocation call, CaptureSource source, Reader onFrame, Func<TimeSpan, List<Sighting>> checkTimeouts,
         CancellationToken cancel)
     {
         while (!cancel.IsCancellationRequested)
@@ -112,10 +114,10 @@ internal static class WatchCommands
             switch (source.Next(out var frame))
             {
                 case CaptureStep.Frame:
-                    Print(call, take(frame, source.Link, source.At));
+                    Print(call, onFrame(frame, source.Link, source.At));
                     break;
                 case CaptureStep.Quiet:
-                    Print(call, look(TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch));
+                    Print(call, checkTimeouts(TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch));
                     break;
                 default:
                     return;

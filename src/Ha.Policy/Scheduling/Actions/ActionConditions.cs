@@ -45,7 +45,7 @@ internal static class ActionConditions
 
             // A resource that must stop on an unreachable node can only be stopped by fencing the node.
             if (action.Is(Tasks.Stop) && resource.IsManaged && !node.IsUnclean
-                && FencingRequests.IsLostWithoutStop(run, node))
+                && FencingRequests.IsUncleanIfStopUnrunnable(run, node))
             {
                 FencingRequests.Add(run, node, "stop is unrunnable", isDelayed: false);
             }

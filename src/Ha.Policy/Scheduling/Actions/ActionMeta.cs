@@ -49,7 +49,7 @@ internal static class ActionMeta
             Operation = task,
             Interval = TimeSpan.FromMilliseconds(intervalMs),
         };
-        AddBlocks(meta, run.Cib.Configuration.OperationDefaults, input);
+        AddSets(meta, run.Cib.Configuration.OperationDefaults, input);
         if (task == Tasks.Monitor && intervalMs == 0 && MostFrequentTimeout(resource) is { } probeTimeout)
         {
             meta["timeout"] = probeTimeout;
@@ -57,7 +57,7 @@ internal static class ActionMeta
 
         if (definition is not null)
         {
-            AddBlocks(meta, definition.Meta, input);
+            AddSets(meta, definition.Meta, input);
             foreach (var (name, value) in definition.Attributes)
             {
                 meta[name] = value;
@@ -70,7 +70,7 @@ internal static class ActionMeta
         return meta;
     }
 
-    private static void AddBlocks(
+    private static void AddSets(
         SortedDictionary<string, string> meta, ValueList<AttributeSet> sets, in RuleInput input)
     {
         if (sets.IsEmpty)
@@ -174,5 +174,5 @@ internal sealed class OperationSettings(string task, int intervalMs, SortedDicti
     public List<KeyValuePair<string, string>>? Attributes { get; set; }
 
     /// <summary>The cached graph XML for this operation's probes; null until the first probe is written.</summary>
-    public ProbeText? Text { get; set; }
+    public ProbeText? ProbeXml { get; set; }
 }

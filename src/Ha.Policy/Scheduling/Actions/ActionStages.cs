@@ -27,7 +27,7 @@ internal static class ActionStages
         }
 
         RemoteOrders.Add(run);
-        FencingActions.Schedule(run);
+        FenceAndShutdownPlanner.Schedule(run);
     }
 
     public static void CreateFor(PolicyRun run, PolicyResource resource)

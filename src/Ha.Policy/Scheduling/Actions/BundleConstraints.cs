@@ -79,7 +79,7 @@ internal static class BundleConstraints
 
     private static void AddPromotion(PolicyRun run, PolicyResource bundle, PolicyResource child)
     {
-        CloneConstraints.AddRestarts(run, bundle);
+        CloneConstraints.OrderPhases(run, bundle);
         InternalConstraints.Order(
             run, bundle, Tasks.Demote, child, Tasks.Demote, OrderKind.ThenImpliesFirstGraphed);
         InternalConstraints.Order(

@@ -110,7 +110,7 @@ internal static class ChangeStages
         }
 
         var isActive = resource.ActiveOn.Contains(node);
-        if (HasOtherAgent(run, resource, node, history, isActive))
+        if (HandleAgentChange(run, resource, node, history, isActive))
         {
             HistoryCleanup.Schedule(run, resource, node, isOptional: false);
         }
@@ -149,7 +149,7 @@ internal static class ChangeStages
         }
     }
 
-    private static bool HasOtherAgent(
+    private static bool HandleAgentChange(
         PolicyRun run, PolicyResource resource, PolicyNode node, ResourceHistory history, bool isActive)
     {
         if (resource.Agent is not { } agent

@@ -7,7 +7,7 @@ namespace Ha.Policy.Scheduling.Actions;
 internal static class CloneActions
 {
     [Flags]
-    private enum Movement
+    private enum InstanceActivity
     {
         None = 0,
         Starting = 1,
@@ -29,23 +29,23 @@ internal static class CloneActions
     /// owns them.</summary>
     public static void CreateInstances(PolicyRun run, PolicyResource owner, IReadOnlyList<PolicyResource> instances)
     {
-        var movement = Movement.None;
+        var movement = InstanceActivity.None;
         foreach (var instance in instances)
         {
             ActionStages.CreateFor(run, instance);
-            movement |= MovementOf(instance);
+            movement |= ActivityOf(instance);
         }
 
-        var isStarting = (movement & Movement.Starting) != 0;
-        var isStopping = (movement & Movement.Stopping) != 0;
+        var isStarting = (movement & InstanceActivity.Starting) != 0;
+        var isStopping = (movement & InstanceActivity.Stopping) != 0;
         var start = AddPseudoAction(run, owner, Tasks.Start, !isStarting, isRunnable: true);
         var started = AddPseudoAction(run, owner, Tasks.Started, !isStarting,
-            isRunnable: (movement & (Movement.Active | Movement.Starting)) != 0);
+            isRunnable: (movement & (InstanceActivity.Active | InstanceActivity.Starting)) != 0);
         started.Priority = Scores.Infinity;
         var stop = AddPseudoAction(run, owner, Tasks.Stop, !isStopping, isRunnable: true);
         var stopped = AddPseudoAction(run, owner, Tasks.Stopped, !isStopping, isRunnable: true);
         stopped.Priority = Scores.Infinity;
-        stop.IsMigratable = (movement & Movement.Restarting) == 0;
+        stop.IsMigratable = (movement & InstanceActivity.Restarting) == 0;
         Notifications.AddStartAndStop(run, owner, start, started, stop, stopped);
     }
 
@@ -53,14 +53,14 @@ internal static class CloneActions
         PolicyRun run, PolicyResource owner, string task, bool isOptional, bool isRunnable) =>
         ActionTable.GetPseudo(run, owner, ActionTable.Key(owner.Id, task, 0), task, isOptional, isRunnable);
 
-    private static Movement MovementOf(PolicyResource instance)
+    private static InstanceActivity ActivityOf(PolicyResource instance)
     {
-        var movement = Movement.None;
+        var movement = InstanceActivity.None;
         if (instance.Children.Count > 0)
         {
             foreach (var child in instance.Children)
             {
-                movement |= MovementOf(child);
+                movement |= ActivityOf(child);
             }
 
             return movement;
@@ -68,7 +68,7 @@ internal static class CloneActions
 
         if (instance.ActiveOn.Count > 0)
         {
-            movement |= Movement.Active;
+            movement |= InstanceActivity.Active;
         }
 
         foreach (var action in instance.Actions)
@@ -81,16 +81,16 @@ internal static class CloneActions
             // A stop that is implied by fencing (a pseudo-action) also counts.
             if (action.Is(Tasks.Start) && action.IsRunnable)
             {
-                movement |= Movement.Starting;
+                movement |= InstanceActivity.Starting;
             }
             else if (action.Is(Tasks.Stop) && (action.IsRunnable || action.IsPseudo))
             {
-                movement |= Movement.Stopping;
+                movement |= InstanceActivity.Stopping;
             }
         }
 
-        const Movement Both = Movement.Starting | Movement.Stopping;
-        return (movement & Both) == Both ? movement | Movement.Restarting : movement;
+        const InstanceActivity Both = InstanceActivity.Starting | InstanceActivity.Stopping;
+        return (movement & Both) == Both ? movement | InstanceActivity.Restarting : movement;
     }
 
     private static void AddPromotion(PolicyRun run, PolicyResource clone)

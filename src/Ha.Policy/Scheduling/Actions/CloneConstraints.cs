@@ -57,7 +57,7 @@ internal static class CloneConstraints
 
     private static void AddPromotion(PolicyRun run, PolicyResource clone)
     {
-        AddRestarts(run, clone);
+        OrderPhases(run, clone);
         PolicyResource? previous = null;
         foreach (var instance in clone.Children)
         {
@@ -82,7 +82,7 @@ internal static class CloneConstraints
 
     /// <summary>Orders the phases of a promotable clone or bundle: all demotions come first, then stops, then starts,
     /// then promotions.</summary>
-    public static void AddRestarts(PolicyRun run, PolicyResource clone)
+    public static void OrderPhases(PolicyRun run, PolicyResource clone)
     {
         InternalConstraints.Order(run, clone, Tasks.Stopped, clone, Tasks.Start, OrderKind.Ordered);
         InternalConstraints.Order(run, clone, Tasks.Stopped, clone, Tasks.Promote, OrderKind.Ordered);

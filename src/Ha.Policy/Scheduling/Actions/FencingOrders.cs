@@ -86,7 +86,7 @@ internal static class FencingOrders
     private static void AddStops(PolicyRun run, PolicyResource resource, PolicyAction fencing)
     {
         var target = fencing.Node!;
-        var isAfter = resource.Requires == Requirement.Fencing || target.IsGuest;
+        var mustFollowFencing = resource.Requires == Requirement.Fencing || target.IsGuest;
         var isBundled = IsBundled(resource);
         for (var index = resource.Actions.Count - 1; index >= 0; index--)
         {
@@ -99,7 +99,7 @@ internal static class FencingOrders
             // The fencing implies the stop.
             action.IsPseudo = true;
             action.IsRunnable = true;
-            if (isAfter)
+            if (mustFollowFencing)
             {
                 if (!isBundled)
                 {
@@ -129,7 +129,7 @@ internal static class FencingOrders
 
             action.IsPseudo = true;
             action.IsRunnable = true;
-            if (!isBundled && isAfter)
+            if (!isBundled && mustFollowFencing)
             {
                 ActionTable.Order(fencing, action, OrderKind.GuestAllowed | OrderKind.Ordered);
             }

@@ -48,7 +48,7 @@ internal static class GraphAttributes
         var settings = ActionMeta.SettingsOf(run, resource, action.CancelledTask ?? action.Task, action.IntervalMs);
         if (isCommon && settings.Attributes is { } known && ReferenceEquals(settings.Parameters, parameters))
         {
-            attributes.Begin(known);
+            attributes.ResetTo(known);
             return;
         }
 
@@ -149,7 +149,7 @@ internal static class GraphAttributes
     }
 
     /// <summary>Returns the nodes that the action takes offline; null if there are none.</summary>
-    public static IReadOnlyList<PolicyNode>? Downed(PolicyRun run, PolicyAction action)
+    public static IReadOnlyList<PolicyNode>? NodesTakenOffline(PolicyRun run, PolicyAction action)
     {
         if (action.Is(Tasks.Shutdown) && action.Node is { } leaving)
         {
@@ -168,7 +168,7 @@ internal static class GraphAttributes
             return IsMigrating(connection) ? null : [remote];
         }
 
-        return action.Downed;
+        return action.NodesTakenOffline;
     }
 
     private static bool IsMigrating(PolicyResource resource)

@@ -16,7 +16,7 @@ internal static class GroupConstraints
         InternalConstraints.Order(
             run, group, Tasks.Start, group, Tasks.Started, OrderKind.UnrunnableFirstBlocks);
 
-        var shape = new Shape(
+        var shape = new GroupOptions(
             IsOrdered: BooleanText.Parse(group.Meta.GetValueOrDefault("ordered"), otherwise: true),
             IsPromotable: group.Top().IsPromotable);
         PolicyResource? previous = null;
@@ -43,30 +43,30 @@ internal static class GroupConstraints
     }
 
     private static void OrderWithGroup(
-        PolicyRun run, PolicyResource group, PolicyResource member, bool isFirst, Shape shape)
+        PolicyRun run, PolicyResource group, PolicyResource member, bool isFirst, GroupOptions shape)
     {
         const OrderKind Completes =
             OrderKind.UnrunnableFirstBlocks | OrderKind.FirstImpliesThen | OrderKind.FirstImpliesThenGraphed;
-        var down = OrderKind.ThenImpliesFirstGraphed | (isFirst && shape.IsOrdered ? OrderKind.Ordered : 0);
-        var isDown = isFirst && shape.IsOrdered ? OrderKind.FirstImpliesThen : OrderKind.FirstImpliesThenGraphed;
+        var beginKind = OrderKind.ThenImpliesFirstGraphed | (isFirst && shape.IsOrdered ? OrderKind.Ordered : 0);
+        var endKind = isFirst && shape.IsOrdered ? OrderKind.FirstImpliesThen : OrderKind.FirstImpliesThenGraphed;
         if (shape.IsPromotable)
         {
-            InternalConstraints.Order(run, group, Tasks.Demote, member, Tasks.Demote, down);
-            InternalConstraints.Order(run, member, Tasks.Demote, group, Tasks.Demoted, isDown);
+            InternalConstraints.Order(run, group, Tasks.Demote, member, Tasks.Demote, beginKind);
+            InternalConstraints.Order(run, member, Tasks.Demote, group, Tasks.Demoted, endKind);
             InternalConstraints.Order(run, member, Tasks.Promote, group, Tasks.Promoted, Completes);
             InternalConstraints.Order(
                 run, group, Tasks.Promote, member, Tasks.Promote, OrderKind.ThenImpliesFirstGraphed);
         }
 
-        InternalConstraints.Order(run, group, Tasks.Stop, member, Tasks.Stop, down);
-        InternalConstraints.Order(run, member, Tasks.Stop, group, Tasks.Stopped, isDown);
+        InternalConstraints.Order(run, group, Tasks.Stop, member, Tasks.Stop, beginKind);
+        InternalConstraints.Order(run, member, Tasks.Stop, group, Tasks.Stopped, endKind);
         InternalConstraints.Order(
             run, group, Tasks.Start, member, Tasks.Start, OrderKind.ThenImpliesFirstGraphed);
         InternalConstraints.Order(run, member, Tasks.Start, group, Tasks.Started, Completes);
     }
 
     private static void OrderWithPrevious(
-        PolicyRun run, PolicyResource group, PolicyResource member, PolicyResource? previous, Shape shape)
+        PolicyRun run, PolicyResource group, PolicyResource member, PolicyResource? previous, GroupOptions shape)
     {
         if (!shape.IsOrdered)
         {
@@ -104,5 +104,5 @@ internal static class GroupConstraints
         }
     }
 
-    private readonly record struct Shape(bool IsOrdered, bool IsPromotable);
+    private readonly record struct GroupOptions(bool IsOrdered, bool IsPromotable);
 }

@@ -34,7 +34,7 @@ internal static class HistoryEffects
             if (expired is { IsAfterFencing: true, Resource.RemoteNode: { } remote })
             {
                 // Retry a failed remote connection only after the remote node has been fenced.
-                var fencing = FenceActions.Get(run, remote, null, isOptional: true, null);
+                var fencing = FenceActionFactory.Get(run, remote, null, isOptional: true, null);
                 ActionTable.Order(fencing, clear, OrderKind.FirstImpliesThen);
             }
         }

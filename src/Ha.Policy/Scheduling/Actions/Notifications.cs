@@ -16,12 +16,12 @@ internal static class Notifications
             return;
         }
 
-        var notices = Of(clone);
-        notices.Start ??= Add(run, clone, Tasks.Start, start, started);
-        if (notices.Stop is null)
+        var notifications = Of(clone);
+        notifications.Start ??= Add(run, clone, Tasks.Start, start, started);
+        if (notifications.Stop is null)
         {
-            notices.Stop = Add(run, clone, Tasks.Stop, stop, stopped);
-            ActionTable.Order(notices.Stop.AfterDone!, notices.Start.Before!, OrderKind.Ordered);
+            notifications.Stop = Add(run, clone, Tasks.Stop, stop, stopped);
+            ActionTable.Order(notifications.Stop.PostDone!, notifications.Start.Pre!, OrderKind.Ordered);
         }
     }
 
@@ -40,20 +40,20 @@ internal static class Notifications
             return;
         }
 
-        var notices = Of(clone);
-        if (notices.Demote is not null)
+        var notifications = Of(clone);
+        if (notifications.Demote is not null)
         {
             return;
         }
 
-        notices.Demote = Add(run, clone, Tasks.Demote, demote, demoted);
-        if (notices is { Promote: { } promote, Start: { } start, Stop: { } stop })
+        notifications.Demote = Add(run, clone, Tasks.Demote, demote, demoted);
+        if (notifications is { Promote: { } promote, Start: { } start, Stop: { } stop })
         {
-            ActionTable.Order(stop.AfterDone!, promote.Before!, OrderKind.Ordered);
-            ActionTable.Order(start.AfterDone!, promote.Before!, OrderKind.Ordered);
-            ActionTable.Order(notices.Demote.AfterDone!, promote.Before!, OrderKind.Ordered);
-            ActionTable.Order(notices.Demote.AfterDone!, start.Before!, OrderKind.Ordered);
-            ActionTable.Order(notices.Demote.AfterDone!, stop.Before!, OrderKind.Ordered);
+            ActionTable.Order(stop.PostDone!, promote.Pre!, OrderKind.Ordered);
+            ActionTable.Order(start.PostDone!, promote.Pre!, OrderKind.Ordered);
+            ActionTable.Order(notifications.Demote.PostDone!, promote.Pre!, OrderKind.Ordered);
+            ActionTable.Order(notifications.Demote.PostDone!, start.Pre!, OrderKind.Ordered);
+            ActionTable.Order(notifications.Demote.PostDone!, stop.Pre!, OrderKind.Ordered);
         }
     }
 
@@ -72,37 +72,37 @@ internal static class Notifications
     private static NotifyData Add(
         PolicyRun run, PolicyResource owner, string task, PolicyAction? action, PolicyAction? complete)
     {
-        var notice = new NotifyData { Task = task };
+        var notification = new NotifyData { Task = task };
         if (action is not null)
         {
-            notice.Before = AddPseudoAction(run, owner, action, Tasks.Notify, "pre", "pre", task);
-            notice.BeforeDone = AddPseudoAction(run, owner, action, Tasks.Notified, "confirmed-pre", "pre", task);
-            notice.Before.IsRunnable = true;
-            notice.BeforeDone.IsRunnable = true;
-            ActionTable.Order(notice.Before, notice.BeforeDone, OrderKind.Ordered);
-            ActionTable.Order(notice.BeforeDone, action, OrderKind.Ordered);
+            notification.Pre = AddPseudoAction(run, owner, action, Tasks.Notify, "pre", "pre", task);
+            notification.PreDone = AddPseudoAction(run, owner, action, Tasks.Notified, "confirmed-pre", "pre", task);
+            notification.Pre.IsRunnable = true;
+            notification.PreDone.IsRunnable = true;
+            ActionTable.Order(notification.Pre, notification.PreDone, OrderKind.Ordered);
+            ActionTable.Order(notification.PreDone, action, OrderKind.Ordered);
         }
 
         if (complete is not null)
         {
-            notice.After = AddPseudoAction(run, owner, complete, Tasks.Notify, "post", "post", task);
-            notice.AfterDone = AddPseudoAction(run, owner, complete, Tasks.Notified, "confirmed-post", "post", task);
-            foreach (var point in (ReadOnlySpan<PolicyAction>)[notice.After, notice.AfterDone])
+            notification.Post = AddPseudoAction(run, owner, complete, Tasks.Notify, "post", "post", task);
+            notification.PostDone = AddPseudoAction(run, owner, complete, Tasks.Notified, "confirmed-post", "post", task);
+            foreach (var point in (ReadOnlySpan<PolicyAction>)[notification.Post, notification.PostDone])
             {
                 point.Priority = Scores.Infinity;
                 point.IsRunnable = complete.IsRunnable;
             }
 
-            ActionTable.Order(complete, notice.After, OrderKind.FirstImpliesThen);
-            ActionTable.Order(notice.After, notice.AfterDone, OrderKind.FirstImpliesThen);
+            ActionTable.Order(complete, notification.Post, OrderKind.FirstImpliesThen);
+            ActionTable.Order(notification.Post, notification.PostDone, OrderKind.FirstImpliesThen);
         }
 
-        if (notice is { BeforeDone: { } beforeDone, After: { } after })
+        if (notification is { PreDone: { } beforeDone, Post: { } after })
         {
             ActionTable.Order(beforeDone, after, OrderKind.Ordered);
         }
 
-        return notice;
+        return notification;
     }
 
     private static PolicyAction AddPseudoAction(
@@ -128,11 +128,11 @@ internal static class Notifications
     public static void AddAfterFencing(
         PolicyRun run, PolicyResource resource, PolicyAction stop, PolicyAction fencing)
     {
-        var notice = Add(run, resource, Tasks.Stop, null, fencing);
-        NotifyVariables.Collect(resource, notice, withActions: false);
-        notice.Variables["stop_resource"] = resource.Id;
-        notice.Variables["stop_uname"] = stop.Node?.Name ?? "";
-        NotifyActions.Create(run, resource.Top(), notice);
+        var notification = Add(run, resource, Tasks.Stop, null, fencing);
+        NotifyVariables.Collect(resource, notification, withActions: false);
+        notification.Variables["stop_resource"] = resource.Id;
+        notification.Variables["stop_uname"] = stop.Node?.Name ?? "";
+        NotifyActions.Create(run, resource.Top(), notification);
     }
 
     /// <summary>Creates the notify actions for all clones. This runs last, because the notifications describe the final

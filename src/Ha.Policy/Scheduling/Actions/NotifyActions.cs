@@ -42,15 +42,15 @@ internal static class NotifyActions
 
         if (notice.Task is Tasks.Stop or Tasks.Demote)
         {
-            CreateDown(run, resource, notice);
+            CreateForStopOrDemote(run, resource, notice);
         }
         else
         {
-            CreateUp(run, resource, notice);
+            CreateForStartOrPromote(run, resource, notice);
         }
     }
 
-    private static void CreateDown(PolicyRun run, PolicyResource resource, NotifyData notice)
+    private static void CreateForStopOrDemote(PolicyRun run, PolicyResource resource, NotifyData notice)
     {
         if (resource.Role == Role.Stopped)
         {
@@ -65,15 +65,15 @@ internal static class NotifyActions
                 continue;
             }
 
-            Add(run, resource, node, notice, notice.Before, notice.BeforeDone);
+            Add(run, resource, node, notice, notice.Pre, notice.PreDone);
             if (notice.Task == Tasks.Demote || stop is null || stop.IsOptional)
             {
-                AddAfter(run, resource, node, notice);
+                AddPostNotification(run, resource, node, notice);
             }
         }
     }
 
-    private static void CreateUp(PolicyRun run, PolicyResource resource, NotifyData notice)
+    private static void CreateForStartOrPromote(PolicyRun run, PolicyResource resource, NotifyData notice)
     {
         if (resource.NextRole == Role.Stopped || resource.AssignedTo is not { } node)
         {
@@ -89,10 +89,10 @@ internal static class NotifyActions
 
         if (notice.Task != Tasks.Start || start is null || start.IsOptional)
         {
-            Add(run, resource, node, notice, notice.Before, notice.BeforeDone);
+            Add(run, resource, node, notice, notice.Pre, notice.PreDone);
         }
 
-        AddAfter(run, resource, node, notice);
+        AddPostNotification(run, resource, node, notice);
     }
 
     private static PolicyAction? Add(
@@ -121,15 +121,15 @@ internal static class NotifyActions
         return call;
     }
 
-    private static void AddAfter(PolicyRun run, PolicyResource resource, PolicyNode node, NotifyData notice)
+    private static void AddPostNotification(PolicyRun run, PolicyResource resource, PolicyNode node, NotifyData notice)
     {
-        var call = Add(run, resource, node, notice, notice.After, notice.AfterDone);
+        var call = Add(run, resource, node, notice, notice.Post, notice.PostDone);
         if (call is not null)
         {
             call.Priority = Scores.Infinity;
         }
 
-        if (notice.AfterDone is not { } done)
+        if (notice.PostDone is not { } done)
         {
             return;
         }

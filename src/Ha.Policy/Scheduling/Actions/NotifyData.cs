@@ -9,13 +9,13 @@ internal sealed class NotifyData
     /// <summary>The operation that the notifications are about: start, stop, promote or demote.</summary>
     public required string Task { get; init; }
 
-    public PolicyAction? Before { get; set; }
+    public PolicyAction? Pre { get; set; }
 
-    public PolicyAction? BeforeDone { get; set; }
+    public PolicyAction? PreDone { get; set; }
 
-    public PolicyAction? After { get; set; }
+    public PolicyAction? Post { get; set; }
 
-    public PolicyAction? AfterDone { get; set; }
+    public PolicyAction? PostDone { get; set; }
 
     /// <summary>The notification variables for agents, without the <c>notify_</c> prefix.</summary>
     public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);

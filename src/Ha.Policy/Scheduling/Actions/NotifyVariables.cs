@@ -82,7 +82,7 @@ internal static class NotifyVariables
         }
 
         foreach (var point in (ReadOnlySpan<PolicyAction?>)
-            [notice.Before, notice.BeforeDone, notice.After, notice.AfterDone])
+            [notice.Pre, notice.PreDone, notice.Post, notice.PostDone])
         {
             point?.IsOptional = false;
         }

@@ -44,7 +44,7 @@ internal static class OperationDigests
 
         var interval = (int)Math.Min(entry.Interval.TotalMilliseconds, int.MaxValue);
         var task = TaskOfParameters(entry.Operation, interval);
-        var all = All(run, resource, task, interval, node, out var hasOwn);
+        var all = DigestParameters(run, resource, task, interval, node, out var hasOwn);
         if (entry.RestartDigest is { } restart && ParameterDigests.Of(ForRestart(all, entry)) != restart)
         {
             return DigestResult.NeedsRestart;
@@ -55,7 +55,7 @@ internal static class OperationDigests
             return DigestResult.Unknown;
         }
 
-        if (ParameterDigests.Of(all) == entry.Digest || (trustsMasked && IsOnlyMasked(resource, entry, all)))
+        if (ParameterDigests.Of(all) == entry.Digest || (trustsMasked && DiffersOnlyInSecrets(resource, entry, all)))
         {
             return DigestResult.Same;
         }
@@ -67,14 +67,14 @@ internal static class OperationDigests
     /// <summary>Returns the digest of the parameters that the operation would run with under the current
     /// configuration.</summary>
     public static string Of(PolicyRun run, PolicyResource resource, string task, int intervalMs, PolicyNode? node) =>
-        ParameterDigests.Of(All(run, resource, task, intervalMs, node, out _));
+        ParameterDigests.Of(DigestParameters(run, resource, task, intervalMs, node, out _));
 
     /// <summary>Returns the name of the operation whose parameters go into this operation's digest: start for probes,
     /// migrate_from and promote, otherwise the operation itself.</summary>
     public static string TaskOfParameters(string task, int intervalMs) =>
         (task == Tasks.Monitor && intervalMs == 0) || task is Tasks.MigrateFrom or Tasks.Promote ? Tasks.Start : task;
 
-    private static SortedDictionary<string, string> All(
+    private static SortedDictionary<string, string> DigestParameters(
         PolicyRun run, PolicyResource resource, string task, int intervalMs, PolicyNode? node, out bool hasOwn)
     {
         var parameters = Parameters.Of(run, resource, node);
@@ -159,7 +159,7 @@ internal static class OperationDigests
     }
 
     // In a sanitized CIB the secrets are masked, so compare only the digest of the non-secret parameters.
-    private static bool IsOnlyMasked(
+    private static bool DiffersOnlyInSecrets(
         PolicyResource resource, HistoryEntry entry, SortedDictionary<string, string> all)
     {
         if (entry.SecureDigest is not { } digest)

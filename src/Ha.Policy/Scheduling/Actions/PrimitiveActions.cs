@@ -54,7 +54,7 @@ internal static class PrimitiveActions
         var mustPromote = false;
         if (!isMoving)
         {
-            (mustStop, mustPromote) = CheckStaying(run, resource, current, mustStop);
+            (mustStop, mustPromote) = RecoveryOnSameNode(run, resource, current, mustStop);
         }
 
         RoleChanges.Restart(run, resource, current, mustStop, mustPromote);
@@ -120,7 +120,7 @@ internal static class PrimitiveActions
         return count > 1 && resource.MultipleActive is MultipleActive.StopStart or MultipleActive.StopUnexpected;
     }
 
-    private static (bool MustStop, bool MustPromote) CheckStaying(
+    private static (bool MustStop, bool MustPromote) RecoveryOnSameNode(
         PolicyRun run, PolicyResource resource, PolicyNode? current, bool mustStop)
     {
         if (resource.HasFailed)

@@ -55,11 +55,11 @@ internal static class PrimitiveConstraints
                 continue;
             }
 
-            var room = LoadStopped(run, node);
+            var loadStopped = LoadStopped(run, node);
             foreach (var task in (ReadOnlySpan<string>)[Tasks.Start, Tasks.MigrateTo])
             {
                 ActionTable.Order(
-                    run, null, null, room, resource, ActionTable.Key(resource.Id, task, 0), null,
+                    run, null, null, loadStopped, resource, ActionTable.Key(resource.Id, task, 0), null,
                     OrderKind.IfOnSameNodeOrTarget);
             }
         }
@@ -68,12 +68,12 @@ internal static class PrimitiveConstraints
     private static PolicyAction LoadStopped(PolicyRun run, PolicyNode node)
     {
         const string Task = "load_stopped";
-        var room = ActionTable.GetPseudo(
+        var loadStopped = ActionTable.GetPseudo(
             run, null, string.Concat(Task, "_", node.Name), string.Concat(Task, "_", node.Name), isOptional: true,
             isRunnable: true);
-        room.Node ??= node;
-        room.IsOptional = false;
-        return room;
+        loadStopped.Node ??= node;
+        loadStopped.IsOptional = false;
+        return loadStopped;
     }
 
     private static void AddContainer(PolicyRun run, PolicyResource resource, PolicyResource container)

@@ -11,9 +11,9 @@ internal static class Probes
     {
         // Reserve capacity for the worst case: at cluster startup, each resource needs a probe and an ordering on each
         // node.
-        var most = run.Resources.Count * run.Nodes.Count;
-        run.Actions.EnsureCapacity(run.Actions.Count + most);
-        run.Orders.EnsureCapacity(run.Orders.Count + most);
+        var maxProbes = run.Resources.Count * run.Nodes.Count;
+        run.Actions.EnsureCapacity(run.Actions.Count + maxProbes);
+        run.Orders.EnsureCapacity(run.Orders.Count + maxProbes);
         foreach (var node in run.Nodes)
         {
             if (!node.IsOnline)
@@ -137,7 +137,7 @@ internal static class Probes
 
         var top = resource.Top();
         if ((resource.Launcher is not null && resource.RemoteNode is null) || resource.IsRemoved
-            || resource.KnownOn?.Has(node) == true || !IsDiscovered(resource, top, node)
+            || resource.KnownOn?.Has(node) == true || !IsDiscoveryAllowed(resource, top, node)
             || IsBehindStoppedGuest(run, top, node))
         {
             return false;
@@ -149,9 +149,10 @@ internal static class Probes
 
     private static bool CanHost(PolicyResource resource, PolicyNode node) =>
         !node.IsRemoteKind
-        || !(resource.IsFencingDevice || resource.RemoteNode is not null || (node.IsGuest && HoldsGuest(resource)));
+        || !(resource.IsFencingDevice || resource.RemoteNode is not null
+            || (node.IsGuest && ProvidesGuestNode(resource)));
 
-    private static bool HoldsGuest(PolicyResource resource)
+    private static bool ProvidesGuestNode(PolicyResource resource)
     {
         foreach (var launched in resource.Launched)
         {
@@ -164,7 +165,7 @@ internal static class Probes
         return false;
     }
 
-    private static bool IsDiscovered(PolicyResource resource, PolicyResource top, PolicyNode node)
+    private static bool IsDiscoveryAllowed(PolicyResource resource, PolicyResource top, PolicyNode node)
     {
         var mode = resource.Allowed.Has(node.Index) ? resource.Allowed.Discovery(node.Index) : DiscoveryMode.Always;
         if ((resource.HasExclusiveDiscovery || top.HasExclusiveDiscovery)
@@ -220,7 +221,7 @@ internal static class Probes
         var probe = ActionTable.Get(run, resource, Tasks.Monitor, node, isOptional: false);
         probe.IsOptional = false;
         Unfencing.Order(run, resource, node, probe, OrderKind.Ordered);
-        AddExpected(resource, probe, node);
+        SetExpectedExitCode(resource, probe, node);
 
         // An unrunnable probe blocks the start of an inactive resource, but does not affect a resource that is already
         // active.
@@ -259,7 +260,7 @@ internal static class Probes
         return false;
     }
 
-    private static void AddExpected(PolicyResource resource, PolicyAction probe, PolicyNode node)
+    private static void SetExpectedExitCode(PolicyResource resource, PolicyAction probe, PolicyNode node)
     {
         if (!resource.ActiveOn.Contains(node))
         {

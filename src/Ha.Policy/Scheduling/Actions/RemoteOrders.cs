@@ -67,7 +67,7 @@ internal static class RemoteOrders
             {
                 if (other.Is(Tasks.Stop) && other.Node is not null && other.Node != action.Node)
                 {
-                    StartFirst(run, connection, other, OrderKind.None, OrderKind.Ordered);
+                    OrderAfterStartOf(run, connection, other, OrderKind.None, OrderKind.Ordered);
                 }
             }
         }
@@ -89,7 +89,7 @@ internal static class RemoteOrders
         {
             case Tasks.Start or Tasks.Promote:
                 // If the connection must be recovered, the resources on the remote node must be recovered too.
-                StartFirst(run, connection, action,
+                OrderAfterStartOf(run, connection, action,
                     state == RemoteState.Failed ? OrderKind.FirstImpliesThen : OrderKind.None);
                 break;
             case Tasks.Stop or Tasks.MigrateTo or Tasks.MigrateFrom:
@@ -98,7 +98,7 @@ internal static class RemoteOrders
             case Tasks.Demote:
                 if (state is RemoteState.Resting or RemoteState.Unknown)
                 {
-                    StartFirst(run, connection, action, OrderKind.None);
+                    OrderAfterStartOf(run, connection, action, OrderKind.None);
                 }
 
                 break;
@@ -112,7 +112,7 @@ internal static class RemoteOrders
     {
         if (state == RemoteState.Alive)
         {
-            StopAfter(run, action, connection, OrderKind.ThenImpliesFirst);
+            OrderBeforeStopOf(run, action, connection, OrderKind.ThenImpliesFirst);
         }
         else if (state == RemoteState.Failed)
         {
@@ -121,11 +121,11 @@ internal static class RemoteOrders
         }
         else if (connection.NextRole == Role.Stopped)
         {
-            StopAfter(run, action, connection, OrderKind.ThenImpliesFirst);
+            OrderBeforeStopOf(run, action, connection, OrderKind.ThenImpliesFirst);
         }
         else
         {
-            StartFirst(run, connection, action, OrderKind.None);
+            OrderAfterStartOf(run, connection, action, OrderKind.None);
         }
     }
 
@@ -133,7 +133,7 @@ internal static class RemoteOrders
     {
         if (action.IntervalMs > 0 && !action.Is(Tasks.Cancel))
         {
-            StartFirst(run, connection, action, OrderKind.FirstImpliesThen);
+            OrderAfterStartOf(run, connection, action, OrderKind.FirstImpliesThen);
             return;
         }
 
@@ -147,12 +147,12 @@ internal static class RemoteOrders
         {
             // A cancel that cannot run does not block the connection's stop, because the monitor ends with the resource
             // anyway.
-            StopAfter(run, action, connection,
+            OrderBeforeStopOf(run, action, connection,
                 action.Is(Tasks.Cancel) ? OrderKind.Ordered : OrderKind.UnrunnableFirstBlocks);
         }
         else
         {
-            StartFirst(run, connection, action, OrderKind.None);
+            OrderAfterStartOf(run, connection, action, OrderKind.None);
         }
     }
 
@@ -167,8 +167,8 @@ internal static class RemoteOrders
         switch (action.Task)
         {
             case Tasks.Start or Tasks.Promote:
-                StartFirst(run, container, action, OrderKind.FirstImpliesThen);
-                StartFirst(run, connection, action, OrderKind.None);
+                OrderAfterStartOf(run, container, action, OrderKind.FirstImpliesThen);
+                OrderAfterStartOf(run, connection, action, OrderKind.None);
                 break;
             case Tasks.Stop or Tasks.Demote or Tasks.MigrateTo or Tasks.MigrateFrom:
                 // Stopping a failed container stops everything in it, so no ordering is needed then. An unmanaged
@@ -176,7 +176,7 @@ internal static class RemoteOrders
                 if (!container.HasFailed)
                 {
                     var isCertain = action is { Task: Tasks.Stop or Tasks.Demote, Resource.IsManaged: true };
-                    StopAfter(run, action, connection,
+                    OrderBeforeStopOf(run, action, connection,
                         isCertain ? OrderKind.UnrunnableFirstBlocks : OrderKind.Ordered);
                 }
 
@@ -184,19 +184,19 @@ internal static class RemoteOrders
             case Tasks.Cancel when action.IntervalMs > 0:
                 break;
             default:
-                StartFirst(run, connection, action,
+                OrderAfterStartOf(run, connection, action,
                     action.IntervalMs > 0 ? OrderKind.FirstImpliesThen : OrderKind.None);
                 break;
         }
     }
 
-    private static void StartFirst(
+    private static void OrderAfterStartOf(
         PolicyRun run, PolicyResource first, PolicyAction then, OrderKind extra,
         OrderKind kind = OrderKind.UnrunnableFirstBlocks) =>
         ActionTable.Order(
             run, first, ActionTable.Key(first.Id, Tasks.Start, 0), null, then.Resource, null, then, kind | extra);
 
-    private static void StopAfter(
+    private static void OrderBeforeStopOf(
         PolicyRun run, PolicyAction first, PolicyResource then, OrderKind kind) =>
         ActionTable.Order(
             run, first.Resource, null, first, then, ActionTable.Key(then.Id, Tasks.Stop, 0), null, kind);

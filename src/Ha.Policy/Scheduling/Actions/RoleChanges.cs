@@ -16,14 +16,14 @@ internal static class RoleChanges
         var role = resource.Role;
         while (role != Role.Stopped)
         {
-            var next = StepFrom(role, Role.Stopped);
+            var next = NextRoleToward(role, Role.Stopped);
             CreateStep(run, resource, current, role, next, isOptional: !mustStop);
             role = next;
         }
 
         while (resource.Role <= resource.NextRole && role != resource.Role && !resource.IsBlocked)
         {
-            var next = StepFrom(role, resource.Role);
+            var next = NextRoleToward(role, resource.Role);
             var isRequired = mustStop || (next == Role.Promoted && mustPromote);
             CreateStep(run, resource, resource.AssignedTo, role, next, isOptional: !isRequired);
             role = next;
@@ -38,7 +38,7 @@ internal static class RoleChanges
         var role = resource.Role;
         while (role != resource.NextRole)
         {
-            var next = StepFrom(role, resource.NextRole);
+            var next = NextRoleToward(role, resource.NextRole);
             CreateStep(run, resource, resource.AssignedTo, role, next, isOptional: false);
             if (next == role)
             {
@@ -49,7 +49,7 @@ internal static class RoleChanges
         }
     }
 
-    private static Role StepFrom(Role role, Role wanted) => (role, wanted) switch
+    private static Role NextRoleToward(Role role, Role wanted) => (role, wanted) switch
     {
         (Role.Unknown, Role.Unknown) => Role.Unknown,
         (Role.Unknown, _) => Role.Stopped,
@@ -99,7 +99,7 @@ internal static class RoleChanges
             start.IsOptional = false;
         }
 
-        if (IsExpected(resource, node))
+        if (IsExpectedNode(resource, node))
         {
             start.IsPseudo = true;
         }
@@ -109,7 +109,7 @@ internal static class RoleChanges
     {
         foreach (var node in resource.ActiveOn)
         {
-            if (IsExpected(resource, node))
+            if (IsExpectedNode(resource, node))
             {
                 continue;
             }
@@ -146,7 +146,7 @@ internal static class RoleChanges
 
             if (resource.NeedsUnfencing)
             {
-                var unfence = FenceActions.Get(run, node, "on", isOptional: true, null);
+                var unfence = FenceActionFactory.Get(run, node, "on", isOptional: true, null);
                 ActionTable.Order(stop, unfence, OrderKind.ThenImpliesFirst);
             }
         }
@@ -169,7 +169,7 @@ internal static class RoleChanges
         }
 
         var promote = ActionTable.Get(run, resource, Tasks.Promote, node, isOptional);
-        if (IsExpected(resource, node))
+        if (IsExpectedNode(resource, node))
         {
             promote.IsPseudo = true;
         }
@@ -190,7 +190,7 @@ internal static class RoleChanges
     {
         foreach (var node in resource.ActiveOn)
         {
-            if (!IsExpected(resource, node))
+            if (!IsExpectedNode(resource, node))
             {
                 ActionTable.Get(run, resource, Tasks.Demote, node, isOptional);
             }
@@ -199,7 +199,7 @@ internal static class RoleChanges
 
     // True if this is the node where a resource with multiple-active=stop_unexpected keeps running while it is stopped
     // on the others.
-    private static bool IsExpected(PolicyResource resource, PolicyNode node) =>
+    private static bool IsExpectedNode(PolicyResource resource, PolicyNode node) =>
         resource is { IsActiveUnexpectedly: true, IsRestarting: true } && resource.NextRole > Role.Stopped
         && resource.AssignedTo == node;
 }

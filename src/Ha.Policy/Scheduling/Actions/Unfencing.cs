@@ -24,7 +24,7 @@ internal static class Unfencing
             return;
         }
 
-        var unfence = FenceActions.Get(run, node, "on", isOptional: true, null);
+        var unfence = FenceActionFactory.Get(run, node, "on", isOptional: true, null);
         ActionTable.Order(unfence, action, kind);
         if (!IsUnfenced(node))
         {
@@ -45,7 +45,7 @@ internal static class Unfencing
         {
             if (node.IsOnline && !node.IsUnclean && !node.IsShuttingDown)
             {
-                FenceActions.Get(run, node, "on", isOptional: false, reason);
+                FenceActionFactory.Get(run, node, "on", isOptional: false, reason);
             }
 
             return;
@@ -75,7 +75,7 @@ internal static class Unfencing
                 continue;
             }
 
-            var unfence = FenceActions.Get(run, node, "on", isOptional: true, null);
+            var unfence = FenceActionFactory.Get(run, node, "on", isOptional: true, null);
             ActionTable.Order(
                 run, resource, ActionTable.Key(resource.Id, Tasks.Stop, 0), null, null, null, unfence,
                 OrderKind.Ordered | OrderKind.IfOnSameNode);

@@ -92,7 +92,7 @@ internal static class CrmStatusText
             default:
                 if (!StatusFacts.IsHidden(resource))
                 {
-                    WriteLine(text, depth, StatusFacts.Line(
+                    WriteLine(text, depth, StatusFacts.FormatLine(
                         run, resource, StatusFacts.PrintedId(resource),
                         resource.CurrentNode ?? resource.PendingNode));
                 }
@@ -119,15 +119,15 @@ internal static class CrmStatusText
         var started = new List<PolicyNode>();
         foreach (var instance in clone.Children)
         {
-            switch (StatusFacts.ListOf(clone, instance, out var node))
+            switch (StatusFacts.DisplayOf(clone, instance, out var node))
             {
-                case InstanceList.Alone:
+                case InstanceDisplay.Alone:
                     WriteResource(run, text, instance, depth + 1);
                     break;
-                case InstanceList.Promoted:
+                case InstanceDisplay.Promoted:
                     promoted.Add(node!);
                     break;
-                case InstanceList.Started:
+                case InstanceDisplay.Started:
                     started.Add(node!);
                     break;
             }
@@ -155,7 +155,7 @@ internal static class CrmStatusText
                 continue;
             }
 
-            var title = StatusFacts.FailedProbe(run, clone, node) is { } word ? $"Stopped ({word})"
+            var title = StatusFacts.FailedProbeText(run, clone, node) is { } word ? $"Stopped ({word})"
                 : isDisabled ? "Stopped (disabled)" : "Stopped";
             if (!byTitle.TryGetValue(title, out var names))
             {
@@ -186,7 +186,7 @@ internal static class CrmStatusText
                 name += $" ({replica.IpAddress})";
             }
 
-            WriteLine(text, depth + 1, StatusFacts.Line(
+            WriteLine(text, depth + 1, StatusFacts.FormatLine(
                 run, (replica.Child ?? replica.Container)!, name, replica.Container!.CurrentNode));
         }
     }

@@ -46,7 +46,7 @@ public sealed record SimulationRequest
 
     /// <summary>True if <see cref="SimulationResult.After"/> should also include the effects that <c>crm_simulate</c>
     /// leaves out: cleared failures, deleted history, shutdowns and unfencing. The text output is unaffected.</summary>
-    public bool AppliesAll { get; init; }
+    public bool AppliesAllEffects { get; init; }
 
     /// <summary>True if the CIB comes from a running cluster and must first be translated into Pacemaker's
     /// form.</summary>
@@ -214,7 +214,7 @@ public static class PolicySimulation
         text.WriteLine();
         text.WriteLine("Revised Cluster Status:");
         CrmStatusText.Write(Scheduler.Unpack(after, request.Now), text, showsPending: false);
-        return request.AppliesAll
+        return request.AppliesAllEffects
             ? Execute(run, synapses, request, TextWriter.Null, recordsAll: true, out _)
             : after;
     }
@@ -225,7 +225,7 @@ public static class PolicySimulation
     {
         var execution = new SimulatedExecution(run, synapses, text)
         {
-            RecordsAll = recordsAll,
+            RecordsAllEffects = recordsAll,
             Failures = request.Failures.ToDictionary(
                 failure => (ActionTable.Key(failure.Resource, failure.Task, failure.IntervalMs), failure.Node),
                 failure => failure.ExitCode),

@@ -21,7 +21,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
 
     /// <summary>True to also record the effects that <c>crm_simulate</c> prints but does not apply to the status:
     /// shutdowns, cleanups and unfencing.</summary>
-    public bool RecordsAll { get; init; }
+    public bool RecordsAllEffects { get; init; }
 
     /// <summary>True if some actions could not run, because an input failed or is not in the graph.</summary>
     public bool IsIncomplete { get; private set; }
@@ -88,7 +88,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
             {
                 RemoteMaintenance.Changed(run).ForEach(_status.RecordMaintenance);
             }
-            else if (RecordsAll && action is { Task: Tasks.Fence, Node: { } ended })
+            else if (RecordsAllEffects && action is { Task: Tasks.Fence, Node: { } ended })
             {
                 // A guest node is fenced by stopping its container, so nothing runs on it afterward.
                 _status.TakeDown(ended);
@@ -107,7 +107,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         }
         else
         {
-            isGood = Operate(action);
+            isGood = RunOperation(action);
         }
 
         if (isGood)
@@ -124,7 +124,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         {
             _status.TakeDown(action.Node);
         }
-        else if (RecordsAll)
+        else if (RecordsAllEffects)
         {
             _status.SetAttribute(
                 action.Node, Unfencing.UnfencedAttribute, run.Now.ToString(CultureInfo.InvariantCulture));
@@ -133,7 +133,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
 
     private void ApplyCleanup(PolicyAction action)
     {
-        if (!RecordsAll)
+        if (!RecordsAllEffects)
         {
             return;
         }
@@ -152,7 +152,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         }
     }
 
-    private bool Operate(PolicyAction action)
+    private bool RunOperation(PolicyAction action)
     {
         var resource = action.Resource!;
         var node = action.Node!;
@@ -174,7 +174,7 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
         var exitCode = Failures.TryGetValue((action.Key, node.Name), out var wanted)
             || Failures.TryGetValue((key, node.Name), out wanted) ? wanted : expected;
         _status.Record(action, key, expected, exitCode, _doneAt, DigestOf(action, resource));
-        if (RecordsAll && action.Is(Tasks.Cancel))
+        if (RecordsAllEffects && action.Is(Tasks.Cancel))
         {
             _status.DeleteRecurring(resource, node, action.CancelledTask ?? Tasks.Monitor, action.IntervalMs);
         }
@@ -186,19 +186,19 @@ internal sealed class SimulatedExecution(PolicyRun run, IReadOnlyList<Synapse> s
     // operations across nodes.
     private static long LatestChangeOf(Status status)
     {
-        long youngest = 0;
+        long latest = 0;
         foreach (var node in status.Nodes)
         {
             foreach (var history in node.History)
             {
                 foreach (var entry in history.Entries)
                 {
-                    youngest = Math.Max(youngest, entry.LastChange);
+                    latest = Math.Max(latest, entry.LastChange);
                 }
             }
         }
 
-        return youngest;
+        return latest;
     }
 
     // Returns the parameter digest to store in the operation history, so that the next plan can detect changed

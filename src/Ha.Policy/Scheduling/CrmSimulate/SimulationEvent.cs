@@ -157,14 +157,14 @@ internal static class SimulationEvents
 
     private static Cib ChangeTicket(Cib cib, SimulationEvent.TicketChange change, List<string> remarks)
     {
-        var (words, make) = change.Change switch
+        var (verb, make) = change.Change switch
         {
             "grant" => ("Granting ticket", (Func<Ticket, Ticket>)(ticket => ticket with { IsGranted = true })),
             "revoke" => ("Revoking ticket", ticket => ticket with { IsGranted = false }),
             "standby" => ("Making ticket", ticket => ticket with { IsStandby = true }),
             _ => ("Activating ticket", ticket => ticket with { IsStandby = false }),
         };
-        remarks.Add($"  * {words} {change.Ticket}{(change.Change == "standby" ? " standby" : "")}");
+        remarks.Add($"  * {verb} {change.Ticket}{(change.Change == "standby" ? " standby" : "")}");
         var tickets = cib.Status.Tickets.Where(ticket => ticket.Id != change.Ticket)
             .Append(make(cib.Status.Tickets.FirstOrDefault(ticket => ticket.Id == change.Ticket)
                 ?? new Ticket { Id = change.Ticket }))

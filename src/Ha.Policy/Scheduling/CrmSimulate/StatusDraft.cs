@@ -12,7 +12,7 @@ internal sealed class StatusDraft
 
     private readonly Status _status;
     private readonly List<NodeState> _nodes;
-    private readonly Dictionary<string, int> _places = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _indexByName = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Dictionary<string, ResourceHistory>> _histories = new(StringComparer.Ordinal);
 
     public StatusDraft(Status status)
@@ -21,14 +21,14 @@ internal sealed class StatusDraft
         _nodes = [.. status.Nodes];
         for (var place = 0; place < _nodes.Count; place++)
         {
-            _places.TryAdd(_nodes[place].Name, place);
+            _indexByName.TryAdd(_nodes[place].Name, place);
         }
     }
 
     /// <summary>Marks a node as down and clears its history and transient attributes, as after fencing.</summary>
     public void TakeDown(PolicyNode node)
     {
-        var place = PlaceOf(node);
+        var place = IndexOf(node);
         _nodes[place] = _nodes[place] with
         {
             IsMember = false,
@@ -46,14 +46,14 @@ internal sealed class StatusDraft
     /// <summary>Records whether a remote or guest node is in maintenance mode.</summary>
     public void RecordMaintenance(PolicyNode node)
     {
-        var place = PlaceOf(node);
+        var place = IndexOf(node);
         _nodes[place] = _nodes[place] with { IsInMaintenance = node.IsInMaintenance };
     }
 
     /// <summary>Increments the fail-count attribute and sets the last-failure attribute for an operation.</summary>
     public void CountFailure(PolicyNode node, string resource, string task, int intervalMs, long now)
     {
-        var place = PlaceOf(node);
+        var place = IndexOf(node);
         var tail = string.Create(CultureInfo.InvariantCulture, $"{resource}#{task}_{intervalMs}");
         var values = _nodes[place].Attributes.SelectMany(set => set.Values).ToList();
         var before = Scores.Parse(values.FirstOrDefault(pair => pair.Name == $"fail-count-{tail}").Value, 0);
@@ -66,14 +66,16 @@ internal sealed class StatusDraft
     /// <summary>Clears a resource's fail counts and its last failure entry on a node.</summary>
     public void ClearFailures(PolicyResource resource, PolicyNode node)
     {
-        var place = PlaceOf(node);
-        var name = resource.IsGloballyUnique ? resource.HistoryId : FailCounts.WithoutNumber(resource.HistoryId);
+        var place = IndexOf(node);
+        var name = resource.IsGloballyUnique ? resource.HistoryId : FailCounts.WithoutInstanceNumber(
+            resource.HistoryId);
         _nodes[place] = _nodes[place] with
         {
             Attributes = _nodes[place].Attributes.Select(set => set with
             {
                 Values = set.Values.Where(pair => OwnerOf(pair.Name) is not { } owner
-                    || (resource.IsGloballyUnique ? owner : FailCounts.WithoutNumber(owner)) != name).ToValueList(),
+                    || (resource.IsGloballyUnique ? owner : FailCounts.WithoutInstanceNumber(owner)) != name)
+                        .ToValueList(),
             }).ToValueList(),
         };
         var histories = HistoriesOf(node);
@@ -118,7 +120,7 @@ internal sealed class StatusDraft
     /// <summary>Sets a transient node attribute.</summary>
     public void SetAttribute(PolicyNode node, string name, string value)
     {
-        var place = PlaceOf(node);
+        var place = IndexOf(node);
         var values = _nodes[place].Attributes.SelectMany(set => set.Values).Where(pair => pair.Name != name)
             .Append(new NameValue(name, value));
         _nodes[place] = _nodes[place] with { Attributes = [AttributeSet.Of($"status-{node.Id}", values.ToList())] };
@@ -254,7 +256,7 @@ internal sealed class StatusDraft
 
     private Dictionary<string, ResourceHistory> HistoriesOf(PolicyNode node)
     {
-        var place = PlaceOf(node);
+        var place = IndexOf(node);
         if (!_histories.TryGetValue(node.Name, out var histories))
         {
             histories = new Dictionary<string, ResourceHistory>(StringComparer.Ordinal);
@@ -269,12 +271,12 @@ internal sealed class StatusDraft
         return histories;
     }
 
-    private int PlaceOf(PolicyNode node)
+    private int IndexOf(PolicyNode node)
     {
-        if (!_places.TryGetValue(node.Name, out var place))
+        if (!_indexByName.TryGetValue(node.Name, out var place))
         {
             place = _nodes.Count;
-            _places[node.Name] = place;
+            _indexByName[node.Name] = place;
             _nodes.Add(new NodeState { Name = node.Name, Id = node.Id, IsRemote = node.IsRemoteKind });
         }
 

@@ -8,7 +8,7 @@ namespace Ha.Policy.Scheduling.CrmSimulate;
 
 /// <summary>How a clone instance appears in the status output: omitted, on its own line, or in the Promoted or Started
 /// list.</summary>
-internal enum InstanceList
+internal enum InstanceDisplay
 {
     Nowhere,
     Alone,
@@ -62,7 +62,7 @@ internal static class StatusFacts
     }
 
     /// <summary>Formats a resource's line: name, agent, state, node and flags.</summary>
-    public static string Line(PolicyRun run, PolicyResource resource, string name, PolicyNode? node)
+    public static string FormatLine(PolicyRun run, PolicyResource resource, string name, PolicyNode? node)
     {
         var text = new StringBuilder();
         var shownNode = resource.ActiveOn.Count > 1 ? null : node ?? resource.LockNode;
@@ -91,7 +91,7 @@ internal static class StatusFacts
             text.Append(' ').Append(shownNode.Name);
         }
 
-        if (role == Role.Stopped && FailedProbe(run, resource, shownNode) is { } probe)
+        if (role == Role.Stopped && FailedProbeText(run, resource, shownNode) is { } probe)
         {
             text.Append(" (").Append(probe).Append(") ");
         }
@@ -163,39 +163,40 @@ internal static class StatusFacts
     }
 
     /// <summary>Returns how an instance appears in its clone's status output.</summary>
-    public static InstanceList ListOf(PolicyResource clone, PolicyResource instance, out PolicyNode? node)
+    public static InstanceDisplay DisplayOf(PolicyResource clone, PolicyResource instance, out PolicyNode? node)
     {
         node = null;
         if (clone.IsGloballyUnique)
         {
-            return !instance.IsRemoved || IsActive(instance, all: false) ? InstanceList.Alone : InstanceList.Nowhere;
+            return !instance.IsRemoved || IsActive(
+                instance, all: false) ? InstanceDisplay.Alone : InstanceDisplay.Nowhere;
         }
 
         if (!IsActive(instance, all: false))
         {
-            return InstanceList.Nowhere;
+            return InstanceDisplay.Nowhere;
         }
 
         if (instance.PendingTask is not null)
         {
-            return InstanceList.Alone;
+            return InstanceDisplay.Alone;
         }
 
         foreach (var each in PolicyRun.AllOf(instance))
         {
             if (each.IsRemoved || !each.IsManaged || each.HasFailed)
             {
-                return InstanceList.Alone;
+                return InstanceDisplay.Alone;
             }
         }
 
-        node = IsActive(instance, all: true) ? PlaceOf(instance) : null;
+        node = IsActive(instance, all: true) ? SingleActiveNode(instance) : null;
         if (node is null || (!node.IsOnline && node.IsUnclean))
         {
-            return InstanceList.Alone;
+            return InstanceDisplay.Alone;
         }
 
-        return HighestRole(instance) == Role.Promoted ? InstanceList.Promoted : InstanceList.Started;
+        return HighestRole(instance) == Role.Promoted ? InstanceDisplay.Promoted : InstanceDisplay.Started;
     }
 
     /// <summary>Returns true if the resource is active on an online or unclean node, or is unmanaged and active on any
@@ -237,7 +238,7 @@ internal static class StatusFacts
 
     /// <summary>Returns text such as "Not installed" if the resource's probe failed in a way that counts as not running
     /// (see <see cref="IsMaskedProbe"/>); otherwise null.</summary>
-    public static string? FailedProbe(PolicyRun run, PolicyResource resource, PolicyNode? node)
+    public static string? FailedProbeText(PolicyRun run, PolicyResource resource, PolicyNode? node)
     {
         foreach (var failure in run.Failures)
         {
@@ -289,7 +290,7 @@ internal static class StatusFacts
     }
 
     // Returns the node where all of the resource's primitives are active; null if there is none or more than one.
-    private static PolicyNode? PlaceOf(PolicyResource resource)
+    private static PolicyNode? SingleActiveNode(PolicyResource resource)
     {
         PolicyNode? place = null;
         foreach (var each in PolicyRun.AllOf(resource))

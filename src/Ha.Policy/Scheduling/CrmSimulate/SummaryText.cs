@@ -104,11 +104,11 @@ internal static class SummaryText
         var demote = First(resource, Tasks.Demote, next);
         if (role == resource.NextRole)
         {
-            SameRole(new Draft(resource, role, lines), current, next!, isMoving, start, stop, promote, demote);
+            DescribeSameRole(new Draft(resource, role, lines), current, next!, isMoving, start, stop, promote, demote);
         }
         else
         {
-            OtherRole(new Draft(resource, role, lines), current, next, isMoving, start, stop, promote, demote);
+            DescribeRoleChange(new Draft(resource, role, lines), current, next, isMoving, start, stop, promote, demote);
         }
     }
 
@@ -127,7 +127,7 @@ internal static class SummaryText
         return null;
     }
 
-    private static void SameRole(
+    private static void DescribeSameRole(
         Draft draft, PolicyNode? current, PolicyNode? next, bool isMoving, PolicyAction? start, PolicyAction? stop,
         PolicyAction? promote, PolicyAction? demote)
     {
@@ -171,7 +171,7 @@ internal static class SummaryText
         }
     }
 
-    private static void OtherRole(
+    private static void DescribeRoleChange(
         Draft draft, PolicyNode? current, PolicyNode? next, bool isMoving, PolicyAction? start, PolicyAction? stop,
         PolicyAction? promote, PolicyAction? demote)
     {

@@ -109,7 +109,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                 deeper ??= Find(first, visited);
                 if (deeper is null && first.Resource is null)
                 {
-                    deeper = TooFew(first);
+                    deeper = TooFewPredecessors(first);
                 }
 
                 if (deeper is null && first.Resource is { IsPrimitive: false } whole && !IsPartOf(action, whole))
@@ -158,7 +158,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
 
         if (node.IsUnclean && !node.IsOnline)
         {
-            return new Why(Cause.NodeUnclean, $"{node.Name} is unclean: {NodeCauses.Unclean(run, node)}");
+            return new Why(Cause.NodeUnclean, $"{node.Name} is unclean: {NodeCauses.UncleanText(run, node)}");
         }
 
         return node.IsPending || (node.State is { IsMember: true } && !node.IsOnline)
@@ -199,7 +199,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         foreach (var colocation in run.Colocations)
         {
             if (colocation.IsExplicit && IsPartOf(action, colocation.Dependent)
-                && (run.Find(id) is { } primary ? Is(primary, colocation.Primary) : colocation.Primary.Id == id))
+                && (run.Find(id) is { } primary ? IsSameOrDescendant(
+                    primary, colocation.Primary) : colocation.Primary.Id == id))
             {
                 return new Why(
                     Cause.PartnerCannotStart, $"it goes with {id} ({colocation.Id}), which cannot be there",
@@ -226,22 +227,22 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                 var first = link.Action;
                 if ((link.Kind & Blocking) != 0 && first is { Resource: null, IsRunnable: false })
                 {
-                    return TooFew(first);
+                    return TooFewPredecessors(first);
                 }
 
                 if ((link.Kind & (Blocking | OrderKind.Ordered)) == 0 || first.Resource is not { } other
-                    || IsPartOf(action, other) || Is(other, whole))
+                    || IsPartOf(action, other) || IsSameOrDescendant(other, whole))
                 {
                     continue;
                 }
 
                 var (relation, origin) = Relation(first, ofWhole);
-                if (!first.IsRunnable || !Runs(other, null))
+                if (!first.IsRunnable || !WillRun(other, null))
                 {
                     return CannotRun(first, ofWhole);
                 }
 
-                if (!other.IsPrimitive && action.Node is { } node && !Runs(other, node))
+                if (!other.IsPrimitive && action.Node is { } node && !WillRun(other, node))
                 {
                     return new Why(
                         Cause.PartnerCannotStart,
@@ -255,7 +256,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
 
     // Explains a pseudo-action that is blocked because too few of its predecessors are runnable (clone-min,
     // require-all=false).
-    private Why TooFew(PolicyAction point)
+    private Why TooFewPredecessors(PolicyAction point)
     {
         var firsts = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var link in point.Before)
@@ -290,7 +291,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
 
     // True if the resource or any descendant is assigned to the node (to any node, if null) and its start is not
     // blocked.
-    private static bool Runs(PolicyResource resource, PolicyNode? node)
+    private static bool WillRun(PolicyResource resource, PolicyNode? node)
     {
         if (resource.IsPrimitive)
         {
@@ -298,7 +299,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                 && ActionTable.FindTask(resource, Tasks.Start, place) is null or { IsRunnable: true };
         }
 
-        return resource.Children.Exists(child => Runs(child, node));
+        return resource.Children.Exists(child => WillRun(child, node));
     }
 
     private void Collect(
@@ -321,7 +322,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             }
             else if (!input.Is(Tasks.Notify))
             {
-                waits.Add(Leaf(asked, input));
+                waits.Add(DescribeWait(asked, input));
             }
         }
     }
@@ -331,10 +332,10 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         var name = fence.Node!.Name;
         return fence.Meta?.GetValueOrDefault("stonith_action") == "on"
             ? new Why(Cause.WaitsForFencing, $"{name} is unfenced first")
-            : new Why(Cause.WaitsForFencing, $"{name} is fenced first: {NodeCauses.Unclean(run, fence.Node)}");
+            : new Why(Cause.WaitsForFencing, $"{name} is fenced first: {NodeCauses.UncleanText(run, fence.Node)}");
     }
 
-    private (int Rank, int Id, Why Why) Leaf(PolicyAction asked, PolicyAction input)
+    private (int Rank, int Id, Why Why) DescribeWait(PolicyAction asked, PolicyAction input)
     {
         var resource = input.Resource!;
         var isOwn = resource == asked.Resource;
@@ -407,7 +408,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         {
             foreach (var order in _orders.GetValueOrDefault(each) ?? [])
             {
-                if (order.ThenResource is { } other && !Is(then, other))
+                if (order.ThenResource is { } other && !IsSameOrDescendant(then, other))
                 {
                     continue;
                 }
@@ -426,9 +427,9 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
     }
 
     private static bool IsPartOf(PolicyAction action, PolicyResource whole) =>
-        action.Resource is { } resource && Is(resource, whole);
+        action.Resource is { } resource && IsSameOrDescendant(resource, whole);
 
-    private static bool Is(PolicyResource part, PolicyResource whole)
+    private static bool IsSameOrDescendant(PolicyResource part, PolicyResource whole)
     {
         for (var each = part; each is not null; each = each.Parent)
         {

@@ -20,8 +20,8 @@ internal static class BlockedCauses
 
             var entry = failure.Entry;
             var isStop = entry.Operation == Tasks.Stop;
-            var said = entry.ExitReason.Length > 0 ? $": {entry.ExitReason}" : "";
-            var text = $"{entry.Operation} failed on {failure.Node.Name}{said}";
+            var exitReason = entry.ExitReason.Length > 0 ? $": {entry.ExitReason}" : "";
+            var text = $"{entry.Operation} failed on {failure.Node.Name}{exitReason}";
             if (isStop && !run.CanFence(failure.Node))
             {
                 return new Why(

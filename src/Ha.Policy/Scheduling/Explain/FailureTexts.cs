@@ -21,30 +21,30 @@ internal static class FailureTexts
     /// code 6, on every node.</summary>
     /// <param name="entry">The failed operation.</param>
     /// <param name="isBuiltIn">True if the agent is built into the daemon and so cannot be missing.</param>
-    public static (string Code, string Text) Ban(HistoryEntry entry, bool isBuiltIn)
+    public static (string Code, string Text) DescribeBan(HistoryEntry entry, bool isBuiltIn)
     {
-        var said = ExitReasonSuffix(entry);
+        var exitReason = ExitReasonSuffix(entry);
         return (entry.Status, entry.ExitCode) switch
         {
             // The agent is present, but the host lacks something that the exit reason names. Either the agent is built
             // in, or a secret is missing, which gives a reason that starts with "parameter".
-            (OperationStatus.NotInstalled, _) when said.Length > 0
+            (OperationStatus.NotInstalled, _) when exitReason.Length > 0
                 && (isBuiltIn || entry.ExitReason.StartsWith("parameter ", StringComparison.Ordinal)) =>
-                (Cause.HostUnfit, $"it cannot run there{said}"),
-            (OperationStatus.NotInstalled, _) => (Cause.AgentMissing, said.Length > 0
-                ? $"it cannot run there{said}" : "its agent is not installed there"),
-            (_, 2) => (Cause.BadConfiguration, $"its agent refuses the parameters there (exit code 2){said}"),
-            (_, 3) => (Cause.ActionMissing, $"its agent has no {entry.Operation}{said}"),
-            (_, 4) => (Cause.NotPermitted, $"its agent lacks a permission there (exit code 4){said}"),
+                (Cause.HostUnfit, $"it cannot run there{exitReason}"),
+            (OperationStatus.NotInstalled, _) => (Cause.AgentMissing, exitReason.Length > 0
+                ? $"it cannot run there{exitReason}" : "its agent is not installed there"),
+            (_, 2) => (Cause.BadConfiguration, $"its agent refuses the parameters there (exit code 2){exitReason}"),
+            (_, 3) => (Cause.ActionMissing, $"its agent has no {entry.Operation}{exitReason}"),
+            (_, 4) => (Cause.NotPermitted, $"its agent lacks a permission there (exit code 4){exitReason}"),
             (_, 5) => (Cause.BinaryMissing,
-                $"something that its agent needs is not installed there (exit code 5){said}"),
-            (_, 6) => (Cause.BadConfiguration, $"its agent refuses the parameters everywhere (exit code 6){said}"),
+                $"something that its agent needs is not installed there (exit code 5){exitReason}"),
+            (_, 6) => (Cause.BadConfiguration, $"its agent refuses the parameters everywhere (exit code 6){exitReason}"),
             _ => (Cause.StartFailed, Describe(entry)),
         };
     }
 
     /// <summary>Describes a ban from a node because the fail count reached migration-threshold.</summary>
-    public static Why Threshold(PolicyRun run, PolicyResource resource, PolicyNode node)
+    public static Why DescribeThreshold(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (run.Reasons is null)
         {

@@ -30,7 +30,7 @@ internal static class NodeCauses
 
     /// <summary>Returns why a node cannot run resources. The result has an empty cause code if it can.</summary>
     public static Why Of(PolicyRun run, PolicyNode node) =>
-        node.IsUnclean || node.IsToBeFenced ? new Why(Cause.NodeUnclean, Unclean(run, node))
+        node.IsUnclean || node.IsToBeFenced ? new Why(Cause.NodeUnclean, UncleanText(run, node))
         : node.IsPending ? new Why(Cause.NodePending, "its program has not joined yet")
         : !node.IsOnline ? new Why(Cause.NodeOffline, OfflineText(node))
         : node.IsShuttingDown ? new Why(Cause.NodeShuttingDown, "it is stopping")
@@ -42,12 +42,12 @@ internal static class NodeCauses
         : new Why(Cause.None, "");
 
     /// <summary>Explains why a node is unclean and, if it is not being fenced, what prevents the fencing.</summary>
-    public static string Unclean(PolicyRun run, PolicyNode node)
+    public static string UncleanText(PolicyRun run, PolicyNode node)
     {
-        var reason = Because(run, node);
+        var reason = FencingReasonText(run, node);
         if (node.IsToBeFenced || !node.IsUnclean)
         {
-            return $"{reason}{Watchdog(run, node)}";
+            return $"{reason}{WatchdogText(run, node)}";
         }
 
         var whyNot = !run.Options.IsFencingEnabled ? "fencing is switched off"
@@ -58,7 +58,7 @@ internal static class NodeCauses
     }
 
     // Describes what happens to an unreachable node if its watchdog is the only fencing method.
-    private static string Watchdog(PolicyRun run, PolicyNode node)
+    private static string WatchdogText(PolicyRun run, PolicyNode node)
     {
         var configuration = run.Cib.Configuration;
         if (!run.IsLive || node.IsOnline || !WatchdogPromise.IsUsable(configuration)
@@ -77,7 +77,7 @@ internal static class NodeCauses
         : node.IsRemote ? $"it is offline: its connection {node.RemoteResource?.Id ?? node.Name} is not up"
         : "it is offline";
 
-    private static string Because(PolicyRun run, PolicyNode node) => node.FencingReason switch
+    private static string FencingReasonText(PolicyRun run, PolicyNode node) => node.FencingReason switch
     {
         null when node.IsGuest => $"its container {node.RemoteResource!.Launcher!.Id} is recovered",
         null => "it was never seen",

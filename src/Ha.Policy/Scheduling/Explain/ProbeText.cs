@@ -19,7 +19,7 @@ internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head
     /// <returns>False if nothing is cached yet or the cached text does not apply to this action.</returns>
     public static bool TryWrite(PolicyRun run, PolicyAction action, XmlText xml)
     {
-        if (SettingsOf(run, action)?.Text is not { } text || !ReferenceEquals(text.Meta, action.Meta)
+        if (SettingsOf(run, action)?.ProbeXml is not { } text || !ReferenceEquals(text.Meta, action.Meta)
             || !ReferenceEquals(
                 text.Parameters, Ha.Policy.Scheduling.Unpack.Parameters.Of(run, action.Resource!, action.Node)))
         {
@@ -44,7 +44,7 @@ internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head
         var node = $" {OnNode}=\"{action.Node!.Name}\" {OnNodeId}=\"{action.Node.Id}\"";
         if (written.IndexOf(node, StringComparison.Ordinal) is >= 0 and var at)
         {
-            settings.Text = new ProbeText(
+            settings.ProbeXml = new ProbeText(
                 Ha.Policy.Scheduling.Unpack.Parameters.Of(run, action.Resource!, action.Node), action.Meta,
                 written[..at].ToString(), written[(at + node.Length)..].ToString());
         }
@@ -54,7 +54,8 @@ internal sealed record ProbeText(object Parameters, NameTable? Meta, string Head
     // may differ between nodes in more than the node's name and ID.
     private static OperationSettings? SettingsOf(PolicyRun run, PolicyAction action)
     {
-        if (action is not { IsPseudo: false, IntervalMs: 0, Extra: null, Downed: null, Node.IsRemoteKind: false }
+        if (action is not { IsPseudo: false, IntervalMs: 0, Extra: null, NodesTakenOffline: null,
+            Node.IsRemoteKind: false }
             || action.Resource is not { IsPrimitive: true, RemoteNode: null, Launcher: null } resource
             || !action.Is(Tasks.Monitor))
         {

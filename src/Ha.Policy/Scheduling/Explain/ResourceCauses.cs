@@ -9,13 +9,13 @@ namespace Ha.Policy.Scheduling.Explain;
 /// actions.</summary>
 internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, ActionWaits waits)
 {
-    private const int FewNodes = 3;
+    private const int MaxListedNodes = 3;
 
     /// <summary>Returns the main reason why a resource is not running as configured. The cause code is empty if nothing
     /// is wrong.</summary>
     /// <param name="resource">A primitive.</param>
     /// <param name="reasons">The resource's score contributions, including those that come from node states.</param>
-    public Why Main(PolicyResource resource, List<Reason> reasons)
+    public Why MainCause(PolicyResource resource, List<Reason> reasons)
     {
         if (BusyOrUnmanaged(resource) is { } off)
         {
@@ -43,7 +43,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
         foreach (var action in resource.Actions)
         {
-            if (IsStuck(action))
+            if (IsNeededButUnrunnable(action))
             {
                 return waits.Blocker(action);
             }
@@ -73,7 +73,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
                 : new Why(Cause.None, "what is known of it there is out of date"),
             Tasks.ReloadAgent => new Why(Cause.ParametersChanged, "its parameters changed", resource.Source.Origin),
             Tasks.Start or Tasks.Stop or Tasks.Promote or Tasks.Demote or Tasks.MigrateTo or Tasks.MigrateFrom =>
-                Change(resource, action),
+                ExplainChange(resource, action),
             Tasks.Monitor => new Why(Cause.None, "it is to be watched", action.Origin),
             _ => new Why(Cause.None, ""),
         };
@@ -82,7 +82,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         action.Is(Tasks.Fence) && action.Node is { } node
             ? action.Meta?.GetValueOrDefault("stonith_action") == "on"
                 ? new Why(Cause.None, "it may be used again")
-                : new Why(Cause.NodeUnclean, NodeCauses.Unclean(run, node))
+                : new Why(Cause.NodeUnclean, NodeCauses.UncleanText(run, node))
             : action.Is(Tasks.Shutdown) ? new Why(Cause.NodeShuttingDown, "it was asked to stop")
             : new Why(Cause.None, "");
 
@@ -119,7 +119,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return new Why(Cause.MaintenanceNode, Text);
         }
 
-        return resource.Meta.TryGetValue("is-managed", out var said) && !BooleanText.Parse(said, true)
+        return resource.Meta.TryGetValue("is-managed", out var isManagedText) && !BooleanText.Parse(isManagedText, true)
             ? new Why(Cause.Unmanaged, Text, SettingOrigins.OfMeta(run, resource, "is-managed"))
             : WithoutFencing() ?? new Why(Cause.Unmanaged, Text);
     }
@@ -142,7 +142,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             if (node.IsUnclean)
             {
-                return new Why(Cause.NodeUnclean, $"{node.Name} is unclean: {NodeCauses.Unclean(run, node)}");
+                return new Why(Cause.NodeUnclean, $"{node.Name} is unclean: {NodeCauses.UncleanText(run, node)}");
             }
         }
 
@@ -152,7 +152,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     }
 
     /// <summary>Returns true if a start, stop, promote or demote is needed but unrunnable.</summary>
-    public static bool IsStuck(PolicyAction action)
+    public static bool IsNeededButUnrunnable(PolicyAction action)
     {
         if (action.IsRunnable || action.IsPseudo || action.IntervalMs != 0 || action.Node is null
             || action.Resource is not { IsPrimitive: true, IsManaged: true } resource)
@@ -207,7 +207,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
         var bans = RelevantBans(reasons.FindAll(reason => reason.Score.IsBan && reason.Node.Length > 0));
         var best = bans
-            .OrderBy(reason => Weight(reason.Code))
+            .OrderBy(reason => ReportingRank(reason.Code))
             .ThenBy(reason => reason.Node, StringComparer.Ordinal)
             .FirstOrDefault();
         var worst = reasons
@@ -245,14 +245,14 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .Distinct()
             .Order(StringComparer.Ordinal)
             .ToList();
-        return names.Count > FewNodes && names.Count == run.Nodes.Count ? $"all {names.Count} nodes"
-            : names.Count > FewNodes ? $"{names[0]} and {names.Count - 1} more"
+        return names.Count > MaxListedNodes && names.Count == run.Nodes.Count ? $"all {names.Count} nodes"
+            : names.Count > MaxListedNodes ? $"{names[0]} and {names.Count - 1} more"
             : names.Count == 1 ? names[0]
             : $"{string.Join(", ", names[..^1])} and {names[^1]}";
     }
 
     // Ranks causes for reporting, lowest first. Causes specific to the resource come before an unavailable node.
-    private static int Weight(string code) => code switch
+    private static int ReportingRank(string code) => code switch
     {
         Cause.BadConfiguration or Cause.OnFailStop or Cause.TicketLost or Cause.ShutdownLock => 0,
         Cause.StartFailed or Cause.ThresholdReached or Cause.OperationTimeout or Cause.BinaryMissing
@@ -271,10 +271,10 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     // planned.
     private Why OfAssigned(PolicyResource resource, List<Reason> reasons)
     {
-        var start = Step(resource, Tasks.Start);
-        var stop = Step(resource, Tasks.Stop);
-        var first = start ?? Step(resource, Tasks.Promote) ?? stop ?? Step(resource, Tasks.Demote)
-            ?? Step(resource, Tasks.MigrateTo) ?? Step(resource, Tasks.ReloadAgent);
+        var start = RequiredAction(resource, Tasks.Start);
+        var stop = RequiredAction(resource, Tasks.Stop);
+        var first = start ?? RequiredAction(resource, Tasks.Promote) ?? stop ?? RequiredAction(resource, Tasks.Demote)
+            ?? RequiredAction(resource, Tasks.MigrateTo) ?? RequiredAction(resource, Tasks.ReloadAgent);
         if (first is null)
         {
             return resource.NextRoleReason == "no-quorum-policy=freeze" && resource.NextRole == Role.Stopped
@@ -297,11 +297,11 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return why;
         }
 
-        var change = Change(resource, first);
-        return change.Code == Cause.Better ? BetterWhy(resource, reasons, change) : change;
+        var change = ExplainChange(resource, first);
+        return change.Code == Cause.Better ? ExplainMove(resource, reasons, change) : change;
     }
 
-    private static PolicyAction? Step(PolicyResource resource, string task)
+    private static PolicyAction? RequiredAction(PolicyResource resource, string task)
     {
         foreach (var action in resource.Actions)
         {
@@ -316,7 +316,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     }
 
     /// <summary>Explains a move: what pushes the resource off its current node or attracts it to the new one.</summary>
-    public Why BetterWhy(PolicyResource resource, List<Reason> reasons, Why otherwise)
+    public Why ExplainMove(PolicyResource resource, List<Reason> reasons, Why otherwise)
     {
         var from = resource.CurrentNode!;
         var node = NodeCauses.Of(run, from);
@@ -332,16 +332,16 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
         var ban = reasons
             .Where(reason => reason.Score.IsBan && reason.Node == from.Name)
-            .OrderBy(reason => Weight(reason.Code))
+            .OrderBy(reason => ReportingRank(reason.Code))
             .FirstOrDefault();
         return ban is not null ? new Why(ban.Code, $"{ban.Node}: {ban.Text}", ban.Origin)
-            : Decisive(reasons, from.Name, resource.AssignedTo!.Name) is { } part
+            : DecisiveReason(reasons, from.Name, resource.AssignedTo!.Name) is { } part
                 ? otherwise with { Text = $"{otherwise.Text}: {part.Code} {part.Text}", Origin = part.Origin }
                 : otherwise;
     }
 
     // Returns the score contribution that most favors the new node over the old one; null if there is none.
-    private static Reason? Decisive(List<Reason> reasons, string from, string to) => reasons
+    private static Reason? DecisiveReason(List<Reason> reasons, string from, string to) => reasons
         .Where(reason => reason.Node == to || reason.Node == from)
         .GroupBy(reason => (reason.Code, reason.Text))
         .Select(part => (
@@ -354,7 +354,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         .FirstOrDefault();
 
     /// <summary>Returns the reason for a start, stop, promotion, demotion or migration.</summary>
-    private Why Change(PolicyResource resource, PolicyAction action)
+    private Why ExplainChange(PolicyResource resource, PolicyAction action)
     {
         if (resource.AssignedTo is null && action.Task is Tasks.Stop or Tasks.Demote)
         {
@@ -382,10 +382,10 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return new Why(Cause.Better, $"it does better on {target.Name}");
         }
 
-        return Staying(resource, action);
+        return ExplainChangeOnSameNode(resource, action);
     }
 
-    private Why Staying(PolicyResource resource, PolicyAction action)
+    private Why ExplainChangeOnSameNode(PolicyResource resource, PolicyAction action)
     {
         if (resource.HasFailed)
         {
@@ -421,7 +421,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         // In a restart, the stop runs even if the start is blocked, so report what blocks the start.
         foreach (var own in resource.Actions)
         {
-            if (own.Is(Tasks.Start) && IsStuck(own))
+            if (own.Is(Tasks.Start) && IsNeededButUnrunnable(own))
             {
                 return waits.Blocker(own);
             }
@@ -433,7 +433,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     // Finds a resource ordered before this one whose restart forces this one to restart.
     private Why? RestartedWith(PolicyResource resource)
     {
-        if (Step(resource, Tasks.Start) is not { } start)
+        if (RequiredAction(resource, Tasks.Start) is not { } start)
         {
             return null;
         }

@@ -65,10 +65,10 @@ internal sealed class SchedulerReport
 
         return why.Code switch
         {
-            Cause.Better => _causes.BetterWhy(resource, ReasonsOf(resource), why),
+            Cause.Better => _causes.ExplainMove(resource, ReasonsOf(resource), why),
 
             // For a stop, report the main cause that keeps the resource from running.
-            Cause.TargetStopped => _causes.Main(resource, ReasonsOf(resource)),
+            Cause.TargetStopped => _causes.MainCause(resource, ReasonsOf(resource)),
             _ => why,
         };
     }
@@ -136,7 +136,7 @@ internal sealed class SchedulerReport
     private ResourcePlan PlanOf(PolicyResource resource)
     {
         var reasons = ReasonsOf(resource);
-        var main = _causes.Main(resource, reasons);
+        var main = _causes.MainCause(resource, reasons);
         var pending = _pending.Of(resource);
         return new ResourcePlan
         {
@@ -209,7 +209,7 @@ internal sealed class SchedulerReport
         var steps = new List<StepPlan>();
         foreach (var action in resource.Actions)
         {
-            var isStuck = ResourceCauses.IsStuck(action);
+            var isStuck = ResourceCauses.IsNeededButUnrunnable(action);
             if (action.Node is not { } node || action.Is(Tasks.Notify)
                 || (!isStuck && (action.IsOptional || !GraphSelection.BelongsInGraph(action))))
             {
@@ -222,8 +222,8 @@ internal sealed class SchedulerReport
                 Node = node.Name,
                 Interval = TimeSpan.FromMilliseconds(action.IntervalMs),
                 CanRun = action.IsRunnable,
-                Why = Plain(WhyOf(action)),
-                WaitsFor = WaitsOf(action).Select(Plain).ToValueList(),
+                Why = ToWaitPlan(WhyOf(action)),
+                WaitsFor = WaitsOf(action).Select(ToWaitPlan).ToValueList(),
             });
         }
 
@@ -235,7 +235,7 @@ internal sealed class SchedulerReport
             .ToValueList();
     }
 
-    private static WaitPlan Plain(Why why) => new(why.Code, why.Text, why.Origin);
+    private static WaitPlan ToWaitPlan(Why why) => new(why.Code, why.Text, why.Origin);
 
     private static int Rank(string task) => task switch
     {

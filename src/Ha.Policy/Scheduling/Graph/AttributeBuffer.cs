@@ -9,7 +9,7 @@ internal sealed class AttributeBuffer
 {
     private const string Prefix = "CRM_meta_";
 
-    private static readonly SearchValues<char> s_plain =
+    private static readonly SearchValues<char> s_safeNameCharacters =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-.");
 
     private readonly List<KeyValuePair<string, string>> _pairs = [];
@@ -22,7 +22,7 @@ internal sealed class AttributeBuffer
     public void Clear() => _pairs.Clear();
 
     /// <summary>Replaces the contents with pairs that are already sorted.</summary>
-    public void Begin(List<KeyValuePair<string, string>> sorted)
+    public void ResetTo(List<KeyValuePair<string, string>> sorted)
     {
         _pairs.Clear();
         _pairs.AddRange(sorted);
@@ -72,7 +72,7 @@ internal sealed class AttributeBuffer
     // A parameter name may not be a valid XML name, so encode it if necessary.
     private string XmlNameOf(string name)
     {
-        if (name.AsSpan().IndexOfAnyExcept(s_plain) < 0 && char.IsAsciiLetter(name[0]))
+        if (name.AsSpan().IndexOfAnyExcept(s_safeNameCharacters) < 0 && char.IsAsciiLetter(name[0]))
         {
             return name;
         }

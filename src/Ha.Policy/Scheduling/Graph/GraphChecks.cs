@@ -8,7 +8,7 @@ internal static class GraphChecks
     /// <summary>Checks for duplicate actions, missing inputs, starts and promotions that should be blocked, and
     /// cycles.</summary>
     /// <returns>A description of the first problem, naming its actions; null if there is none.</returns>
-    public static string? Fault(IReadOnlyList<Synapse> synapses)
+    public static string? FindProblem(IReadOnlyList<Synapse> synapses)
     {
         var places = new Dictionary<PolicyAction, int>(synapses.Count);
         for (var place = 0; place < synapses.Count; place++)
@@ -35,7 +35,7 @@ internal static class GraphChecks
             }
         }
 
-        return Loop(synapses, places);
+        return FindCycle(synapses, places);
     }
 
     private static PolicyAction? MustBeBlocked(PolicyAction action)
@@ -54,7 +54,7 @@ internal static class GraphChecks
     }
 
     // Topological sort: repeatedly remove the ready actions. Any that remain are in a cycle or wait for one.
-    private static string? Loop(IReadOnlyList<Synapse> synapses, Dictionary<PolicyAction, int> places)
+    private static string? FindCycle(IReadOnlyList<Synapse> synapses, Dictionary<PolicyAction, int> places)
     {
         var waits = new int[synapses.Count];
         var followers = new List<int>?[synapses.Count];
@@ -86,22 +86,22 @@ internal static class GraphChecks
             }
         }
 
-        return done == synapses.Count ? null : LoopText(synapses, places, waits);
+        return done == synapses.Count ? null : CycleText(synapses, places, waits);
     }
 
     // Follows unfinished inputs backward from a waiting action until an action repeats, which identifies the cycle.
-    private static string LoopText(
+    private static string CycleText(
         IReadOnlyList<Synapse> synapses, Dictionary<PolicyAction, int> places, int[] waits)
     {
         var at = Array.FindIndex(waits, count => count > 0);
-        var way = new List<int>();
-        while (!way.Contains(at))
+        var path = new List<int>();
+        while (!path.Contains(at))
         {
-            way.Add(at);
+            path.Add(at);
             at = places[synapses[at].Inputs.First(input => waits[places[input]] > 0)];
         }
 
-        var loop = way.Skip(way.IndexOf(at)).Append(at).Select(place => synapses[place].Action.ToString());
+        var loop = path.Skip(path.IndexOf(at)).Append(at).Select(place => synapses[place].Action.ToString());
         return $"a loop: {string.Join(" waits for ", loop)}";
     }
 }

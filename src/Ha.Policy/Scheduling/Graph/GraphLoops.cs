@@ -14,14 +14,14 @@ internal static class GraphLoops
     {
         for (var broken = 0; broken < MaxCycles; broken++)
         {
-            if (Waiting(synapses) is not { } waiting)
+            if (FindDeadlocked(synapses) is not { } waiting)
             {
                 return;
             }
 
-            if (Weakest(synapses, waiting) is not { } weakest)
+            if (FindWeakestOrdering(synapses, waiting) is not { } weakest)
             {
-                if (HostOrders.Loosen(synapses, waiting.Places, waiting.Counts))
+                if (HostOrders.TryRelax(synapses, waiting.Places, waiting.Counts))
                 {
                     continue;
                 }
@@ -46,7 +46,7 @@ internal static class GraphLoops
 
     // Detects cycles with a topological sort; returns null if there are none. Places maps each action ID to its index
     // in the synapse list. Counts gives, for each synapse, the number of inputs that can never finish.
-    private static (int[] Places, int[] Counts)? Waiting(List<Synapse> synapses)
+    private static (int[] Places, int[] Counts)? FindDeadlocked(List<Synapse> synapses)
     {
         var places = new int[synapses.Count == 0 ? 0 : synapses.Max(synapse => synapse.Action.Id) + 1];
         var counts = new int[synapses.Count];
@@ -106,27 +106,27 @@ internal static class GraphLoops
 
     // Finds a cycle by following unfinished inputs backward until an action repeats, and returns its least important
     // removable ordering.
-    private static (int Place, PolicyAction Input)? Weakest(
+    private static (int Place, PolicyAction Input)? FindWeakestOrdering(
         List<Synapse> synapses, (int[] Places, int[] Counts) waiting)
     {
         var (places, counts) = waiting;
         var seen = new int[synapses.Count];
         for (var start = 0; start < synapses.Count; start++)
         {
-            var way = new List<(int Place, PolicyAction Input)>();
+            var path = new List<(int Place, PolicyAction Input)>();
             var at = start;
             while (counts[at] > 0 && seen[at] == 0)
             {
                 seen[at] = start + 1;
                 var input = synapses[at].Inputs.First(input => counts[places[input.Id]] > 0);
-                way.Add((at, input));
+                path.Add((at, input));
                 at = places[input.Id];
             }
 
             if (counts[at] > 0 && seen[at] == start + 1)
             {
-                var circle = way.Skip(way.FindIndex(step => step.Place == at));
-                var weakest = circle.MinBy(step => Weight(synapses[step.Place].Action, step.Input));
+                var cycle = path.Skip(path.FindIndex(step => step.Place == at));
+                var weakest = cycle.MinBy(step => Weight(synapses[step.Place].Action, step.Input));
                 if (Weight(synapses[weakest.Place].Action, weakest.Input) < int.MaxValue)
                 {
                     return weakest;

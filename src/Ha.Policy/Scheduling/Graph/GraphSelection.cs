@@ -233,7 +233,7 @@ internal static class GraphSelection
             foreach (var link in action.Before.AsSpan())
             {
                 if (link.Kind == OrderKind.IfOnSameNodeOrTarget && IsInput(action, link.Action, link.Kind)
-                    && LeadsBack(link.Action, action, run.NextWalk()))
+                    && WaitsFor(link.Action, action, run.NextTraversalId()))
                 {
                     link.Kind = OrderKind.None;
                 }
@@ -243,22 +243,22 @@ internal static class GraphSelection
 
     // True if the first action waits, directly or indirectly, for the second. This detects cycles such as two resources
     // that swap nodes, each waiting for the capacity that the other frees.
-    private static bool LeadsBack(PolicyAction from, PolicyAction to, int walk)
+    private static bool WaitsFor(PolicyAction from, PolicyAction to, int walk)
     {
         if (from == to)
         {
             return true;
         }
 
-        if (from.Walk == walk)
+        if (from.LastTraversalId == walk)
         {
             return false;
         }
 
-        from.Walk = walk;
+        from.LastTraversalId = walk;
         foreach (var link in from.Before.AsSpan())
         {
-            if (IsInput(from, link.Action, link.Kind) && LeadsBack(link.Action, to, walk))
+            if (IsInput(from, link.Action, link.Kind) && WaitsFor(link.Action, to, walk))
             {
                 return true;
             }

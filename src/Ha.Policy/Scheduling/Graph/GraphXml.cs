@@ -138,7 +138,8 @@ internal static class GraphXml
             WriteMaintenance(run, xml);
         }
 
-        if (GraphAttributes.Downed(run, action) is { Count: > 0 } downed && (isEvent || action.Node is not null))
+        if (GraphAttributes.NodesTakenOffline(run, action) is { Count: > 0 } downed
+            && (isEvent || action.Node is not null))
         {
             xml.Open("downed");
             foreach (var node in downed)

@@ -14,7 +14,7 @@ internal static class HostOrders
     /// <param name="places">Each action's synapse index, by action ID.</param>
     /// <param name="waits">For each synapse, the number of inputs that can never finish.</param>
     /// <returns>False if there is no such ordering.</returns>
-    public static bool Loosen(List<Synapse> synapses, int[] places, int[] waits)
+    public static bool TryRelax(List<Synapse> synapses, int[] places, int[] waits)
     {
         HashSet<PolicyAction> Behind(PolicyAction action) => PredecessorsOf(action, synapses, places);
         for (var place = 0; place < synapses.Count; place++)
@@ -30,7 +30,7 @@ internal static class HostOrders
                 }
 
                 var (whole, host) = first.IsPseudo ? (first, then) : (then, first);
-                if (waits[places[first.Id]] == 0 || !IsWholeWithPartIn(whole, host, first, Behind))
+                if (waits[places[first.Id]] == 0 || !IsCycleThroughGuest(whole, host, first, Behind))
                 {
                     continue;
                 }
@@ -84,7 +84,7 @@ internal static class HostOrders
     // True if two actions wait for each other through a resource on a guest or remote node. One is the pseudo-action of
     // a group or clone with a member or instance on that node. The other belongs to the node's container or connection,
     // or to a resource that must start before it or stop after it.
-    private static bool IsWholeWithPartIn(
+    private static bool IsCycleThroughGuest(
         PolicyAction whole, PolicyAction host, PolicyAction first, Func<PolicyAction, HashSet<PolicyAction>> behind) =>
         whole is { IsPseudo: true, Resource: { } resource }
         && host is { IsPseudo: false, Resource: { } other } && !IsChangeOf(host, resource)

@@ -28,7 +28,7 @@ internal static class StepOrder
 
         foreach (var action in run.Actions)
         {
-            if (ResourceCauses.IsStuck(action))
+            if (ResourceCauses.IsNeededButUnrunnable(action))
             {
                 steps.Add(StepOf(action, 0, report));
             }

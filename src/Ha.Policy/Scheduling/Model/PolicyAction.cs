@@ -173,9 +173,9 @@ internal sealed class PolicyAction
 
     public bool IsInGraph { get; set; }
 
-    /// <summary>The ID of the last graph traversal that visited the action, from <see cref="PolicyRun.NextWalk"/>.
-    /// Prevents endless recursion on cycles.</summary>
-    public int Walk { get; set; }
+    /// <summary>The ID of the last graph traversal that visited the action, from
+    /// <see cref="PolicyRun.NextTraversalId"/>. Prevents endless recursion on cycles.</summary>
+    public int LastTraversalId { get; set; }
 
     /// <summary>True if this stop completes a dangling migration. Such a stop does not make other actions
     /// required.</summary>
@@ -199,7 +199,7 @@ internal sealed class PolicyAction
     public Dictionary<string, string>? Extra { get; set; }
 
     /// <summary>The nodes that this action takes offline.</summary>
-    public List<PolicyNode>? Downed { get; set; }
+    public List<PolicyNode>? NodesTakenOffline { get; set; }
 
     /// <summary>The action's own priority. The graph uses the higher of this and the resource's priority.</summary>
     public int Priority { get; set; }

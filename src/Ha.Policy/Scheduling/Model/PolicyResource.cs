@@ -197,10 +197,10 @@ internal sealed class PolicyResource
     public List<PolicyLocation> Locations { get; } = [];
 
     /// <summary>Colocations in which this resource is the dependent.</summary>
-    public List<PolicyColocation> ThisWith { get; } = [];
+    public List<PolicyColocation> ColocationsAsDependent { get; } = [];
 
     /// <summary>Colocations in which this resource is the primary.</summary>
-    public List<PolicyColocation> WithThis { get; } = [];
+    public List<PolicyColocation> ColocationsAsPrimary { get; } = [];
 
     public List<PolicyTicket> Tickets { get; } = [];
 

@@ -10,7 +10,7 @@ internal sealed class PolicyRun
     private readonly Dictionary<string, PolicyNode> _nodeByName = new(StringComparer.Ordinal);
     private readonly Dictionary<string, PolicyNode> _nodeById = new(StringComparer.Ordinal);
 
-    private int _walks;
+    private int _lastTraversalId;
     private Dictionary<string, PolicyResource>? _byHistory;
     private Dictionary<string, List<string>>? _templateUsers;
 
@@ -94,7 +94,7 @@ internal sealed class PolicyRun
 
     /// <summary>Returns a new ID for a traversal of the action graph. The traversal stores the ID in each action that
     /// it visits, so that it visits no action twice.</summary>
-    public int NextWalk() => ++_walks;
+    public int NextTraversalId() => ++_lastTraversalId;
 
     // ---- state shared between stages
 
@@ -194,7 +194,7 @@ internal sealed class PolicyRun
 
     public PolicyNode? FindNode(string name) => _nodeByName.GetValueOrDefault(name);
 
-    public PolicyNode? FindNodeByIdAlone(string id) => _nodeById.GetValueOrDefault(id);
+    public PolicyNode? FindNodeById(string id) => _nodeById.GetValueOrDefault(id);
 
     public PolicyNode AddNode(string id, string name, bool isRemoteKind)
     {

@@ -52,7 +52,7 @@ internal static class CollectiveOrders
     {
         var flags = ActionFlags.Optional | ActionFlags.Runnable | ActionFlags.Pseudo;
         var about = TaskAbout(action);
-        var task = StepOf(about);
+        var task = OperationOf(about);
         var isAnyRunnable = false;
         foreach (var instance in PartsFor(action.Resource!, task))
         {
@@ -90,28 +90,29 @@ internal static class CollectiveOrders
     /// <summary>Returns true if "first" is a start or promotion of a clone or bundle in which no instance can actually
     /// start or be promoted, and the resource of "then" is already active. That resource then does not need to
     /// restart.</summary>
-    public static bool IsStuck(PolicyRun run, PolicyAction first, PolicyAction then) =>
+    public static bool WillChangeNoInstance(PolicyRun run, PolicyAction first, PolicyAction then) =>
         first.Resource is { Kind: ResourceKind.Clone or ResourceKind.Bundle } whole
-        && Places.IsActive(then.Resource!)
+        && PlacementQueries.IsActive(then.Resource!)
         && whole.Top(includeBundle: true) != then.Resource!.Top(includeBundle: true)
-        && MemberTask(first) is (Tasks.Start or Tasks.Promote) and var task && !Changes(run, whole, task);
+        && MemberTask(first) is (Tasks.Start or Tasks.Promote) and var task && !WillChangeAnyInstance(run, whole, task);
 
-    private static bool Changes(PolicyRun run, PolicyResource whole, string task) => PartsFor(whole, task).Any(
+    private static bool WillChangeAnyInstance(PolicyRun run, PolicyResource whole, string task) =>
+        PartsFor(whole, task).Any(
         part => part.IsPrimitive
             ? ActionTable.FindTask(part, task) is { IsOptional: false } change
-                && CanRun(change, run.NextWalk(), MaxLookupDepth)
-            : Changes(run, part, task));
+                && CanRun(change, run.NextTraversalId(), MaxLookupDepth)
+            : WillChangeAnyInstance(run, part, task));
 
     // True if the action and its mandatory predecessors are runnable. The predecessors are checked because their
     // unrunnable state may not have propagated yet, for example if the action runs in a guest whose host is blocked.
     private static bool CanRun(PolicyAction action, int walk, int depth)
     {
-        if (!action.IsRunnable || depth == 0 || action.Walk == walk)
+        if (!action.IsRunnable || depth == 0 || action.LastTraversalId == walk)
         {
             return action.IsRunnable;
         }
 
-        action.Walk = walk;
+        action.LastTraversalId = walk;
         foreach (var link in action.Before.AsSpan())
         {
             if ((link.Kind & OrderKind.UnrunnableFirstBlocks) != 0 && !CanRun(link.Action, walk, depth - 1))
@@ -134,7 +135,7 @@ internal static class CollectiveOrders
     /// <summary>Returns the operation that members or instances perform for a pseudo-action of their group, clone or
     /// bundle. For example, the pseudo-action "running" gives start. For a notification, returns the operation that it
     /// reports.</summary>
-    public static string MemberTask(PolicyAction action) => StepOf(TaskAbout(action));
+    public static string MemberTask(PolicyAction action) => OperationOf(TaskAbout(action));
 
     private static string TaskAbout(PolicyAction action)
     {
@@ -151,7 +152,7 @@ internal static class CollectiveOrders
         return action.Task;
     }
 
-    private static string StepOf(string task) => task switch
+    private static string OperationOf(string task) => task switch
     {
         Tasks.Started => Tasks.Start,
         Tasks.Stopped => Tasks.Stop,
@@ -160,11 +161,11 @@ internal static class CollectiveOrders
         _ => task,
     };
 
-    public static Changed UpdateGroup(
+    public static ChangedActions UpdateGroup(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, PolicyNode? node, ActionFlags flags,
         ActionFlags filter, OrderKind kind)
     {
-        var changed = OrderRules.Pair(propagation, first, then, flags, filter, kind);
+        var changed = OrderRules.ApplyToPair(propagation, first, then, flags, filter, kind);
         if (then.Resource is null)
         {
             return changed;
@@ -174,9 +175,9 @@ internal static class CollectiveOrders
         {
             if (ActionTable.FindTask(member, then.Task, node) is { } own)
             {
-                var ownChanged = OrderRules.Of(propagation, member, first, own, node, flags, filter, kind);
+                var ownChanged = OrderRules.ApplyKind(propagation, member, first, own, node, flags, filter, kind);
                 changed |= ownChanged;
-                if ((ownChanged & Changed.Then) != 0)
+                if ((ownChanged & ChangedActions.Then) != 0)
                 {
                     propagation.UpdateAfter(own);
                 }
@@ -186,13 +187,13 @@ internal static class CollectiveOrders
         return changed;
     }
 
-    public static Changed UpdateInstances(
+    public static ChangedActions UpdateInstances(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, PolicyNode? node, ActionFlags flags,
         ActionFlags filter, OrderKind kind)
     {
         if (then.Resource is null)
         {
-            return Changed.None;
+            return ChangedActions.None;
         }
 
         if (Interleaving.Applies(first, then))
@@ -200,7 +201,7 @@ internal static class CollectiveOrders
             return Interleaving.Update(propagation, first, then, node, filter, kind);
         }
 
-        var changed = OrderRules.Pair(propagation, first, then, flags, filter, kind);
+        var changed = OrderRules.ApplyToPair(propagation, first, then, flags, filter, kind);
         if (first.Resource == then.Resource)
         {
             return changed;
@@ -214,9 +215,9 @@ internal static class CollectiveOrders
                 continue;
             }
 
-            var ownChanged = OrderRules.Of(propagation, instance, first, own, node, flags, filter, kind);
+            var ownChanged = OrderRules.ApplyKind(propagation, instance, first, own, node, flags, filter, kind);
             changed |= ownChanged;
-            if ((ownChanged & Changed.Then) != 0)
+            if ((ownChanged & ChangedActions.Then) != 0)
             {
                 propagation.UpdateAfter(own);
             }

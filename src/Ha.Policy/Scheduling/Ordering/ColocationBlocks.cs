@@ -30,7 +30,7 @@ internal static class ColocationBlocks
             }
         }
 
-        foreach (var colocation in resource.WithThis)
+        foreach (var colocation in resource.ColocationsAsPrimary)
         {
             if (colocation.Score < Scores.Infinity
                 || (colocation.PrimaryRole == Role.Promoted && isStart)

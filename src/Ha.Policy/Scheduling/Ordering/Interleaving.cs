@@ -23,21 +23,21 @@ internal static class Interleaving
         return decides.Clone?.IsInterleaved ?? BooleanText.Parse(decides.Meta.GetValueOrDefault("interleave"), false);
     }
 
-    public static Changed Update(
+    public static ChangedActions Update(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, PolicyNode? node, ActionFlags filter,
         OrderKind kind)
     {
         var isCurrent = first.Is(Tasks.Stopped) || first.Is(Tasks.Demoted);
         var firstTask = CollectiveOrders.MemberTask(first);
-        var changed = Changed.None;
+        var changed = ChangedActions.None;
         foreach (var instance in Roles.Parts(then.Resource!).ToList())
         {
-            var partner = Compatible(propagation.Run, instance, first.Resource!, Role.Unknown, isCurrent);
+            var partner = FindInstanceOnSameNode(propagation.Run, instance, first.Resource!, Role.Unknown, isCurrent);
             if (partner is null)
             {
-                if (LeaveOut(then, instance, kind, isCurrent))
+                if (UnassignUnmatched(then, instance, kind, isCurrent))
                 {
-                    changed |= Changed.Then;
+                    changed |= ChangedActions.Then;
                 }
 
                 continue;
@@ -54,11 +54,11 @@ internal static class Interleaving
 
             if (ActionTable.Order(firstAction, thenAction, kind))
             {
-                changed |= Changed.First | Changed.Then;
+                changed |= ChangedActions.First | ChangedActions.Then;
             }
 
             var flags = CollectiveOrders.FlagsOf(firstAction, node);
-            changed |= OrderRules.Of(
+            changed |= OrderRules.ApplyKind(
                 propagation, thenAction.Resource!, firstAction, thenAction, node, flags, filter, kind);
         }
 
@@ -68,7 +68,7 @@ internal static class Interleaving
     /// <summary>Returns the instance of a clone or bundle that is on the same node as <paramref name="match"/>; null if
     /// there is none. If <paramref name="match"/> has no single current or assigned node, its allowed nodes are tried
     /// by descending score.</summary>
-    public static PolicyResource? Compatible(
+    public static PolicyResource? FindInstanceOnSameNode(
         PolicyRun run, PolicyResource match, PolicyResource collection, Role role, bool isCurrent)
     {
         if (Roles.NodeOf(match, isCurrent) is { } node)
@@ -109,7 +109,7 @@ internal static class Interleaving
 
     // Handles an instance that has no partner instance on its node. If the ordering is mandatory, the instance must not
     // run and is unassigned. Returns true if it had been assigned.
-    private static bool LeaveOut(PolicyAction then, PolicyResource instance, OrderKind kind, bool isCurrent)
+    private static bool UnassignUnmatched(PolicyAction then, PolicyResource instance, OrderKind kind, bool isCurrent)
     {
         if (isCurrent || (kind & (OrderKind.UnrunnableFirstBlocks | OrderKind.FirstImpliesThen)) == 0)
         {

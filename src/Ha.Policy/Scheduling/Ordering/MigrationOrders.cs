@@ -32,13 +32,13 @@ internal static class MigrationOrders
                 AddStarts(run, first, then);
                 break;
             case (Tasks.Stop, Tasks.Stop) when then.IsAllowedToMigrate:
-                Follow(run, first, Tasks.Stop, then, UnlessMigrating(first));
+                OrderMigrationAfter(run, first, Tasks.Stop, then, UnlessMigrating(first));
                 break;
             case (Tasks.Promote, Tasks.Start) when then.IsAllowedToMigrate:
                 ActionTable.Order(run, first, Tasks.Promote, then, Tasks.MigrateTo, OrderKind.Ordered);
                 break;
             case (Tasks.Demote, Tasks.Stop) when then.IsAllowedToMigrate:
-                Follow(run, first, Tasks.Demote, then, OrderKind.Ordered);
+                OrderMigrationAfter(run, first, Tasks.Demote, then, OrderKind.Ordered);
                 break;
         }
     }
@@ -60,7 +60,7 @@ internal static class MigrationOrders
         ActionTable.Order(run, first, Tasks.Start, then, Tasks.MigrateTo, UnlessMigrating(first));
     }
 
-    private static void Follow(
+    private static void OrderMigrationAfter(
         PolicyRun run, PolicyResource first, string task, PolicyResource then, OrderKind kind)
     {
         ActionTable.Order(run, first, task, then, Tasks.MigrateTo, kind);

@@ -38,7 +38,7 @@ internal static class OrderConstraints
         var symmetry = SymmetryOf(run, order.Id, kind, order.Symmetrical, Symmetry.Symmetric);
         if (!order.Sets.IsEmpty)
         {
-            Sets(run, order, kind, symmetry, order.Sets);
+            UnpackSets(run, order, kind, symmetry, order.Sets);
             return;
         }
 
@@ -55,14 +55,14 @@ internal static class OrderConstraints
         if (firsts is not null || thens is not null)
         {
             // A tag or template is treated as an unordered set of the resources that use it.
-            Sets(run, order, kind, symmetry,
+            UnpackSets(run, order, kind, symmetry,
             [
                 UnorderedSet(order.First, firsts, firstAction), UnorderedSet(order.Then, thens, thenAction),
             ]);
             return;
         }
 
-        Simple(run, order, kind, symmetry, firstAction, thenAction);
+        UnpackPair(run, order, kind, symmetry, firstAction, thenAction);
     }
 
     private static ResourceSet UnorderedSet(string id, IReadOnlyList<string>? members, string action) => new()
@@ -73,7 +73,7 @@ internal static class OrderConstraints
         Action = action,
     };
 
-    private static void Simple(
+    private static void UnpackPair(
         PolicyRun run, OrderConstraint order, Kind kind, Symmetry symmetry, string firstAction, string thenAction)
     {
         var first = ConstraintTargets.Find(run, order.First!);
@@ -87,7 +87,7 @@ internal static class OrderConstraints
 
         var isDone = IsDone(run, first, firstAction);
         var kinds = KindsOf(isDone ? Kind.Optional : kind, firstAction, symmetry);
-        if (!isDone && Minimum(order, first) is > 0 and var minimum)
+        if (!isDone && MinInstances(order, first) is > 0 and var minimum)
         {
             AfterMinInstances(run, order, first, firstAction, then, thenAction, kinds, minimum);
         }
@@ -114,7 +114,7 @@ internal static class OrderConstraints
 
     // Returns how many instances of the "first" clone must be able to run their action before the "then" action
     // (clone-min, require-all=false). Returns 0 if the ordering applies to the resource as a whole.
-    private static int Minimum(OrderConstraint order, PolicyResource first) =>
+    private static int MinInstances(OrderConstraint order, PolicyResource first) =>
         first.Clone is not { } clone ? 0 : clone.Min > 0 ? clone.Min : order.RequireAll == false ? 1 : 0;
 
     // True if the "first" action is a stop or demote that has already happened. A running cluster replans after every
@@ -152,24 +152,24 @@ internal static class OrderConstraints
         return action;
     }
 
-    private static void Sets(
+    private static void UnpackSets(
         PolicyRun run, OrderConstraint order, Kind kind, Symmetry symmetry, ValueList<ResourceSet> sets)
     {
         (ResourceSet Set, List<PolicyResource> Members)? last = null;
         foreach (var set in sets)
         {
             var members = ConstraintTargets.Members(run, set, order.Id);
-            Within(run, order, kind, symmetry, set, members);
+            OrderWithinSet(run, order, kind, symmetry, set, members);
             if (last is { } before)
             {
                 if (symmetry == Symmetry.Asymmetric)
                 {
-                    Between(run, order, kind, Symmetry.Asymmetric, before, (set, members));
+                    OrderBetweenSets(run, order, kind, Symmetry.Asymmetric, before, (set, members));
                 }
                 else
                 {
-                    Between(run, order, kind, Symmetry.Symmetric, before, (set, members));
-                    Between(run, order, kind, Symmetry.Inverse, (set, members), before);
+                    OrderBetweenSets(run, order, kind, Symmetry.Symmetric, before, (set, members));
+                    OrderBetweenSets(run, order, kind, Symmetry.Inverse, (set, members), before);
                 }
             }
 
@@ -177,7 +177,7 @@ internal static class OrderConstraints
         }
     }
 
-    private static void Within(
+    private static void OrderWithinSet(
         PolicyRun run, OrderConstraint order, Kind parentKind, Symmetry parentSymmetry, ResourceSet set,
         List<PolicyResource> members)
     {
@@ -218,7 +218,7 @@ internal static class OrderConstraints
         }
     }
 
-    private static void Between(
+    private static void OrderBetweenSets(
         PolicyRun run, OrderConstraint order, Kind kind, Symmetry symmetry,
         (ResourceSet Set, List<PolicyResource> Members) first, (ResourceSet Set, List<PolicyResource> Members) then)
     {
@@ -239,7 +239,7 @@ internal static class OrderConstraints
         {
             // In the inverse direction (usually stopping), order every pair of members, although require-all=false
             // needs only one member in the forward direction.
-            EachWithEach(run, order, first.Members, firstAction, then.Members, thenAction,
+            OrderAllPairs(run, order, first.Members, firstAction, then.Members, thenAction,
                 KindsOf(kind, firstAction, symmetry));
             return;
         }
@@ -247,18 +247,18 @@ internal static class OrderConstraints
         var kinds = KindsOf(kind, firstAction, symmetry);
         if (first.Set.RequireAll == false)
         {
-            OneOrMore(run, order, first, firstAction, then.Members, thenAction, kinds);
+            OrderAfterAnyMember(run, order, first, firstAction, then.Members, thenAction, kinds);
             return;
         }
 
         // For a sequential set, only the member next to the other set needs an ordering.
         var isInverse = symmetry == Symmetry.Inverse;
-        var firsts = Ends(first.Set, first.Members, isLast: !isInverse);
-        var thens = Ends(then.Set, then.Members, isLast: isInverse);
-        EachWithEach(run, order, firsts, firstAction, thens, thenAction, kinds);
+        var firsts = BoundaryMembers(first.Set, first.Members, isLast: !isInverse);
+        var thens = BoundaryMembers(then.Set, then.Members, isLast: isInverse);
+        OrderAllPairs(run, order, firsts, firstAction, thens, thenAction, kinds);
     }
 
-    private static void EachWithEach(
+    private static void OrderAllPairs(
         PolicyRun run, OrderConstraint order, List<PolicyResource> firsts, string firstAction,
         List<PolicyResource> thens, string thenAction, OrderKind kinds)
     {
@@ -271,10 +271,10 @@ internal static class OrderConstraints
         }
     }
 
-    private static List<PolicyResource> Ends(ResourceSet set, List<PolicyResource> members, bool isLast) =>
+    private static List<PolicyResource> BoundaryMembers(ResourceSet set, List<PolicyResource> members, bool isLast) =>
         members.Count == 0 || !(set.Sequential ?? true) ? members : [isLast ? members[^1] : members[0]];
 
-    private static void OneOrMore(
+    private static void OrderAfterAnyMember(
         PolicyRun run, OrderConstraint order, (ResourceSet Set, List<PolicyResource> Members) first,
         string firstAction, List<PolicyResource> thens, string thenAction, OrderKind kinds)
     {

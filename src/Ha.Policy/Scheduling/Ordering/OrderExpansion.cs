@@ -41,7 +41,7 @@ internal static class OrderExpansion
         }
 
         var rest = key.AsSpan(0, last);
-        foreach (var known in s_longTasks)
+        foreach (var known in s_tasksWithUnderscore)
         {
             if (rest.EndsWith(known) && rest.Length > known.Length && rest[^(known.Length + 1)] == '_')
             {
@@ -55,7 +55,7 @@ internal static class OrderExpansion
         return before > 0;
     }
 
-    private static readonly string[] s_longTasks =
+    private static readonly string[] s_tasksWithUnderscore =
     [
         Tasks.MigrateTo, Tasks.MigrateFrom, Tasks.ClearFailCount, "confirmed-post_notify_running",
         "confirmed-post_notify_stopped", "confirmed-post_notify_promoted", "confirmed-post_notify_demoted",

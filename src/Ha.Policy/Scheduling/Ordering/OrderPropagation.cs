@@ -6,7 +6,7 @@ namespace Ha.Policy.Scheduling.Ordering;
 
 /// <summary>Identifies which actions of an ordering had their flags changed.</summary>
 [Flags]
-internal enum Changed
+internal enum ChangedActions
 {
     None = 0,
     First = 1,
@@ -54,7 +54,7 @@ internal sealed class OrderPropagation(PolicyRun run)
     {
         var wasRunnable = then.IsRunnable;
         var before = Flags(then);
-        var changed = Changed.None;
+        var changed = ChangedActions.None;
         if (then.NeedsMinRunnable)
         {
             // Recount on every update: the action becomes runnable again once enough of its predecessors are.
@@ -76,10 +76,10 @@ internal sealed class OrderPropagation(PolicyRun run)
 
         if (then.NeedsMinRunnable)
         {
-            changed = Flags(then) == before ? changed & ~Changed.Then : changed | Changed.Then;
+            changed = Flags(then) == before ? changed & ~ChangedActions.Then : changed | ChangedActions.Then;
         }
 
-        if ((changed & Changed.Then) != 0)
+        if ((changed & ChangedActions.Then) != 0)
         {
             if (wasRunnable && !then.IsRunnable)
             {
@@ -99,23 +99,23 @@ internal sealed class OrderPropagation(PolicyRun run)
         }
     }
 
-    private Changed UpdateLink(PolicyAction then, PolicyLink link)
+    private ChangedActions UpdateLink(PolicyAction then, PolicyLink link)
     {
         var first = link.Action;
         if (link.Kind == OrderKind.Ordered && first.Resource is null or { IsPrimitive: true }
             && then.Resource is { IsPrimitive: true })
         {
             // An optional ordering changes no flags unless a group, clone or bundle is involved.
-            return Changed.None;
+            return ChangedActions.None;
         }
 
-        var thenNode = PlaceOf(then);
-        var firstNode = PlaceOf(first);
+        var thenNode = NodeOf(then);
+        var firstNode = NodeOf(first);
         if ((link.Kind & OrderKind.IfOnSameNode) != 0 && firstNode is not null && thenNode is not null
             && firstNode != thenNode)
         {
             link.Kind = OrderKind.None;
-            return Changed.None;
+            return ChangedActions.None;
         }
 
         if (first.Resource is not null && (link.Kind & OrderKind.ThenCancelsFirst) != 0 && !then.IsOptional)
@@ -133,7 +133,7 @@ internal sealed class OrderPropagation(PolicyRun run)
             first = CompletionOf(first);
         }
 
-        var changed = Changed.None;
+        var changed = ChangedActions.None;
         if (first == link.Action)
         {
             changed = OrderRules.Update(this, first, then, FlagsFor(first, thenNode), FlagsFor(then, firstNode), link);
@@ -142,20 +142,20 @@ internal sealed class OrderPropagation(PolicyRun run)
         {
             // The action now waits for the completion pseudo-action of the group or clone. Disable the original
             // ordering, and report a change so that the new one is processed.
-            changed = Changed.Then;
+            changed = ChangedActions.Then;
             link.Kind = OrderKind.None;
         }
 
-        if ((changed & Changed.First) != 0)
+        if ((changed & ChangedActions.First) != 0)
         {
             UpdateAfter(first);
             Update(first);
         }
 
-        return changed & Changed.Then;
+        return changed & ChangedActions.Then;
     }
 
-    private static PolicyNode? PlaceOf(PolicyAction action) =>
+    private static PolicyNode? NodeOf(PolicyAction action) =>
         action.Resource is { Kind: ResourceKind.Group } group && action.Is(Tasks.Start)
             ? Roles.NodeOf(group, isCurrent: false)
             : action.Node;

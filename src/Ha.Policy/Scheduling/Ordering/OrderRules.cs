@@ -9,7 +9,7 @@ internal static class OrderRules
         OrderKind.FirstImpliesThen | OrderKind.ThenImpliesFirst | OrderKind.IntermediateStop;
 
     /// <summary>Applies all flags of an ordering and returns which actions changed.</summary>
-    public static Changed Update(
+    public static ChangedActions Update(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, ActionFlags firstFlags,
         ActionFlags thenFlags, PolicyLink link)
     {
@@ -23,21 +23,21 @@ internal static class OrderRules
         }
 
         var optional = firstFlags & ActionFlags.Optional;
-        var changed = Changed.None;
-        changed |= Imply(propagation, first, then, node, firstFlags, thenFlags, link);
+        var changed = ChangedActions.None;
+        changed |= ApplyImplications(propagation, first, then, node, firstFlags, thenFlags, link);
         if ((link.Kind & OrderKind.PromotedThenImpliesFirst) != 0 && then.Resource is not null)
         {
-            changed |= Of(propagation, then.Resource, first, then, node, optional, ActionFlags.Optional,
+            changed |= ApplyKind(propagation, then.Resource, first, then, node, optional, ActionFlags.Optional,
                 OrderKind.PromotedThenImpliesFirst);
         }
 
         changed |= CountRunnable(propagation, first, then, node, firstFlags, link);
         changed |= Block(propagation, first, then, node, firstFlags, link);
-        foreach (var kind in s_plainKinds)
+        foreach (var kind in s_otherKinds)
         {
             if ((link.Kind & kind) != 0 && then.Resource is not null)
             {
-                changed |= Of(propagation, then.Resource, first, then, node, firstFlags,
+                changed |= ApplyKind(propagation, then.Resource, first, then, node, firstFlags,
                     kind is OrderKind.UnmigratableThenBlocks or OrderKind.FirstElseThen
                         ? ActionFlags.Optional : ActionFlags.Runnable, kind);
             }
@@ -60,43 +60,44 @@ internal static class OrderRules
             && then.IsRunnable)
         {
             then.IsRunnable = false;
-            changed |= Changed.Then;
+            changed |= ChangedActions.Then;
         }
 
         return changed;
     }
 
-    private static readonly OrderKind[] s_plainKinds =
+    private static readonly OrderKind[] s_otherKinds =
     [
         OrderKind.UnmigratableThenBlocks, OrderKind.FirstElseThen, OrderKind.Ordered, OrderKind.Asymmetric,
     ];
 
-    private static Changed Imply(
+    private static ChangedActions ApplyImplications(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, PolicyNode? node, ActionFlags firstFlags,
         ActionFlags thenFlags, PolicyLink link)
     {
-        var changed = Changed.None;
+        var changed = ChangedActions.None;
         if ((link.Kind & OrderKind.FirstImpliesThen) != 0)
         {
             if (then.Resource is not null)
             {
                 var run = propagation.Run;
                 var isNeeded = (firstFlags & ActionFlags.Optional) == 0
-                    && ((firstFlags & ActionFlags.Runnable) == 0 || !CollectiveOrders.IsStuck(run, first, then));
-                changed |= Of(propagation, then.Resource, first, then, node,
+                    && ((firstFlags & ActionFlags.Runnable) == 0 || !CollectiveOrders.WillChangeNoInstance(
+                        run, first, then));
+                changed |= ApplyKind(propagation, then.Resource, first, then, node,
                     isNeeded ? ActionFlags.None : ActionFlags.Optional, ActionFlags.Optional,
                     OrderKind.FirstImpliesThen);
             }
             else if ((firstFlags & ActionFlags.Optional) == 0 && then.IsOptional)
             {
                 then.IsOptional = false;
-                changed |= Changed.Then;
+                changed |= ChangedActions.Then;
             }
         }
 
         if ((link.Kind & OrderKind.IntermediateStop) != 0 && then.Resource is not null)
         {
-            changed |= Of(propagation, then.Resource, first, then, node, firstFlags,
+            changed |= ApplyKind(propagation, then.Resource, first, then, node, firstFlags,
                 ActionFlags.Optional | ActionFlags.Runnable, OrderKind.IntermediateStop);
         }
 
@@ -104,54 +105,54 @@ internal static class OrderRules
         {
             if (first.Resource is not null)
             {
-                changed |= Of(propagation, first.Resource, first, then, node, firstFlags, ActionFlags.Optional,
+                changed |= ApplyKind(propagation, first.Resource, first, then, node, firstFlags, ActionFlags.Optional,
                     OrderKind.ThenImpliesFirst);
             }
             else if ((thenFlags & ActionFlags.Optional) == 0 && first.IsOptional)
             {
                 first.IsOptional = false;
-                changed |= Changed.First;
+                changed |= ChangedActions.First;
             }
         }
 
         return changed;
     }
 
-    private static Changed CountRunnable(
+    private static ChangedActions CountRunnable(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, PolicyNode? node, ActionFlags firstFlags,
         PolicyLink link)
     {
         if ((link.Kind & OrderKind.MinRunnable) == 0)
         {
-            return Changed.None;
+            return ChangedActions.None;
         }
 
         if (then.Resource is not null)
         {
-            return Of(propagation, then.Resource, first, then, node, firstFlags, ActionFlags.Runnable,
+            return ApplyKind(propagation, then.Resource, first, then, node, firstFlags, ActionFlags.Runnable,
                 OrderKind.MinRunnable);
         }
 
         if ((firstFlags & ActionFlags.Runnable) == 0)
         {
-            return Changed.None;
+            return ChangedActions.None;
         }
 
         then.RunnableBefore++;
         if (then.RunnableBefore >= then.RequiredRunnableBefore && !then.IsRunnable)
         {
             then.IsRunnable = true;
-            return Changed.Then;
+            return ChangedActions.Then;
         }
 
-        return Changed.None;
+        return ChangedActions.None;
     }
 
-    private static Changed Block(
+    private static ChangedActions Block(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, PolicyNode? node, ActionFlags firstFlags,
         PolicyLink link)
     {
-        var changed = Changed.None;
+        var changed = ChangedActions.None;
         if ((link.Kind & OrderKind.NestedRemoteProbe) != 0 && then.Resource is not null)
         {
             if ((firstFlags & ActionFlags.Runnable) == 0 && first.Resource is { ActiveOn.Count: > 0 })
@@ -160,7 +161,7 @@ internal static class OrderRules
             }
             else
             {
-                changed |= Of(propagation, then.Resource, first, then, node, firstFlags, ActionFlags.Runnable,
+                changed |= ApplyKind(propagation, then.Resource, first, then, node, firstFlags, ActionFlags.Runnable,
                     OrderKind.UnrunnableFirstBlocks);
             }
         }
@@ -169,13 +170,13 @@ internal static class OrderRules
         {
             if (then.Resource is not null)
             {
-                changed |= Of(propagation, then.Resource, first, then, node, firstFlags, ActionFlags.Runnable,
+                changed |= ApplyKind(propagation, then.Resource, first, then, node, firstFlags, ActionFlags.Runnable,
                     OrderKind.UnrunnableFirstBlocks);
             }
             else if ((firstFlags & ActionFlags.Runnable) == 0 && then.IsRunnable)
             {
                 then.IsRunnable = false;
-                changed |= Changed.Then;
+                changed |= ChangedActions.Then;
             }
         }
 
@@ -184,11 +185,11 @@ internal static class OrderRules
 
     /// <summary>Applies one ordering flag to two actions and, for a group, clone or bundle, to the actions of its
     /// members or instances. Returns which actions changed.</summary>
-    public static Changed Of(
+    public static ChangedActions ApplyKind(
         OrderPropagation propagation, PolicyResource resource, PolicyAction first, PolicyAction then, PolicyNode? node,
         ActionFlags flags, ActionFlags filter, OrderKind kind) => resource.Kind switch
         {
-            ResourceKind.Primitive => Pair(propagation, first, then, flags, filter, kind),
+            ResourceKind.Primitive => ApplyToPair(propagation, first, then, flags, filter, kind),
             ResourceKind.Group => CollectiveOrders.UpdateGroup(propagation, first, then, node, flags, filter, kind),
             _ => CollectiveOrders.UpdateInstances(propagation, first, then, node, flags, filter, kind),
         };
@@ -200,7 +201,7 @@ internal static class OrderRules
     /// <param name="flags">The flags of <paramref name="first"/> as evaluated for this ordering.</param>
     /// <param name="filter">The flags that may be updated.</param>
     /// <param name="kind">A single ordering flag.</param>
-    public static Changed Pair(
+    public static ChangedActions ApplyToPair(
         OrderPropagation propagation, PolicyAction first, PolicyAction then, ActionFlags flags, ActionFlags filter,
         OrderKind kind)
     {
@@ -211,7 +212,7 @@ internal static class OrderRules
         switch (kind)
         {
             case OrderKind.Asymmetric:
-                Asymmetric(first, then);
+                ApplyAsymmetric(first, then);
                 break;
             case OrderKind.ThenImpliesFirst when !then.IsOptional:
                 Require(first, then, aboutOptional && (flags & ActionFlags.Optional) == 0);
@@ -238,7 +239,7 @@ internal static class OrderRules
                 break;
             case OrderKind.UnrunnableFirstBlocks
                 when aboutRunnable && then.IsRunnable && (flags & ActionFlags.Runnable) == 0:
-                Unrunnable(then, first);
+                MakeUnrunnable(then, first);
                 then.IsMigratable = false;
                 break;
             case OrderKind.FirstImpliesThen
@@ -246,21 +247,21 @@ internal static class OrderRules
                 MakeRequired(then, first);
                 break;
             case OrderKind.IntermediateStop:
-                Restart(first, then, filter);
+                ApplyIntermediateStop(first, then, filter);
                 break;
         }
 
-        var changed = Changed.None;
+        var changed = ChangedActions.None;
         if (OrderPropagation.Flags(then) != thenBefore)
         {
-            changed |= Changed.Then;
+            changed |= ChangedActions.Then;
             if (then.Resource is { Parent: not null })
             {
                 propagation.Update(then);
             }
         }
 
-        return OrderPropagation.Flags(first) != firstBefore ? changed | Changed.First : changed;
+        return OrderPropagation.Flags(first) != firstBefore ? changed | ChangedActions.First : changed;
     }
 
     private static void Require(PolicyAction first, PolicyAction then, bool isAboutOptional)
@@ -279,7 +280,7 @@ internal static class OrderRules
     // Applies an ordering with symmetrical=false: an unrunnable "first" blocks "then". An optional "then" that would
     // change nothing is exempt, namely a stop of a stopped resource, or a start on the only node where the resource
     // already runs.
-    private static void Asymmetric(PolicyAction first, PolicyAction then)
+    private static void ApplyAsymmetric(PolicyAction first, PolicyAction then)
     {
         if (then.Resource is null || first.IsRunnable)
         {
@@ -297,13 +298,13 @@ internal static class OrderRules
         }
 
         MakeRequired(then, first);
-        Unrunnable(then, first);
+        MakeUnrunnable(then, first);
     }
 
     private static bool IsOnlyOn(PolicyResource resource, PolicyNode? node) =>
         resource.ActiveOn.Count == 1 && resource.ActiveOn[0] == node;
 
-    private static void Restart(PolicyAction first, PolicyAction then, ActionFlags filter)
+    private static void ApplyIntermediateStop(PolicyAction first, PolicyAction then, ActionFlags filter)
     {
         // A required start makes its stop required. If the start is unrunnable, the resource must still stop.
         var isNeeded = (filter & ActionFlags.Optional) != 0 && !then.IsOptional;
@@ -324,13 +325,13 @@ internal static class OrderRules
             first.IsMigratable = false;
             if (first.Resource != then.Resource)
             {
-                first.Reason = Because(then, "unmigrateable");
+                first.Reason = ReasonText(then, "unmigrateable");
             }
         }
 
         if (!first.IsOptional && !first.IsRunnable)
         {
-            Unrunnable(then, first);
+            MakeUnrunnable(then, first);
         }
     }
 
@@ -343,7 +344,7 @@ internal static class OrderRules
         }
     }
 
-    private static void Unrunnable(PolicyAction action, PolicyAction because)
+    private static void MakeUnrunnable(PolicyAction action, PolicyAction because)
     {
         if (action.IsRunnable)
         {
@@ -358,11 +359,11 @@ internal static class OrderRules
         // already has the reason.
         if (action.Reason is null && action.Resource != because.Resource)
         {
-            action.Reason = Because(because, word);
+            action.Reason = ReasonText(because, word);
             action.Code = action.Code.Length > 0 ? action.Code : code;
         }
     }
 
-    private static string Because(PolicyAction because, string word) =>
+    private static string ReasonText(PolicyAction because, string word) =>
         because.Resource is null ? $"{word} {because.Task}" : $"{word} {because.Resource.Id} {because.Task}";
 }

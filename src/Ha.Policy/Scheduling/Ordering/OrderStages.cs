@@ -36,7 +36,7 @@ internal static class OrderStages
         var isSettled = false;
         for (var round = 0; round < MaxRounds && !isSettled; round++)
         {
-            isSettled = !Settle(propagation);
+            isSettled = !PropagateCloneBlocks(propagation);
         }
 
         RemoteMaintenance.Add(run);
@@ -66,7 +66,7 @@ internal static class OrderStages
 
     // Recomputes each clone's pseudo-actions from the final state of its instances and updates their successors.
     // Returns true if that blocked an action, in which case another round is needed.
-    private static bool Settle(OrderPropagation propagation)
+    private static bool PropagateCloneBlocks(OrderPropagation propagation)
     {
         var isAnyBlocked = false;
         foreach (var resource in propagation.Run.Resources)
@@ -76,10 +76,10 @@ internal static class OrderStages
             {
                 var action = clone.Actions[index];
                 CollectiveOrders.FlagsOf(action, null);
-                if (!action.IsRunnable && HasFollowers(action))
+                if (!action.IsRunnable && HasRunnableDependents(action))
                 {
                     propagation.UpdateAfter(action);
-                    isAnyBlocked |= !HasFollowers(action);
+                    isAnyBlocked |= !HasRunnableDependents(action);
                 }
             }
         }
@@ -87,7 +87,7 @@ internal static class OrderStages
         return isAnyBlocked;
     }
 
-    private static bool HasFollowers(PolicyAction action)
+    private static bool HasRunnableDependents(PolicyAction action)
     {
         foreach (var link in action.After.AsSpan())
         {

@@ -50,7 +50,7 @@ internal static class ProbeOrders
                 {
                     // All probes of a resource have the same successors, so reuse the result of the search.
                     stops.Clear();
-                    FindRestarts(run, probe, after, run.NextWalk(), stops);
+                    FindRestarts(run, probe, after, run.NextTraversalId(), stops);
                     walked = after;
                 }
 
@@ -90,12 +90,12 @@ internal static class ProbeOrders
     private static void FindRestarts(
         PolicyRun run, PolicyAction probe, PolicyAction after, int walk, List<PolicyAction> stops)
     {
-        if (after.Walk == walk)
+        if (after.LastTraversalId == walk)
         {
             return;
         }
 
-        after.Walk = walk;
+        after.LastTraversalId = walk;
         if (after.Is(Tasks.Start) && after.Resource is { IsPrimitive: true } resource && resource != probe.Resource)
         {
             foreach (var action in resource.Actions)
@@ -112,7 +112,8 @@ internal static class ProbeOrders
             && (clone.Clone?.IsInterleaved ?? BooleanText.Parse(clone.Meta.GetValueOrDefault("interleave"), false));
         if (isInterleaved)
         {
-            compatible = Interleaving.Compatible(run, probe.Resource!, after.Resource!, Role.Unknown, isCurrent: false);
+            compatible = Interleaving.FindInstanceOnSameNode(
+                run, probe.Resource!, after.Resource!, Role.Unknown, isCurrent: false);
         }
 
         for (var index = 0; index < after.After.Count; index++)

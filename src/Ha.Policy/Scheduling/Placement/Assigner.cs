@@ -66,7 +66,7 @@ internal sealed class Assigner(PolicyRun run)
         if (!resource.IsManaged)
         {
             Assignments.SetNextRole(resource, resource.Role, "unmanaged");
-            Assignments.Set(resource, Places.Current(resource), force: true, stopIfFailed);
+            Assignments.Set(resource, PlacementQueries.Current(resource), force: true, stopIfFailed);
         }
         else if (run.Options.IsStopAll)
         {
@@ -89,8 +89,8 @@ internal sealed class Assigner(PolicyRun run)
     // Applies mandatory colocations first, so that optional ones choose among the remaining nodes.
     private void ApplyColocations(PolicyResource resource)
     {
-        var thisWith = ColocationLists.ThisWith(resource);
-        var withThis = ColocationLists.WithThis(resource);
+        var thisWith = ColocationLists.AsDependent(resource);
+        var withThis = ColocationLists.AsPrimary(resource);
         if (thisWith.Count == 0 && withThis.Count == 0)
         {
             return;
@@ -103,7 +103,7 @@ internal sealed class Assigner(PolicyRun run)
                 var colocation = thisWith[index];
                 if (IsMandatory(colocation) == isMandatory)
                 {
-                    ApplyThisWith(resource, colocation);
+                    ApplyAsDependent(resource, colocation);
                 }
             }
 
@@ -120,7 +120,7 @@ internal sealed class Assigner(PolicyRun run)
     private static bool IsMandatory(PolicyColocation colocation) =>
         colocation.Score is >= Scores.Infinity or <= Scores.MinusInfinity;
 
-    private void ApplyThisWith(PolicyResource resource, PolicyColocation colocation)
+    private void ApplyAsDependent(PolicyResource resource, PolicyColocation colocation)
     {
         var primary = colocation.Primary;
         if (!IsMandatory(colocation) && MustWaitFor(primary, resource, []))
@@ -138,7 +138,7 @@ internal sealed class Assigner(PolicyRun run)
         }
 
         ColocationScores.Apply(run, resource, primary, colocation);
-        if (before is not null && !Places.AnyAvailable(run, resource.Allowed))
+        if (before is not null && !PlacementQueries.AnyAvailable(run, resource.Allowed))
         {
             resource.Allowed = before;
             run.DiscardReasons(reasons, resource);
@@ -155,7 +155,7 @@ internal sealed class Assigner(PolicyRun run)
             return false;
         }
 
-        foreach (var colocation in ColocationLists.ThisWith(primary))
+        foreach (var colocation in ColocationLists.AsDependent(primary))
         {
             if (IsMandatory(colocation)
                 && (colocation.Primary == placed || MustWaitFor(colocation.Primary, placed, seen)))

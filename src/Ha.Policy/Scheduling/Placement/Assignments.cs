@@ -31,7 +31,7 @@ internal static class Assignments
 
         // A resource may be assigned to a guest node before the guest's container has started.
         if (!force && node is not null
-            && (resource.Allowed[node.Index] < 0 || (!Places.CanRun(node) && !node.IsGuest)))
+            && (resource.Allowed[node.Index] < 0 || (!PlacementQueries.CanRun(node) && !node.IsGuest)))
         {
             if (stopIfFailed)
             {

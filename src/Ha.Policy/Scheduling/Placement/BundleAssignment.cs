@@ -46,7 +46,7 @@ internal static class BundleAssignment
             {
                 if (child.Allowed.Has(node.Index))
                 {
-                    child.Allowed.Set(node.Index, IsOwn(bundle, node) ? 0 : Scores.MinusInfinity);
+                    child.Allowed.Set(node.Index, IsReplicaNode(bundle, node) ? 0 : Scores.MinusInfinity);
                 }
             }
 
@@ -58,7 +58,7 @@ internal static class BundleAssignment
         return null;
     }
 
-    private static bool IsOwn(BundleSettings bundle, PolicyNode node)
+    private static bool IsReplicaNode(BundleSettings bundle, PolicyNode node)
     {
         foreach (var replica in bundle.Replicas)
         {

@@ -59,28 +59,29 @@ internal static class Capacities
         }
 
         PolicyNode? freest = null;
-        var hasRoom = false;
+        var hasCapacity = false;
         foreach (var node in run.Nodes)
         {
-            if (Places.CanRun(resource.Allowed, node))
+            if (PlacementQueries.CanRun(resource.Allowed, node))
             {
-                hasRoom |= Fits(node, needs);
+                hasCapacity |= Fits(node, needs);
                 freest = freest is null || Compare(node, freest) < 0 ? node : freest;
             }
         }
 
         foreach (var node in run.Nodes)
         {
-            if (Places.CanRun(resource.Allowed, node) && !Fits(node, hasRoom ? needs : resource.Utilization))
+            if (PlacementQueries.CanRun(resource.Allowed, node) && !Fits(
+                node, hasCapacity ? needs : resource.Utilization))
             {
                 Locations.ApplyNow(
                     run, resource, node, Scores.MinusInfinity, Cause.UtilizationLacking,
-                    run.Reasons is null ? "" : LackText(node, resource, hasRoom ? needs : resource.Utilization),
+                    run.Reasons is null ? "" : LackText(node, resource, hasCapacity ? needs : resource.Utilization),
                     SettingOrigins.OfUtilization(resource));
             }
         }
 
-        return hasRoom ? null : freest;
+        return hasCapacity ? null : freest;
     }
 
     private static int Remaining(PolicyNode node, string name) => node.Utilization?.GetValueOrDefault(name) ?? 0;
@@ -151,7 +152,7 @@ internal static class Capacities
         }
 
         together.Add(resource);
-        foreach (var colocation in ColocationLists.ThisWith(resource))
+        foreach (var colocation in ColocationLists.AsDependent(resource))
         {
             if (colocation.Primary != origin && colocation.Score >= Scores.Infinity
                 && ColocationScores.EffectOf(resource, colocation.Primary, colocation, isPreview: true)
@@ -161,7 +162,7 @@ internal static class Capacities
             }
         }
 
-        foreach (var colocation in ColocationLists.WithThis(resource))
+        foreach (var colocation in ColocationLists.AsPrimary(resource))
         {
             if (colocation.Dependent != origin && colocation.Score >= Scores.Infinity
                 && (!resource.IsCollective || colocation.Dependent.IsCollective)

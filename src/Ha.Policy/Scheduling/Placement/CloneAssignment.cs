@@ -20,13 +20,13 @@ internal static class CloneAssignment
             PromotionScores.Add(run, clone);
         }
 
-        foreach (var colocation in ColocationLists.ThisWith(clone))
+        foreach (var colocation in ColocationLists.AsDependent(clone))
         {
             assigner.Assign(colocation.Primary, preferred, stopIfFailed);
         }
 
         var unpromotedScores = new List<(NodeTable Before, NodeTable After)>();
-        foreach (var colocation in ColocationLists.WithThis(clone))
+        foreach (var colocation in ColocationLists.AsPrimary(clone))
         {
             var before = clone.Allowed;
             DependentScores.Add(run, colocation, clone);
@@ -41,7 +41,7 @@ internal static class CloneAssignment
         InstanceAssignment.Assign(assigner, clone, [.. clone.Children], clone.Clone!.Max, clone.Clone.NodeMax);
         if (clone.IsPromotable)
         {
-            unpromotedScores.ForEach(wish => RevertScores(clone.Allowed, wish.Before, wish.After));
+            unpromotedScores.ForEach(change => RevertScores(clone.Allowed, change.Before, change.After));
             Promotion.Decide(run, clone);
         }
 

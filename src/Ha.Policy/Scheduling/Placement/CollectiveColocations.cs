@@ -24,7 +24,7 @@ internal static class CollectiveColocations
             }
             else
             {
-                ApplyRoleToPlace(run, dependent, clone, colocation);
+                ApplyRoleToPlacement(run, dependent, clone, colocation);
             }
 
             return;
@@ -58,7 +58,7 @@ internal static class CollectiveColocations
         var hosts = new List<(PolicyNode, int)>();
         foreach (var instance in clone.Children)
         {
-            if (Roles.NodeOf(instance, isCurrent: false) is { } node && !Places.IsBlocked(instance))
+            if (Roles.NodeOf(instance, isCurrent: false) is { } node && !PlacementQueries.IsBlocked(instance))
             {
                 hosts.Add((node, 0));
             }
@@ -96,7 +96,7 @@ internal static class CollectiveColocations
             }
         }
 
-        return !Places.AnyAvailable(run, table);
+        return !PlacementQueries.AnyAvailable(run, table);
     }
 
     public static void WithBundle(
@@ -126,7 +126,7 @@ internal static class CollectiveColocations
             {
                 ColocationScores.WithPart(run, dependent, container, colocation);
             }
-            else if (Roles.NodeOf(container, isCurrent: false) is { } host && !Places.IsBlocked(container)
+            else if (Roles.NodeOf(container, isCurrent: false) is { } host && !PlacementQueries.IsBlocked(container)
                 && (colocation.PrimaryRole != Role.Promoted || replica.Child is { NextRole: Role.Promoted }))
             {
                 hosts.Add((host, 0));
@@ -160,7 +160,7 @@ internal static class CollectiveColocations
     private static void Interleave(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
     {
-        if (Compatible(run, dependent, primary, Role.Unknown) is { } partner)
+        if (FindInstanceOnSameNode(run, dependent, primary, Role.Unknown) is { } partner)
         {
             ColocationScores.Apply(run, dependent, partner, colocation);
         }
@@ -178,7 +178,7 @@ internal static class CollectiveColocations
     /// <summary>Returns the instance of a clone or bundle on the node that <paramref name="match"/> is assigned to;
     /// null if there is none. If <paramref name="match"/> is unassigned, its allowed nodes are tried in order of
     /// preference.</summary>
-    private static PolicyResource? Compatible(
+    private static PolicyResource? FindInstanceOnSameNode(
         PolicyRun run, PolicyResource match, PolicyResource collection, Role role)
     {
         if (Roles.NodeOf(match, isCurrent: false) is { } place)
@@ -205,7 +205,7 @@ internal static class CollectiveColocations
     {
         foreach (var instance in Roles.Parts(collection))
         {
-            if (Roles.NodeOf(instance, isCurrent: false) == node && !Places.IsBlocked(instance)
+            if (Roles.NodeOf(instance, isCurrent: false) == node && !PlacementQueries.IsBlocked(instance)
                 && (role == Role.Unknown || Roles.Of(instance, isCurrent: false) == role))
             {
                 return instance;
@@ -215,7 +215,7 @@ internal static class CollectiveColocations
         return null;
     }
 
-    private static void ApplyRoleToPlace(
+    private static void ApplyRoleToPlacement(
         PolicyRun run, PolicyResource dependent, PolicyResource clone, PolicyColocation colocation)
     {
         var hosts = new List<(PolicyNode, int)>();
@@ -226,7 +226,7 @@ internal static class CollectiveColocations
             {
                 if (colocation.Score < Scores.Infinity)
                 {
-                    AddWhereSame(run, dependent, clone, node, colocation);
+                    AddToMatchingNodes(run, dependent, clone, node, colocation);
                 }
 
                 hosts.Add((node, ScoreOf(instance)));
@@ -253,7 +253,7 @@ internal static class CollectiveColocations
         return placed.AssignedScore;
     }
 
-    private static void AddWhereSame(
+    private static void AddToMatchingNodes(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyNode place, PolicyColocation colocation)
     {
         var wanted = NodeAttributes.ForColocation(place, colocation.NodeAttribute, primary);
@@ -275,7 +275,7 @@ internal static class CollectiveColocations
         PolicyResource dependent, PolicyResource clone, PolicyColocation colocation)
     {
         if (colocation.DependentRole != Role.Promoted
-            || ColocationScores.PromotableOf(ColocationScores.InsideOf(dependent)) is not { } instance)
+            || ColocationScores.PromotableOf(ColocationScores.BundledResourceOf(dependent)) is not { } instance)
         {
             return;
         }
@@ -301,7 +301,7 @@ internal static class CollectiveColocations
         var value = NodeAttributes.ForColocation(place, colocation.NodeAttribute, dependent);
         foreach (var instance in clone.Children)
         {
-            if (Roles.NodeOf(instance, isCurrent: false) is { } node && !Places.IsBlocked(instance)
+            if (Roles.NodeOf(instance, isCurrent: false) is { } node && !PlacementQueries.IsBlocked(instance)
                 && Roles.Of(instance, isCurrent: false) == colocation.PrimaryRole
                 && ColocationScores.IsSame(
                     NodeAttributes.ForColocation(node, colocation.NodeAttribute, clone), value))

@@ -68,17 +68,17 @@ internal static class ColocationConstraints
         foreach (var set in sets)
         {
             var members = ConstraintTargets.Members(run, set, colocation.Id);
-            Inside(run, colocation, set, members, score);
+            ColocateWithinSet(run, colocation, set, members, score);
             if (last is { } earlier)
             {
-                Between(run, colocation, earlier, (set, members), score);
+                ColocateSets(run, colocation, earlier, (set, members), score);
             }
 
             last = (set, members);
         }
     }
 
-    private static void Inside(
+    private static void ColocateWithinSet(
         PolicyRun run, ColocationConstraint colocation, ResourceSet set, List<PolicyResource> members, int score)
     {
         if (set.Sequential == false)
@@ -113,7 +113,7 @@ internal static class ColocationConstraints
 
     // Colocates one set with the next. A sequential set takes part only through its first member (as dependent) or its
     // last member (as primary). Its other members follow through the colocations within the set.
-    private static void Between(
+    private static void ColocateSets(
         PolicyRun run, ColocationConstraint colocation, (ResourceSet Set, List<PolicyResource> Members) dependents,
         (ResourceSet Set, List<PolicyResource> Members) primaries, int score)
     {
@@ -143,8 +143,8 @@ internal static class ColocationConstraints
             Id = id,
             Dependent = dependent,
             Primary = primary,
-            DependentRole = Narrow(dependentRole),
-            PrimaryRole = Narrow(primaryRole),
+            DependentRole = ParseRole(dependentRole),
+            PrimaryRole = ParseRole(primaryRole),
             Score = score,
             NodeAttribute = source.NodeAttribute ?? NodeAttributes.Name,
             HasInfluence = source.Influence ?? dependent.IsCritical,
@@ -161,7 +161,7 @@ internal static class ColocationConstraints
 
     // Parses a colocation's role. Started becomes Unknown (no restriction), because every active instance counts as
     // Started.
-    private static Role Narrow(string? text) => ValueText.RoleOf(text) is var role && role == Role.Started
+    private static Role ParseRole(string? text) => ValueText.RoleOf(text) is var role && role == Role.Started
         ? Role.Unknown
         : role;
 

@@ -17,24 +17,24 @@ internal static class ColocationLists
         }
 
         run.Colocations.Add(colocation);
-        Insert(colocation.Dependent.ThisWith, colocation, byPrimary: true);
-        Insert(colocation.Primary.WithThis, colocation, byPrimary: false);
+        Insert(colocation.Dependent.ColocationsAsDependent, colocation, byPrimary: true);
+        Insert(colocation.Primary.ColocationsAsPrimary, colocation, byPrimary: false);
     }
 
     /// <summary>Returns the colocations in which the resource is the dependent. The caller must not modify the
     /// list.</summary>
-    public static List<PolicyColocation> ThisWith(PolicyResource resource) => Of(resource, byPrimary: true);
+    public static List<PolicyColocation> AsDependent(PolicyResource resource) => Of(resource, byPrimary: true);
 
     /// <summary>Returns the colocations in which the resource is the primary. The caller must not modify the
     /// list.</summary>
-    public static List<PolicyColocation> WithThis(PolicyResource resource) => Of(resource, byPrimary: false);
+    public static List<PolicyColocation> AsPrimary(PolicyResource resource) => Of(resource, byPrimary: false);
 
     private static List<PolicyColocation> Of(PolicyResource resource, bool byPrimary)
     {
         // Fast path: a top-level primitive has only its own colocations.
         if (resource.IsPrimitive && resource.Parent is null)
         {
-            return byPrimary ? resource.ThisWith : resource.WithThis;
+            return byPrimary ? resource.ColocationsAsDependent : resource.ColocationsAsPrimary;
         }
 
         var list = new List<PolicyColocation>();
@@ -98,7 +98,7 @@ internal static class ColocationLists
         {
             if (byPrimary && IsAfterUnmanaged(group, about))
             {
-                foreach (var colocation in group.ThisWith)
+                foreach (var colocation in group.ColocationsAsDependent)
                 {
                     if (colocation.Score >= Scores.Infinity)
                     {
@@ -170,7 +170,7 @@ internal static class ColocationLists
     private static void InsertAll(
         List<PolicyColocation> list, PolicyResource resource, bool byPrimary, bool onlyExplicit)
     {
-        foreach (var colocation in byPrimary ? resource.ThisWith : resource.WithThis)
+        foreach (var colocation in byPrimary ? resource.ColocationsAsDependent : resource.ColocationsAsPrimary)
         {
             if (!onlyExplicit || colocation.IsExplicit)
             {

@@ -73,7 +73,7 @@ internal static class ColocationScores
         switch (EffectOf(dependent, primary, colocation, isPreview: false))
         {
             case ColocationEffect.Place:
-                ApplyToPlace(run, dependent, primary, colocation);
+                ApplyToPlacement(run, dependent, primary, colocation);
                 break;
             case ColocationEffect.Promotion:
                 ApplyToPromotion(run, dependent, primary, colocation);
@@ -118,7 +118,7 @@ internal static class ColocationScores
             return ColocationEffect.Nothing;
         }
 
-        var dependentByRole = InsideOf(dependent);
+        var dependentByRole = BundledResourceOf(dependent);
         if (colocation.DependentRole >= Role.Unpromoted && dependentByRole.IsAssigned
             && PromotableOf(dependentByRole) is not null)
         {
@@ -135,7 +135,7 @@ internal static class ColocationScores
             return ColocationEffect.Nothing;
         }
 
-        return colocation.PrimaryRole != Role.Unknown && colocation.PrimaryRole != InsideOf(primary).NextRole
+        return colocation.PrimaryRole != Role.Unknown && colocation.PrimaryRole != BundledResourceOf(primary).NextRole
             ? ColocationEffect.Nothing
             : ColocationEffect.Place;
     }
@@ -157,7 +157,7 @@ internal static class ColocationScores
 
     /// <summary>Returns the bundled resource for a bundle's container, because that resource has the roles. Returns any
     /// other resource unchanged.</summary>
-    public static PolicyResource InsideOf(PolicyResource resource)
+    public static PolicyResource BundledResourceOf(PolicyResource resource)
     {
         if (resource.Parent is { Bundle: { } bundle })
         {
@@ -173,7 +173,7 @@ internal static class ColocationScores
         return resource;
     }
 
-    private static void ApplyToPlace(
+    private static void ApplyToPlacement(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
     {
         var place = primary.AssignedTo;
@@ -212,11 +212,11 @@ internal static class ColocationScores
             }
         }
 
-        if (isMandatory || Places.AnyAvailable(run, table))
+        if (isMandatory || PlacementQueries.AnyAvailable(run, table))
         {
             if (run.Reasons is not null)
             {
-                ColocationTexts.ExplainPlace(run, dependent, primary, colocation, wanted);
+                ColocationTexts.ExplainPlacement(run, dependent, primary, colocation, wanted);
             }
 
             dependent.Allowed = table;
@@ -229,7 +229,8 @@ internal static class ColocationScores
     private static void ApplyToPromotion(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
     {
-        if (dependent.AssignedTo is not { } dependentNode || PromotableOf(InsideOf(dependent)) is not { } instance)
+        if (dependent.AssignedTo is not { } dependentNode || PromotableOf(
+            BundledResourceOf(dependent)) is not { } instance)
         {
             return;
         }
@@ -247,7 +248,7 @@ internal static class ColocationScores
             return;
         }
 
-        if (colocation.PrimaryRole != Role.Unknown && colocation.PrimaryRole != InsideOf(primary).NextRole)
+        if (colocation.PrimaryRole != Role.Unknown && colocation.PrimaryRole != BundledResourceOf(primary).NextRole)
         {
             return;
         }

@@ -15,7 +15,7 @@ internal static class ColocationTexts
     /// <param name="colocation">The colocation.</param>
     /// <param name="wanted">The value of the colocation's node attribute on the primary's node; null if the primary is
     /// unassigned.</param>
-    public static void ExplainPlace(
+    public static void ExplainPlacement(
         PolicyRun run, PolicyResource dependent, PolicyResource primary, PolicyColocation colocation, string? wanted)
     {
         var place = primary.AssignedTo;
@@ -96,11 +96,11 @@ internal static class ColocationTexts
 
             var after = primary.Allowed[node.Index];
             var change = after <= Scores.MinusInfinity || after >= Scores.Infinity ? after : after - before[node.Index];
-            var wish = change <= Scores.MinusInfinity && isWith ? "and cannot be there"
+            var preference = change <= Scores.MinusInfinity && isWith ? "and cannot be there"
                 : (change > 0) == isWith ? "and would be there"
                 : "and would rather be elsewhere";
             run.Explain(
-                primary, node, Cause.DependentWishes, change, $"{relation} {wish}",
+                primary, node, Cause.DependentWishes, change, $"{relation} {preference}",
                 OriginOf(colocation.Dependent, colocation));
         }
     }

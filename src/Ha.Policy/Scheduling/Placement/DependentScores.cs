@@ -60,7 +60,7 @@ internal static class DependentScores
             return false;
         }
 
-        return colocation.HasInfluence || !Places.IsActive(primary);
+        return colocation.HasInfluence || !PlacementQueries.IsActive(primary);
     }
 
     private static bool IsReplicaConnection(PolicyResource resource) =>
@@ -107,13 +107,13 @@ internal static class DependentScores
             target = source;
         }
 
-        if (!Places.AnyAvailable(run, work))
+        if (!PlacementQueries.AnyAvailable(run, work))
         {
             source.IsBeingMerged = false;
             return merge.MustBeUsable && nodes is not null ? nodes : Finish(run, work, merge);
         }
 
-        var others = merge.ByPrimary ? ColocationLists.ThisWith(source) : ColocationLists.WithThis(source);
+        var others = merge.ByPrimary ? ColocationLists.AsDependent(source) : ColocationLists.AsPrimary(source);
         work = MergeOthers(run, others, target, work, factor, merge with { MustBeUsable = true });
         source.IsBeingMerged = false;
         return Finish(run, work, merge);
@@ -194,7 +194,7 @@ internal static class DependentScores
             var score = isByName
                 ? ScoreOn(source, node)
                 : BestMatching(run, source, attribute, NodeAttributes.ForColocation(node, attribute, target));
-            if (factor < 0 && score < 0 && IsDoubleNegative(run, colocation!, score))
+            if (factor < 0 && score < 0 && ShouldSkipDoubleNegative(run, colocation!, score))
             {
                 continue;
             }
@@ -221,14 +221,15 @@ internal static class DependentScores
     }
 
     private static int ScoreOn(PolicyResource source, PolicyNode node) =>
-        source.Allowed.Has(node.Index) && Places.CanRun(node) ? source.Allowed[node.Index] : Scores.MinusInfinity;
+        source.Allowed.Has(node.Index) && PlacementQueries.CanRun(
+            node) ? source.Allowed[node.Index] : Scores.MinusInfinity;
 
     private static int BestMatching(PolicyRun run, PolicyResource source, string attribute, string? value)
     {
         var best = Scores.MinusInfinity;
         foreach (var node in run.Nodes)
         {
-            if (source.Allowed.Has(node.Index) && source.Allowed[node.Index] > best && Places.CanRun(node)
+            if (source.Allowed.Has(node.Index) && source.Allowed[node.Index] > best && PlacementQueries.CanRun(node)
                 && ColocationScores.IsSame(NodeAttributes.ForColocation(node, attribute, source), value))
             {
                 best = source.Allowed[node.Index];
@@ -241,7 +242,7 @@ internal static class DependentScores
     // True if a dependent's negative score must be ignored in an anti-colocation. The product of two negative scores
     // would attract the primary to the nodes that the dependent avoids. That is wanted only if the dependent is allowed
     // on a single node, the colocation has influence, and the score outweighs the primary's stickiness.
-    private static bool IsDoubleNegative(PolicyRun run, PolicyColocation colocation, int score) =>
+    private static bool ShouldSkipDoubleNegative(PolicyRun run, PolicyColocation colocation, int score) =>
         colocation.Primary.Stickiness >= -score || !HasInfluence(colocation)
         || !IsAllowedOnOne(run, colocation.Dependent);
 

@@ -17,7 +17,7 @@ internal static class InstanceAssignment
             if (collection.Allowed.Has(node.Index))
             {
                 collection.Allowed.SetCount(node.Index, 0);
-                available += Places.CanRun(node) ? 1 : 0;
+                available += PlacementQueries.CanRun(node) ? 1 : 0;
             }
         }
 
@@ -63,7 +63,7 @@ internal static class InstanceAssignment
                 continue;
             }
 
-            if (Try(assigner, instance, null, maximumPerNode) is not null)
+            if (TryAssign(assigner, instance, null, maximumPerNode) is not null)
             {
                 assigned++;
             }
@@ -74,13 +74,13 @@ internal static class InstanceAssignment
     // perNode instances; otherwise null.
     private static PolicyNode? KeepableNode(PolicyResource instance, int perNode)
     {
-        if (instance.IsAssigned || Places.Current(instance) is not { } node || instance.HasFailed
-            || !Places.CanRun(node))
+        if (instance.IsAssigned || PlacementQueries.Current(instance) is not { } node || instance.HasFailed
+            || !PlacementQueries.CanRun(node))
         {
             return null;
         }
 
-        var table = Places.TopTable(instance);
+        var table = PlacementQueries.ParentTable(instance);
         return table.Has(node.Index) && table.CountOn(node.Index) >= perNode ? null : node;
     }
 
@@ -105,7 +105,7 @@ internal static class InstanceAssignment
         PolicyNode? chosen = null;
         for (var reserved = 0; reserved < available;)
         {
-            chosen = Try(assigner, instance, own, maximumPerNode);
+            chosen = TryAssign(assigner, instance, own, maximumPerNode);
             if (chosen == own)
             {
                 break;
@@ -131,7 +131,7 @@ internal static class InstanceAssignment
             return false;
         }
 
-        Count(instance, own);
+        IncrementCount(instance, own);
         return true;
     }
 
@@ -167,7 +167,7 @@ internal static class InstanceAssignment
         parent.Allowed = counted;
         if (chosen == own)
         {
-            Count(instance, own);
+            IncrementCount(instance, own);
             return true;
         }
 
@@ -205,22 +205,22 @@ internal static class InstanceAssignment
         }
     }
 
-    private static PolicyNode? Try(
+    private static PolicyNode? TryAssign(
         Assigner assigner, PolicyResource instance, PolicyNode? preferred, int maximumPerNode)
     {
         BanUnavailable(assigner.Run, instance, maximumPerNode);
         var chosen = assigner.Assign(instance, preferred, stopIfFailed: preferred is null);
         if (chosen is not null)
         {
-            Count(instance, chosen);
+            IncrementCount(instance, chosen);
         }
 
         return chosen;
     }
 
-    private static void Count(PolicyResource instance, PolicyNode node)
+    private static void IncrementCount(PolicyResource instance, PolicyNode node)
     {
-        var table = Places.TopTable(instance);
+        var table = PlacementQueries.ParentTable(instance);
         if (table.Has(node.Index))
         {
             table.SetCount(node.Index, table.CountOn(node.Index) + 1);
@@ -229,17 +229,17 @@ internal static class InstanceAssignment
 
     private static void BanUnavailable(PolicyRun run, PolicyResource instance, int maximumPerNode)
     {
-        var top = Places.TopTable(instance);
+        var top = PlacementQueries.ParentTable(instance);
         foreach (var node in run.Nodes)
         {
             if (!instance.Allowed.Has(node.Index)
-                || (!instance.IsRemoved && Places.CanRun(node) && top.Has(node.Index) && top[node.Index] >= 0
+                || (!instance.IsRemoved && PlacementQueries.CanRun(node) && top.Has(node.Index) && top[node.Index] >= 0
                     && top.CountOn(node.Index) < maximumPerNode))
             {
                 continue;
             }
 
-            if (run.Reasons is not null && Places.CanRun(node))
+            if (run.Reasons is not null && PlacementQueries.CanRun(node))
             {
                 Explain(run, instance, node, top, maximumPerNode);
             }

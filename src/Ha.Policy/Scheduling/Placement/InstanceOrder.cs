@@ -44,13 +44,13 @@ internal static class InstanceOrder
 
     public static int Compare(PolicyRun run, PolicyResource one, PolicyResource other)
     {
-        int leftCount = Places.ActiveCount(one), rightCount = Places.ActiveCount(other);
+        int leftCount = PlacementQueries.ActiveCount(one), rightCount = PlacementQueries.ActiveCount(other);
         if (leftCount > 0 && rightCount > 0 && leftCount != rightCount)
         {
             return leftCount.CompareTo(rightCount);
         }
 
-        PolicyNode? left = Places.Current(one), right = Places.Current(other);
+        PolicyNode? left = PlacementQueries.Current(one), right = PlacementQueries.Current(other);
         bool isLeftAllowed = IsAllowed(one, ref left), isRightAllowed = IsAllowed(other, ref right);
         if (isLeftAllowed != isRightAllowed)
         {
@@ -73,12 +73,12 @@ internal static class InstanceOrder
     private static int CompareActive(
         PolicyRun run, PolicyResource one, PolicyNode left, PolicyResource other, PolicyNode right)
     {
-        if (Places.CanRun(left) != Places.CanRun(right))
+        if (PlacementQueries.CanRun(left) != PlacementQueries.CanRun(right))
         {
-            return Places.CanRun(left) ? -1 : 1;
+            return PlacementQueries.CanRun(left) ? -1 : 1;
         }
 
-        NodeTable leftTop = Places.TopTable(one), rightTop = Places.TopTable(other);
+        NodeTable leftTop = PlacementQueries.ParentTable(one), rightTop = PlacementQueries.ParentTable(other);
         bool hasLeft = leftTop.Has(left.Index), hasRight = rightTop.Has(right.Index);
         if (!hasLeft || !hasRight)
         {
@@ -91,7 +91,7 @@ internal static class InstanceOrder
             return order;
         }
 
-        bool hasLeftFailed = Places.HasFailed(one), hasRightFailed = Places.HasFailed(other);
+        bool hasLeftFailed = PlacementQueries.HasFailed(one), hasRightFailed = PlacementQueries.HasFailed(other);
         if (hasLeftFailed != hasRightFailed)
         {
             return hasLeftFailed ? 1 : -1;
@@ -116,7 +116,7 @@ internal static class InstanceOrder
     private static int CompareColocations(
         PolicyRun run, PolicyResource one, PolicyNode left, PolicyResource other, PolicyNode right)
     {
-        if (one.Parent is not { ThisWith.Count: 0, WithThis.Count: 0, Parent: null })
+        if (one.Parent is not { ColocationsAsDependent.Count: 0, ColocationsAsPrimary.Count: 0, Parent: null })
         {
             var leftScore = WithColocations(run, one, left);
             var rightScore = WithColocations(run, other, right);
@@ -132,13 +132,13 @@ internal static class InstanceOrder
     {
         var table = new NodeTable(run.Nodes.Count);
         table.Set(node.Index, node.InitialScore);
-        foreach (var colocation in ColocationLists.ThisWith(instance))
+        foreach (var colocation in ColocationLists.AsDependent(instance))
         {
             table = DependentScores.Merge(
                 run, colocation.Primary, instance, table, colocation, DependentScores.FactorOf(colocation), default);
         }
 
-        foreach (var colocation in ColocationLists.WithThis(instance))
+        foreach (var colocation in ColocationLists.AsPrimary(instance))
         {
             if (DependentScores.HasInfluence(colocation, instance))
             {

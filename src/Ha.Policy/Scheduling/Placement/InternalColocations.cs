@@ -6,7 +6,7 @@ namespace Ha.Policy.Scheduling.Placement;
 /// from remote nodes.</summary>
 internal static class InternalColocations
 {
-    private const int Preferred = 10_000;
+    private const int BundleConnectionScore = 10_000;
 
     public static void Add(PolicyRun run)
     {
@@ -71,7 +71,7 @@ internal static class InternalColocations
                 // A bundle's connection only prefers its container's node, because it must run elsewhere if the
                 // container is on a remote node.
                 var score = NodeAttributes.IsBundled(resource) && resource.RemoteNode is not null
-                    ? Preferred
+                    ? BundleConnectionScore
                     : Scores.Infinity;
                 Colocate(run, "#resource-with-container", score, resource, launcher, hasInfluence: true);
             }

@@ -17,11 +17,11 @@ internal static class NodeChoice
 
         preferred ??= freest;
         var table = resource.Allowed;
-        var current = Places.Current(resource);
+        var current = PlacementQueries.Current(resource);
         var best = Best(run, table, current);
         PolicyNode? chosen = null;
         if (preferred is not null && best is not null && table.Has(preferred.Index)
-            && table[preferred.Index] >= table[best.Index] && Places.CanRun(table, preferred))
+            && table[preferred.Index] >= table[best.Index] && PlacementQueries.CanRun(table, preferred))
         {
             chosen = preferred;
         }
@@ -33,8 +33,8 @@ internal static class NodeChoice
             // Keep the current node if its score equals the best. Skip this for instances of a globally unique clone,
             // because InstanceAssignment has already tried their current node.
             if (resource.Parent is not { Clone.IsGloballyUnique: true } && table[best.Index] > 0
-                && Places.CanRun(best) && current is not null && table.Has(current.Index)
-                && Places.CanRun(current) && table[current.Index] == table[best.Index])
+                && PlacementQueries.CanRun(best) && current is not null && table.Has(current.Index)
+                && PlacementQueries.CanRun(current) && table[current.Index] == table[best.Index])
             {
                 chosen = current;
             }
@@ -46,14 +46,15 @@ internal static class NodeChoice
 
     private static void Explain(PolicyRun run, PolicyResource resource, PolicyNode? chosen, PolicyNode? best)
     {
-        if (run.Reasons is null || chosen is null || chosen != best || !Places.CanRun(resource.Allowed, chosen))
+        if (run.Reasons is null || chosen is null || chosen != best || !PlacementQueries.CanRun(
+            resource.Allowed, chosen))
         {
             return;
         }
 
         foreach (var node in run.Nodes)
         {
-            if (node != chosen && resource.Allowed.Has(node.Index) && Places.CanRun(node)
+            if (node != chosen && resource.Allowed.Has(node.Index) && PlacementQueries.CanRun(node)
                 && resource.Allowed[node.Index] == resource.Allowed[chosen.Index])
             {
                 run.Explain(
@@ -105,8 +106,8 @@ internal static class NodeChoice
 
     private static int Compare(PolicyRun run, NodeTable table, PolicyNode one, PolicyNode other, PolicyNode? current)
     {
-        var left = Places.CanRun(one) ? table[one.Index] : Scores.MinusInfinity;
-        var right = Places.CanRun(other) ? table[other.Index] : Scores.MinusInfinity;
+        var left = PlacementQueries.CanRun(one) ? table[one.Index] : Scores.MinusInfinity;
+        var right = PlacementQueries.CanRun(other) ? table[other.Index] : Scores.MinusInfinity;
         if (left != right)
         {
             return left > right ? -1 : 1;

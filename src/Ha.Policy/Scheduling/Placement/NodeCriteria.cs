@@ -96,7 +96,7 @@ internal static class NodeCriteria
         else if (resource is { LockNode: null, ActiveOn: [{ IsShuttingDown: true, IsUnclean: false } leaving] })
         {
             resource.LockNode = leaving;
-            resource.LockTime = LeavingSince(run, leaving);
+            resource.LockTime = ShutdownRequestedAt(run, leaving);
         }
 
         if (resource.LockNode is not { } locked)
@@ -121,7 +121,7 @@ internal static class NodeCriteria
         }
     }
 
-    private static long LeavingSince(PolicyRun run, PolicyNode node) =>
+    private static long ShutdownRequestedAt(PolicyRun run, PolicyNode node) =>
         long.TryParse(node.Attribute("shutdown"), NumberStyles.Integer, CultureInfo.InvariantCulture, out var since)
         && since > 0
             ? since
@@ -169,7 +169,7 @@ internal static class NodeCriteria
         // Ignore a fail count that is about to be cleared.
         if (!IsFailCountExpired(run, resource, node) && IsThresholdReached(run, resource, node, out var banned))
         {
-            var why = FailureTexts.Threshold(run, resource, node);
+            var why = FailureTexts.DescribeThreshold(run, resource, node);
             Locations.ApplyNow(
                 run, banned, node, Scores.MinusInfinity, why.Code, why.Text, why.Origin);
         }
@@ -177,9 +177,9 @@ internal static class NodeCriteria
 
     private static bool IsFailCountExpired(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
-        foreach (var forgotten in run.ExpiredFailCounts)
+        foreach (var expired in run.ExpiredFailCounts)
         {
-            if (forgotten.Resource == resource && forgotten.Node == node)
+            if (expired.Resource == resource && expired.Node == node)
             {
                 return true;
             }

@@ -75,7 +75,7 @@ internal static class NodeHealth
         var red = Of(run, "red", strategy, hasScores);
         var yellow = Of(run, "yellow", strategy, hasScores);
         var isYellowGreen = yellow == Of(run, "green", strategy, hasScores);
-        string? colour = null;
+        string? color = null;
         foreach (var (name, value) in node.Attributes)
         {
             if (!name.StartsWith(Prefix, StringComparison.Ordinal))
@@ -86,9 +86,9 @@ internal static class NodeHealth
             // A numeric value counts as red if it is at most the red score, and as yellow if it is at most the yellow
             // score. It never counts as yellow if yellow and green have the same score.
             var score = Of(run, value, strategy, hasScores);
-            if (ValueText.Same(value, "yellow"))
+            if (ValueText.EqualsIgnoreCase(value, "yellow"))
             {
-                colour = "YELLOW";
+                color = "YELLOW";
             }
             else if (score <= red)
             {
@@ -96,11 +96,11 @@ internal static class NodeHealth
             }
             else if (!isYellowGreen && score <= yellow)
             {
-                colour = "YELLOW";
+                color = "YELLOW";
             }
         }
 
-        return colour;
+        return color;
     }
 
     private static int Of(PolicyRun run, string value, string strategy, bool hasScores) =>

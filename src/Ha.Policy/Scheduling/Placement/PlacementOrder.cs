@@ -58,5 +58,5 @@ internal static class PlacementOrder
     }
 
     private static int OnCurrent(PolicyResource resource, NodeTable scores) =>
-        Places.Current(resource) is { } node ? scores[node.Index] : Scores.MinusInfinity;
+        PlacementQueries.Current(resource) is { } node ? scores[node.Index] : Scores.MinusInfinity;
 }

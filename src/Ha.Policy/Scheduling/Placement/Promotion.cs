@@ -60,7 +60,7 @@ internal static class Promotion
 
         AddLocations(instance, instance.Locations, chosen);
         AddLocations(instance, clone.Locations, chosen);
-        foreach (var colocation in ColocationLists.ThisWith(instance))
+        foreach (var colocation in ColocationLists.AsDependent(instance))
         {
             ColocationScores.Apply(run, instance, colocation.Primary, colocation);
         }
@@ -120,7 +120,7 @@ internal static class Promotion
             }
         }
 
-        foreach (var colocation in ColocationLists.ThisWith(clone))
+        foreach (var colocation in ColocationLists.AsDependent(clone))
         {
             if (colocation.DependentRole == Role.Promoted
                 && colocation.Score >= Scores.Infinity)
@@ -129,7 +129,7 @@ internal static class Promotion
             }
         }
 
-        foreach (var colocation in ColocationLists.WithThis(clone))
+        foreach (var colocation in ColocationLists.AsPrimary(clone))
         {
             if (colocation.PrimaryRole == Role.Promoted && DependentScores.HasInfluence(colocation))
             {
@@ -233,7 +233,7 @@ internal static class Promotion
                 return null;
             }
         }
-        else if (resource.Priority < 0 || !Places.CanRun(node))
+        else if (resource.Priority < 0 || !PlacementQueries.CanRun(node))
         {
             return null;
         }

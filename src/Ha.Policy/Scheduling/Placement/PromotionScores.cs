@@ -21,7 +21,7 @@ internal static class PromotionScores
         {
             foreach (var node in run.Nodes)
             {
-                if (!instance.Allowed.Has(node.Index) || !Places.CanRun(node))
+                if (!instance.Allowed.Has(node.Index) || !PlacementQueries.CanRun(node))
                 {
                     continue;
                 }

@@ -57,7 +57,7 @@ internal static class TicketConstraints
     private static void Add(
         PolicyRun run, TicketConstraint constraint, PolicyResource resource, string? roleText, Ticket? state)
     {
-        var role = ValueText.RoleOf(roleText) is var said && said == Role.Started ? Role.Unknown : said;
+        var role = ValueText.RoleOf(roleText) is var parsed && parsed == Role.Started ? Role.Unknown : parsed;
         var policy = constraint.LossPolicy?.ToLowerInvariant() switch
         {
             "fence" when !run.Options.IsFencingEnabled => "stop",
@@ -115,11 +115,11 @@ internal static class TicketConstraints
         }
         else
         {
-            Lose(run, ticket, resource);
+            ApplyLossPolicy(run, ticket, resource);
         }
     }
 
-    private static void Lose(PolicyRun run, PolicyTicket ticket, PolicyResource resource)
+    private static void ApplyLossPolicy(PolicyRun run, PolicyTicket ticket, PolicyResource resource)
     {
         switch (ticket.LossPolicy)
         {

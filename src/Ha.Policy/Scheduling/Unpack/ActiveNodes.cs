@@ -47,7 +47,7 @@ internal static class ActiveNodes
 
         if (resource.IsPrimitive && CountActive(resource) > 1)
         {
-            ReadMultiple(run, resource);
+            ApplyMultipleActive(run, resource);
         }
 
         if (resource.Parent is { } whole)
@@ -71,7 +71,7 @@ internal static class ActiveNodes
         return count;
     }
 
-    private static void ReadMultiple(PolicyRun run, PolicyResource resource)
+    private static void ApplyMultipleActive(PolicyRun run, PolicyResource resource)
     {
         switch (resource.MultipleActive)
         {

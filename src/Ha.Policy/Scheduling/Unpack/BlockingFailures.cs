@@ -10,7 +10,7 @@ internal static class BlockingFailures
     {
         foreach (var operation in resource.Primitive?.Operations ?? [])
         {
-            if (!ValueText.Same(operation.Attributes.GetValueOrDefault("on-fail"), "block"))
+            if (!ValueText.EqualsIgnoreCase(operation.Attributes.GetValueOrDefault("on-fail"), "block"))
             {
                 continue;
             }

@@ -38,7 +38,7 @@ internal static class BundleContainers
     public static Primitive Container(Bundle bundle, BundleReplica replica, string hosts)
     {
         var id = string.Create(CultureInfo.InvariantCulture, $"{bundle.Id}-{bundle.Technology}-{replica.Number}");
-        var (options, folders) = RunOptions(bundle, replica, hosts);
+        var (options, directories) = RunOptions(bundle, replica, hosts);
         List<NameValue> parameters =
         [
             new("image", bundle.Container.GetValueOrDefault("image") ?? ""),
@@ -46,7 +46,7 @@ internal static class BundleContainers
             new("force_kill", "false"),
             new("reuse", "false"),
             new("run_opts", options),
-            new("mount_points", folders),
+            new("mount_points", directories),
         ];
         var command = bundle.Container.GetValueOrDefault("run-command")
             ?? (replica.Child is null ? null : RemoteProgram);
@@ -94,7 +94,7 @@ internal static class BundleContainers
     private static (string Options, string Folders) RunOptions(Bundle bundle, BundleReplica replica, string hosts)
     {
         var text = new StringBuilder();
-        var folders = new StringBuilder();
+        var directories = new StringBuilder();
         var network = bundle.Network;
         if (bundle.Technology == "docker")
         {
@@ -116,7 +116,7 @@ internal static class BundleContainers
             .Append(network?.GetValueOrDefault("control-port") ?? BundleReading.DefaultPort);
         foreach (var mount in MountsOf(bundle))
         {
-            AddMount(text, folders, bundle, replica, mount);
+            AddMount(text, directories, bundle, replica, mount);
         }
 
         foreach (var (outer, inner) in PortsOf(bundle))
@@ -132,17 +132,17 @@ internal static class BundleContainers
         // Append the space even if there are no host entries. Omitting it would change the parameter digest and restart
         // the container.
         text.Append(' ').Append(hosts);
-        return (text.ToString(), folders.ToString());
+        return (text.ToString(), directories.ToString());
     }
 
     private static void AddMount(
-        StringBuilder text, StringBuilder folders, Bundle bundle, BundleReplica replica, Mount mount)
+        StringBuilder text, StringBuilder directories, Bundle bundle, BundleReplica replica, Mount mount)
     {
         var source = mount.Source;
         if (mount.IsDirectoryPerReplica)
         {
             source = string.Create(CultureInfo.InvariantCulture, $"{source}/{bundle.Id}-{replica.Number}");
-            folders.Append(folders.Length > 0 ? "," : "").Append(source);
+            directories.Append(directories.Length > 0 ? "," : "").Append(source);
         }
 
         text.Append(" -v ").Append(source).Append(':').Append(mount.Target);
@@ -171,9 +171,9 @@ internal static class BundleContainers
         {
             var source = storage.GetValueOrDefault("source-dir");
             var root = storage.GetValueOrDefault("source-dir-root");
-            if ((source ?? root) is { } folder && storage.GetValueOrDefault("target-dir") is { } target)
+            if ((source ?? root) is { } directory && storage.GetValueOrDefault("target-dir") is { } target)
             {
-                yield return new Mount(folder, target, storage.GetValueOrDefault("options"), source is null);
+                yield return new Mount(directory, target, storage.GetValueOrDefault("options"), source is null);
             }
         }
 

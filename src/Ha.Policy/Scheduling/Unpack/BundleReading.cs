@@ -187,7 +187,7 @@ internal static class BundleReading
         var address = replica.IpAddress.Length > 0 ? replica.IpAddress : "#uname";
         var port = bundle.Network?.GetValueOrDefault("control-port") ?? DefaultPort;
         var id = run.Find(name) is null ? name : $"pcmk-internal-{bundle.Id}-remote-{replica.Number}";
-        var connection = GuestConnections.Make(
+        var connection = GuestConnections.Create(
             id, container.Id, new GuestSettings(address, port, null, null, null));
         if (Add(reading, resource, connection) is not { } remote)
         {

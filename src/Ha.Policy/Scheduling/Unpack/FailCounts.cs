@@ -66,8 +66,8 @@ internal static class FailCounts
     private static (int Count, long Last) Sum(
         Dictionary<string, List<(string Instance, int Count, long Last)>> table, PolicyResource resource)
     {
-        var name = resource.IsGloballyUnique ? resource.HistoryId : WithoutNumber(resource.HistoryId);
-        if (!table.TryGetValue(resource.IsGloballyUnique ? WithoutNumber(name) : name, out var entries))
+        var name = resource.IsGloballyUnique ? resource.HistoryId : WithoutInstanceNumber(resource.HistoryId);
+        if (!table.TryGetValue(resource.IsGloballyUnique ? WithoutInstanceNumber(name) : name, out var entries))
         {
             return (0, 0);
         }
@@ -107,7 +107,7 @@ internal static class FailCounts
             }
 
             var instance = name[..hash];
-            var key = WithoutNumber(instance);
+            var key = WithoutInstanceNumber(instance);
             if (!table.TryGetValue(key, out var entries))
             {
                 table.Add(key, entries = []);
@@ -122,7 +122,7 @@ internal static class FailCounts
     }
 
     /// <summary>Removes an instance suffix such as ":3" from an ID.</summary>
-    public static string WithoutNumber(string id)
+    public static string WithoutInstanceNumber(string id)
     {
         var end = id.Length;
         while (end > 0 && char.IsAsciiDigit(id[end - 1]))

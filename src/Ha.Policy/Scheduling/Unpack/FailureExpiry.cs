@@ -8,11 +8,11 @@ namespace Ha.Policy.Scheduling.Unpack;
 /// failure".</summary>
 internal static class FailureExpiry
 {
-    private const string OtherParameters = "resource parameters have changed";
+    private const string ParametersChangedReason = "resource parameters have changed";
 
     /// <summary>Checks a history entry for expiry, and schedules clearing of the fail count if needed.</summary>
     /// <returns>True if the entry has expired.</returns>
-    public static bool Check(HistoryWalk walk, HistoryEntry entry)
+    public static bool Check(HistoryReplay walk, HistoryEntry entry)
     {
         var (run, resource, node) = (walk.Run, walk.Resource, walk.Node);
         if (entry.Status == OperationStatus.NotInstalled)
@@ -25,7 +25,8 @@ internal static class FailureExpiry
         var unexpired = 0;
         if (resource.FailureTimeout > 0 && entry.LastChange > 0)
         {
-            isExpired = run.Now >= entry.LastChange + resource.FailureTimeout && !IsKept(run, resource, entry);
+            isExpired = run.Now >= entry.LastChange + resource.FailureTimeout && !MustWaitForFencing(
+                run, resource, entry);
             (unexpired, var last) = FailCounts.Of(run, resource, node, isEffective: true, withLaunched: false, entry);
 
             // A fail count expires one second after its timeout. A running cluster has no periodic recheck, so request
@@ -66,9 +67,9 @@ internal static class FailureExpiry
             {
                 run.DeferredFailures.Add((resource, node, entry));
             }
-            else if (HasOtherParameters(run, resource, node, entry))
+            else if (HaveParametersChanged(run, resource, node, entry))
             {
-                reason = OtherParameters;
+                reason = ParametersChangedReason;
             }
         }
 
@@ -89,15 +90,15 @@ internal static class FailureExpiry
     {
         foreach (var (resource, node, entry) in run.DeferredFailures)
         {
-            if (HasOtherParameters(run, resource, node, entry)
+            if (HaveParametersChanged(run, resource, node, entry)
                 && FailCounts.Of(run, resource, node, isEffective: true, withLaunched: false).Count != 0)
             {
-                HistoryCleanup.ClearFailures(run, resource, node, OtherParameters);
+                HistoryCleanup.ClearFailures(run, resource, node, ParametersChangedReason);
             }
         }
     }
 
-    private static bool HasOtherParameters(
+    private static bool HaveParametersChanged(
         PolicyRun run, PolicyResource resource, PolicyNode node, HistoryEntry entry) =>
         OperationDigests.Compare(run, resource, entry, node, trustsMasked: false)
             is DigestResult.Different or DigestResult.NeedsRestart;
@@ -118,7 +119,7 @@ internal static class FailureExpiry
     }
 
     // With reconnect_interval, a connection's monitor failure does not expire until the remote node has been fenced.
-    private static bool IsKept(PolicyRun run, PolicyResource resource, HistoryEntry entry) =>
+    private static bool MustWaitForFencing(PolicyRun run, PolicyResource resource, HistoryEntry entry) =>
         resource.RemoteReconnectMs > 0 && run.Options.IsFencingEnabled && entry.Operation == Tasks.Monitor
         && entry.Interval > TimeSpan.Zero && resource.RemoteNode is { WasRemoteFenced: false };
 }

@@ -78,7 +78,7 @@ internal static class FailureSettings
     {
         var definition = DefinitionOf(resource, task, interval);
         var written = Setting(run, resource, task, interval, definition, "on-fail");
-        var value = Checked(run, resource, task, interval, definition, written);
+        var value = ConfiguredResponse(run, resource, task, interval, definition, written);
         var isProbe = task == Tasks.Monitor && interval == TimeSpan.Zero;
 
         // A failed remote connection requires fencing. A failed probe or start does not, because no connection was
@@ -106,7 +106,7 @@ internal static class FailureSettings
 
     // Returns the configured on-fail response. Returns null, which selects the default, if none is set or the value is
     // invalid for this operation.
-    private static FailureResponse? Checked(
+    private static FailureResponse? ConfiguredResponse(
         PolicyRun run, PolicyResource resource, string task, TimeSpan interval, OperationDefinition? definition,
         string? written)
     {
@@ -123,7 +123,7 @@ internal static class FailureSettings
         }
 
         // on-fail=standby and on-fail=stop cannot recover from a failed stop.
-        return task == Tasks.Stop && (response == FailureResponse.Standby || ValueText.Same(written, "stop"))
+        return task == Tasks.Stop && (response == FailureResponse.Standby || ValueText.EqualsIgnoreCase(written, "stop"))
             ? null
             : response;
     }
@@ -141,7 +141,7 @@ internal static class FailureSettings
             }
 
             var written = Setting(run, resource, Tasks.Monitor, operation.Interval, operation, "on-fail");
-            if (written is not null && !ValueText.Same(written, "demote"))
+            if (written is not null && !ValueText.EqualsIgnoreCase(written, "demote"))
             {
                 return Parse(run, resource, written);
             }

@@ -23,7 +23,7 @@ internal static class FencingRequests
             if (!launcher.HasFailed && launcher.IsManaged)
             {
                 node.NeedsRemoteReset = true;
-                Fail(launcher);
+                MarkFailed(launcher);
             }
 
             return;
@@ -31,7 +31,7 @@ internal static class FencingRequests
 
         if (IsGuestWithoutContainer(node))
         {
-            Fail(connection!);
+            MarkFailed(connection!);
             return;
         }
 
@@ -51,11 +51,11 @@ internal static class FencingRequests
 
         // Create the fencing action now, which determines its position in the action list. Whether it is required is
         // decided later.
-        FenceActions.Get(run, node, null, isOptional: true, reason);
+        FenceActionFactory.Get(run, node, null, isOptional: true, reason);
     }
 
     /// <summary>Marks a resource as failed, so that it is stopped before any other action.</summary>
-    public static void Fail(PolicyResource resource)
+    public static void MarkFailed(PolicyResource resource)
     {
         resource.HasFailed = true;
         resource.IsStoppedIfFailed = true;
@@ -68,6 +68,6 @@ internal static class FencingRequests
     /// <summary>Returns true if the node becomes unclean when a stop cannot run on it. The exception is a remote node
     /// with fencing disabled. The cluster waits for such a node, because its connection may recover on another host and
     /// the stop can then run.</summary>
-    public static bool IsLostWithoutStop(PolicyRun run, PolicyNode node) =>
+    public static bool IsUncleanIfStopUnrunnable(PolicyRun run, PolicyNode node) =>
         run.Options.IsFencingEnabled || node.RemoteResource is null;
 }

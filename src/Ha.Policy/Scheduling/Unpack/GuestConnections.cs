@@ -48,7 +48,7 @@ internal static class GuestConnections
     }
 
     /// <summary>Creates the connection resource for a guest or bundle node.</summary>
-    public static Primitive Make(string name, string container, GuestSettings settings)
+    public static Primitive Create(string name, string container, GuestSettings settings)
     {
         List<NameValue> meta =
         [
@@ -108,7 +108,7 @@ internal static class GuestConnections
 
         if (!string.IsNullOrEmpty(name) && taken.Add(name))
         {
-            guests.Add(new GuestConnection(name, Make(name, container.Id, settings)));
+            guests.Add(new GuestConnection(name, Create(name, container.Id, settings)));
         }
     }
 

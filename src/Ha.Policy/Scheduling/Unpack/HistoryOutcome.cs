@@ -38,7 +38,7 @@ internal static class HistoryOutcome
                     resource.HasFailed = true;
                     break;
                 default:
-                    FencingRequests.Fail(resource);
+                    FencingRequests.MarkFailed(resource);
                     break;
             }
         }
@@ -84,7 +84,7 @@ internal static class HistoryOutcome
         if (node.IsGuest)
         {
             // A guest node is fenced by recovering its container, even if fencing is disabled.
-            FencingRequests.Fail(resource);
+            FencingRequests.MarkFailed(resource);
             FencingRequests.Add(run, node, $"{resource.Id} is thought to be active there", false);
             return;
         }
@@ -138,7 +138,7 @@ internal static class HistoryOutcome
                 resource.NextRoleReason = "on-fail=stop";
                 break;
             case FailureResponse.Restart when isActive:
-                FencingRequests.Fail(resource);
+                FencingRequests.MarkFailed(resource);
                 StopOn(run, resource, node);
                 break;
             case FailureResponse.RestartContainer:
@@ -153,7 +153,7 @@ internal static class HistoryOutcome
     private static void RestartContainer(
         HistoryReading reading, PolicyResource resource, PolicyNode node, bool isActive)
     {
-        FencingRequests.Fail(resource);
+        FencingRequests.MarkFailed(resource);
         if (resource.Launcher is { } container)
         {
             // A bundle's connection may run on a different node than its container.
@@ -174,7 +174,7 @@ internal static class HistoryOutcome
 
     private static void ResetRemote(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
-        FencingRequests.Fail(resource);
+        FencingRequests.MarkFailed(resource);
         if (run.Options.IsFencingEnabled && resource.RemoteNode is { IsRemote: true, WasRemoteFenced: false } remote)
         {
             FencingRequests.Add(run, remote, "remote connection is unrecoverable", false);
@@ -213,7 +213,7 @@ internal static class HistoryOutcome
     {
         AddOnce(resource.MustStopOn, node);
         if (!node.IsOnline && (!node.IsGuest || node.NeedsRemoteReset) && resource.IsManaged && !node.IsUnclean
-            && FencingRequests.IsLostWithoutStop(run, node))
+            && FencingRequests.IsUncleanIfStopUnrunnable(run, node))
         {
             FencingRequests.Add(run, node, "stop is unrunnable", isDelayed: false);
         }

@@ -78,13 +78,13 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
 
     private void ReadNode(PolicyNode node, NodeState state)
     {
-        var hasStray = false;
+        var hasRemovedLaunched = false;
         foreach (var history in state.History)
         {
-            hasStray |= ReadResource(node, history) is { IsRemoved: true, IsRemovedLaunched: true };
+            hasRemovedLaunched |= ReadResource(node, history) is { IsRemoved: true, IsRemovedLaunched: true };
         }
 
-        if (!hasStray)
+        if (!hasRemovedLaunched)
         {
             return;
         }
@@ -93,10 +93,10 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
         foreach (var history in state.History)
         {
             if (history.Container is { } id && run.Find(id) is { } container
-                && run.Find(history.ResourceId) is { IsRemovedLaunched: true, Launcher: null } stray)
+                && run.Find(history.ResourceId) is { IsRemovedLaunched: true, Launcher: null } removed)
             {
-                stray.Launcher = container;
-                container.Launched.Add(stray);
+                removed.Launcher = container;
+                container.Launched.Add(removed);
             }
         }
     }
@@ -128,7 +128,7 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
         resource.Role = Role.Unknown;
         var sorted = _sorted;
         HistoryOrder.Sort(history.Entries, sorted);
-        var walk = new HistoryWalk(this, resource, node);
+        var walk = new HistoryReplay(this, resource, node);
         foreach (var entry in sorted)
         {
             walk.Read(entry);

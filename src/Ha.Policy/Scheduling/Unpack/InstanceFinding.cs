@@ -15,7 +15,7 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
         if (found is null)
         {
             // The history may use any instance number for an anonymous clone. Look up instance 0, which always exists.
-            found = run.Find(FailCounts.WithoutNumber(id) + ":0");
+            found = run.Find(FailCounts.WithoutInstanceNumber(id) + ":0");
             if (found is null || found.IsGloballyUnique)
             {
                 return null;
@@ -32,7 +32,7 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
         {
             found = top.Parent is { Bundle: { } bundle }
                 ? InBundle(bundle, node)
-                : InClone(top, FailCounts.WithoutNumber(id), node);
+                : InClone(top, FailCounts.WithoutInstanceNumber(id), node);
         }
 
         if (found is not null && id != found.Id)
@@ -79,7 +79,7 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
         var isFreeUsable = true;
         foreach (var instance in clone.Children)
         {
-            if (PlaceOf(instance) is { } place)
+            if (NodeOf(instance) is { } place)
             {
                 if (place == node && MemberOf(instance, id) is { } member)
                 {
@@ -144,7 +144,7 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
     }
 
     // Returns the node where an instance, or any of its members, is active or has a pending operation.
-    private static PolicyNode? PlaceOf(PolicyResource instance)
+    private static PolicyNode? NodeOf(PolicyResource instance)
     {
         foreach (var each in PolicyRun.AllOf(instance))
         {

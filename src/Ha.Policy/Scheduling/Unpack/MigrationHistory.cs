@@ -8,7 +8,7 @@ namespace Ha.Policy.Scheduling.Unpack;
 internal static class MigrationHistory
 {
     /// <summary>Processes a successful migrate_to.</summary>
-    public static void ReadSuccess(HistoryWalk walk, HistoryEntry entry)
+    public static void ReadSuccess(HistoryReplay walk, HistoryEntry entry)
     {
         var (run, resource) = (walk.Run, walk.Resource);
         if (NodesOf(walk, entry, isSource: true) is not { } names)
@@ -76,7 +76,7 @@ internal static class MigrationHistory
     }
 
     /// <summary>Processes a failed migrate_to.</summary>
-    public static void ReadFailureTo(HistoryWalk walk, HistoryEntry entry)
+    public static void ReadFailureTo(HistoryReplay walk, HistoryEntry entry)
     {
         var (run, resource) = (walk.Run, walk.Resource);
         if (NodesOf(walk, entry, isSource: true) is not { } names)
@@ -101,7 +101,7 @@ internal static class MigrationHistory
     }
 
     /// <summary>Processes a failed migrate_from.</summary>
-    public static void ReadFailureFrom(HistoryWalk walk, HistoryEntry entry)
+    public static void ReadFailureFrom(HistoryReplay walk, HistoryEntry entry)
     {
         var (run, resource) = (walk.Run, walk.Resource);
         if (NodesOf(walk, entry, isSource: false) is not { } names)
@@ -121,11 +121,11 @@ internal static class MigrationHistory
 
     private static void Recover(PolicyResource resource)
     {
-        FencingRequests.Fail(resource);
+        FencingRequests.MarkFailed(resource);
         resource.IsAllowedToMigrate = false;
     }
 
-    private static (string Source, string Target)? NodesOf(HistoryWalk walk, HistoryEntry entry, bool isSource)
+    private static (string Source, string Target)? NodesOf(HistoryReplay walk, HistoryEntry entry, bool isSource)
     {
         if (entry.MigrateSource is not { } source || entry.MigrateTarget is not { } target)
         {

@@ -12,7 +12,7 @@ internal static class NodeStates
     /// resources. Used only in a running cluster.</summary>
     public const string IncompleteShutdown = "shutdown-cut-short";
 
-    private const string InMembership = "peer is no longer part of the cluster";
+    private const string LeftClusterReason = "peer is no longer part of the cluster";
 
     /// <summary>Reads the states of all nodes and the relevant operation histories.</summary>
     public static void Read(PolicyRun run, HistoryReading histories)
@@ -55,7 +55,7 @@ internal static class NodeStates
 
     /// <summary>Returns the node that a status entry belongs to; null if the node is unknown.</summary>
     public static PolicyNode? Find(PolicyRun run, NodeState state) =>
-        (state.Id.Length > 0 ? run.FindNodeByIdAlone(state.Id) : null)
+        (state.Id.Length > 0 ? run.FindNodeById(state.Id) : null)
         ?? (state.Name.Length > 0 ? run.FindNode(state.Name) : null);
 
     /// <summary>Derives a remote or guest node's state from its connection and container.</summary>
@@ -99,7 +99,7 @@ internal static class NodeStates
     /// <summary>Applies the transient attributes of a remote or guest node.</summary>
     public static void ReadRemoteAttributes(PolicyRun run, PolicyNode node, NodeState state)
     {
-        NodesView.AddTransient(run, node, state);
+        NodeReading.AddTransient(run, node, state);
         node.IsShuttingDown |= IsShutdownRequested(node);
         node.IsStandby |= BooleanText.Parse(node.Attribute("standby"), false);
         node.IsInMaintenance |= BooleanText.Parse(node.Attribute("maintenance"), false)
@@ -122,7 +122,7 @@ internal static class NodeStates
             return;
         }
 
-        NodesView.AddTransient(run, node, state);
+        NodeReading.AddTransient(run, node, state);
         node.IsStandby |= BooleanText.Parse(node.Attribute("standby"), false);
         node.IsInMaintenance |= BooleanText.Parse(node.Attribute("maintenance"), false);
         if (IsShutdownRequested(node))
@@ -197,7 +197,7 @@ internal static class NodeStates
         }
         else if (!isMember)
         {
-            FencingRequests.Add(run, node, InMembership, true);
+            FencingRequests.Add(run, node, LeftClusterReason, true);
         }
         else if (!isUp)
         {

@@ -20,7 +20,7 @@ internal sealed class ResourceReading
             _templates.TryAdd(template.Id, template);
         }
 
-        _implicitNodes = [.. NodesView.ImplicitNodesOf(run)];
+        _implicitNodes = [.. NodeReading.ImplicitNodesOf(run)];
     }
 
     /// <summary>The number of nodes known so far, which is the default for clone-max. Reading a bundle adds its guest
@@ -113,7 +113,7 @@ internal sealed class ResourceReading
         ResourceSettings.Read(_run, resource);
         resource.HistoryId = resource.IsGloballyUnique && number is not null ? id : source.Id;
         _run.Register(resource);
-        var isSound = whole switch
+        var isValid = whole switch
         {
             Group group => ReadMembers(resource, group, number),
             Clone => ReadInstances(resource),
@@ -125,12 +125,12 @@ internal sealed class ResourceReading
             resource.Allowed = NewTable();
         }
 
-        if (!isSound)
+        if (!isValid)
         {
             Unregister(resource);
         }
 
-        return isSound ? resource : null;
+        return isValid ? resource : null;
     }
 
     /// <summary>Adds an instance to a clone. An instance beyond clone-max is marked as removed.</summary>
@@ -309,7 +309,7 @@ internal sealed class ResourceReading
         }
 
         if (resource.Launcher is null && resource.Meta.TryGetValue("container", out var id)
-            && _run.Find(id) is { } launcher && !LivesIn(launcher, resource))
+            && _run.Find(id) is { } launcher && !RunsInside(launcher, resource))
         {
             resource.Launcher = launcher;
         }
@@ -336,7 +336,7 @@ internal sealed class ResourceReading
     }
 
     // True if inner is outer or runs, directly or indirectly, inside it. This detects cycles of containers.
-    private static bool LivesIn(PolicyResource inner, PolicyResource outer)
+    private static bool RunsInside(PolicyResource inner, PolicyResource outer)
     {
         for (var each = inner; each is not null; each = each.Launcher)
         {
@@ -363,7 +363,7 @@ internal sealed class ResourceReading
         run.HasRemoteNodes = true;
         if (resource.Launcher is null)
         {
-            NodesView.PrepareFencing(run, node);
+            NodeReading.PrepareFencing(run, node);
         }
         else
         {

@@ -70,7 +70,7 @@ internal static class ResourceSettings
     public static Role? TargetRole(PolicyResource resource)
     {
         var text = resource.Meta.GetValueOrDefault("target-role");
-        if (text is null || ValueText.Same(text, "started") || ValueText.Same(text, "default"))
+        if (text is null || ValueText.EqualsIgnoreCase(text, "started") || ValueText.EqualsIgnoreCase(text, "default"))
         {
             return null;
         }
@@ -123,7 +123,7 @@ internal static class ResourceSettings
     private static void ReadManagement(PolicyRun run, PolicyResource resource)
     {
         var managed = resource.Meta.GetValueOrDefault("is-managed");
-        resource.IsManaged = managed is null || ValueText.Same(managed, "default") || BooleanText.Parse(managed, false);
+        resource.IsManaged = managed is null || ValueText.EqualsIgnoreCase(managed, "default") || BooleanText.Parse(managed, false);
         if (run.Options.IsInMaintenance || BooleanText.Parse(resource.Meta.GetValueOrDefault("maintenance"), false))
         {
             resource.IsManaged = false;

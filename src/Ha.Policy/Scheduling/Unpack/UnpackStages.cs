@@ -19,10 +19,10 @@ internal static class UnpackStages
             Reasons = withReasons ? [] : null,
             PromotionReasons = withReasons ? [] : null,
         };
-        OptionsView.Read(run);
+        OptionReading.Read(run);
         run.HasUnfencing = AsksForUnfencing(cib.Configuration);
         var guests = GuestConnections.GuestsOf(cib.Configuration);
-        var resources = new ResourceReading(run, NodesView.Read(run, guests));
+        var resources = new ResourceReading(run, NodeReading.Read(run, guests));
         resources.ReadAll(guests);
         NodeStates.Read(run, new HistoryReading(run, resources));
         Count(run);

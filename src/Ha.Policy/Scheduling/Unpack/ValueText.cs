@@ -17,7 +17,7 @@ internal static class ValueText
             ? number
             : otherwise;
 
-    public static bool Same(string? one, string other) =>
+    public static bool EqualsIgnoreCase(string? one, string other) =>
         string.Equals(one, other, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Parses a role's current or legacy name. Returns Unknown for any other text.</summary>

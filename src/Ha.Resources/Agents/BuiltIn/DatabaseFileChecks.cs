@@ -8,7 +8,7 @@ namespace Ha.Resources.Agents.BuiltIn;
 public static class DatabaseFileChecks
 {
     /// <summary>Returns all primitives that use the given agent.</summary>
-    public static IEnumerable<Primitive> Of(Configuration configuration, AgentName agent) =>
+    public static IEnumerable<Primitive> PrimitivesOf(Configuration configuration, AgentName agent) =>
         configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
             .Where(primitive => primitive.Agent == agent);
 

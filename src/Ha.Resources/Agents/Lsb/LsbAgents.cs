@@ -7,24 +7,24 @@ namespace Ha.Resources.Agents.Lsb;
 
 /// <summary>Runs LSB init scripts as resources. They have no parameters or metadata, and their status action uses its
 /// own exit codes. Source: Linux Standard Base 5.0, Core, "Init Script Actions".</summary>
-/// <param name="folder">The directory of the scripts, such as /etc/init.d.</param>
+/// <param name="directory">The directory of the scripts, such as /etc/init.d.</param>
 /// <param name="journal">Records running operations for the next daemon process; may be null.</param>
 /// <param name="log">Receives the scripts' standard error; may be null.</param>
 /// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
 public sealed class LsbAgents(
-    string folder, OperationJournal? journal = null, Action<LogLevel, string>? log = null,
+    string directory, OperationJournal? journal = null, Action<LogLevel, string>? log = null,
     ResourceCgroups? groups = null) : IResourceAgents
 {
     /// <summary>The directory of the init scripts on most systems.</summary>
     public const string DefaultDirectory = "/etc/init.d";
 
     /// <summary>True if a usable init script with this name exists.</summary>
-    public bool Has(string type) => AgentPaths.Find(folder, type).Error.Length == 0;
+    public bool Has(string type) => AgentPaths.Find(directory, type).Error.Length == 0;
 
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
-        var (path, error, code) = AgentPaths.Find(folder, request.Agent.Type);
+        var (path, error, code) = AgentPaths.Find(directory, request.Agent.Type);
         if (error.Length > 0)
         {
             return AgentResult.NotRun(code, error);

@@ -6,10 +6,10 @@ namespace Ha.Resources.Agents.Metadata;
 
 /// <summary>Fetches the metadata of the agents installed on this host.</summary>
 /// <param name="ocfRoot">The OCF root directory, such as /usr/lib/ocf.</param>
-/// <param name="fenceFolder">The directory of the fence agents.</param>
-/// <param name="initFolder">The directory of the init scripts.</param>
-/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
-public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string initFolder, string runFolder)
+/// <param name="fenceDirectory">The directory of the fence agents.</param>
+/// <param name="initDirectory">The directory of the init scripts.</param>
+/// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
+public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, string initDirectory, string runDirectory)
 {
     /// <summary>The default timeout for fetching an agent's metadata.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
@@ -26,7 +26,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
 
     /// <summary>Fetches one agent's metadata. Errors are reported in the result; only cancellation throws.</summary>
     /// <param name="timeout">The time after which the agent is killed.</param>
-    public async Task<AgentDescription> Of(AgentName agent, TimeSpan timeout, CancellationToken cancel) =>
+    public async Task<AgentDescription> Describe(AgentName agent, TimeSpan timeout, CancellationToken cancel) =>
         agent.Class switch
         {
             "ocf" => await OfOcf(agent, timeout, cancel),
@@ -63,7 +63,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
 
     private async Task<AgentDescription> OfFencing(AgentName agent, TimeSpan timeout, CancellationToken cancel)
     {
-        var (path, error, code) = AgentPaths.Find(fenceFolder, agent.Type);
+        var (path, error, code) = AgentPaths.Find(fenceDirectory, agent.Type);
         return error.Length > 0
             ? Missing(error, code)
             : await RunMetadataAction(agent, path, [path, "-o", "metadata"], s_environment, "action=metadata\n", timeout, cancel);
@@ -71,7 +71,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
 
     private AgentDescription OfScript(AgentName agent)
     {
-        var (_, error, code) = AgentPaths.Find(initFolder, agent.Type);
+        var (_, error, code) = AgentPaths.Find(initDirectory, agent.Type);
         return error.Length > 0
             ? Missing(error, code)
             : new AgentDescription.Known(new AgentMetadata { Agent = agent });
@@ -79,7 +79,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceFolder, string
 
     private async Task<AgentDescription> OfUnit(AgentName agent, TimeSpan timeout, CancellationToken cancel)
     {
-        using var units = new SystemdAgent(runFolder);
+        using var units = new SystemdAgent(runDirectory);
         var result = await units.Run(
             new AgentRequest { Agent = agent, ResourceId = agent.Type, Action = "validate-all", Timeout = timeout, Node = "" },
             cancel);

@@ -7,13 +7,13 @@ public static class AgentDirectories
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
     /// <summary>Creates the directory for the agents' runtime files (HA_RSCTMP).</summary>
-    /// <param name="runFolder">The parent directory, normally /run.</param>
+    /// <param name="runDirectory">The parent directory, normally /run.</param>
     /// <returns>An error message, or empty on success.</returns>
-    public static string Create(string runFolder)
+    public static string Create(string runDirectory)
     {
         try
         {
-            Directory.CreateDirectory(Path.Combine(runFolder, "resource-agents"), Mode);
+            Directory.CreateDirectory(Path.Combine(runDirectory, "resource-agents"), Mode);
             return "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -11,15 +11,15 @@ namespace Ha.Resources.Agents.Ocf;
 /// <summary>Runs standard OCF resource agents. Source: OCF resource agent API 1.1, and the variables that Pacemaker
 /// adds.</summary>
 /// <param name="root">OCF_ROOT, such as /usr/lib/ocf.</param>
-/// <param name="toolFolder">The directory of the helper commands such as crm_attribute. It comes first in the agents'
-/// PATH.</param>
+/// <param name="toolDirectory">The directory of the helper commands such as crm_attribute. It comes first in the
+/// agents' PATH.</param>
 /// <param name="toolVariables">Environment variables that the helper commands need to find the daemon; empty if the
 /// defaults apply.</param>
 /// <param name="journal">Records running operations for the next daemon process; may be null.</param>
 /// <param name="log">Receives the agents' standard error; may be null.</param>
 /// <param name="groups">The resources' cgroups; null if cgroups are not used.</param>
 public sealed partial class OcfAgents(
-    string root, string toolFolder, ValueMap<string> toolVariables = default, OperationJournal? journal = null,
+    string root, string toolDirectory, ValueMap<string> toolVariables = default, OperationJournal? journal = null,
     Action<LogLevel, string>? log = null, ResourceCgroups? groups = null)
     : IResourceAgents
 {
@@ -62,8 +62,8 @@ public sealed partial class OcfAgents(
     {
         environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["PATH"] = $"{toolFolder}:{SystemPath}",
-            ["HA_SBIN_DIR"] = toolFolder,
+            ["PATH"] = $"{toolDirectory}:{SystemPath}",
+            ["HA_SBIN_DIR"] = toolDirectory,
             ["LC_ALL"] = "C",
             ["HOME"] = "/root",
             ["HA_RSCTMP"] = "/run/resource-agents",

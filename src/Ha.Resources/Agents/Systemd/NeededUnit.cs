@@ -3,8 +3,8 @@ namespace Ha.Resources.Agents.Systemd;
 /// <summary>Restarts a systemd unit that the daemon depends on. systemd may not do so itself: the unit may have no
 /// <c>Restart=</c> setting, and <c>Requires=</c> starts it only when the daemon's unit starts.</summary>
 /// <param name="unit">The unit's name.</param>
-/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
-public sealed class NeededUnit(string unit, string runFolder = SystemdBus.DefaultRunDirectory)
+/// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
+public sealed class NeededUnit(string unit, string runDirectory = SystemdBus.DefaultRunDirectory)
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
 
@@ -29,7 +29,7 @@ public sealed class NeededUnit(string unit, string runFolder = SystemdBus.Defaul
     /// <returns>A log message that describes what was done, or empty if nothing was.</returns>
     public async Task<string> Ensure()
     {
-        using var bus = new SystemdBus(runFolder);
+        using var bus = new SystemdBus(runDirectory);
         if (!bus.IsAvailable)
         {
             return "";

@@ -30,13 +30,14 @@ public static class OwnUnit
 
     /// <summary>Returns the current job of the daemon's own unit. Call this after receiving SIGTERM, because systemd
     /// creates the job before it sends the signal.</summary>
-    /// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
+    /// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
     /// <param name="needed">A unit that the daemon cannot work without, or null. If that unit is also being stopped or
     /// restarted, a restart of the daemon is reported as a stop.</param>
     /// <returns>The kind of job, within one second.</returns>
-    public static async Task<OwnUnitJob> Job(string runFolder = SystemdBus.DefaultRunDirectory, string? needed = null)
+    public static async Task<OwnUnitJob> Job(
+        string runDirectory = SystemdBus.DefaultRunDirectory, string? needed = null)
     {
-        using var bus = new SystemdBus(runFolder);
+        using var bus = new SystemdBus(runDirectory);
         if (!bus.IsAvailable)
         {
             return OwnUnitJob.NoSystemd;

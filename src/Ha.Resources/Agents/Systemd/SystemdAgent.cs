@@ -6,8 +6,8 @@ namespace Ha.Resources.Agents.Systemd;
 /// <summary>Runs systemd units as resources. Each operation submits a job and tracks it through D-Bus signals. The
 /// connection breaks when systemd re-executes or the bus restarts. The agent then reconnects and rereads the unit's
 /// state, so missed signals do no harm.</summary>
-/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
-public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirectory) : IResourceAgents, IDisposable
+/// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
+public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDirectory) : IResourceAgents, IDisposable
 {
     /// <summary>The maximum number of jobs that one operation may submit. More than one is normally needed only after a
     /// lost connection.</summary>
@@ -18,7 +18,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirecto
 
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(100);
 
-    private readonly SystemdBus _bus = new(runFolder);
+    private readonly SystemdBus _bus = new(runDirectory);
     private readonly UnitWatch _watch = new();
 
     /// <summary>Returns true if a resource is unmanaged or in maintenance mode, in which case a probe must have no side
@@ -38,7 +38,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirecto
 #pragma warning disable RS0030 // How long systemd took.
         var start = Stopwatch.GetTimestamp();
 #pragma warning restore RS0030
-        if (UnitNames.Of(request.Agent.Type) is not { } unit)
+        if (UnitNames.Normalize(request.Agent.Type) is not { } unit)
         {
             return new AgentResult(
                 OperationStatus.Error, 6, $"'{SafeText.Of(request.Agent.Type)}' cannot be the name of a unit", TimeSpan.Zero);
@@ -46,7 +46,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirecto
 
         if (!_bus.IsAvailable)
         {
-            return AgentResult.NotRun(5, $"systemd does not run here: {runFolder}/systemd is not there");
+            return AgentResult.NotRun(5, $"systemd does not run here: {runDirectory}/systemd is not there");
         }
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -58,7 +58,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirecto
             _watch.Unwatch(request.ResourceId);
         }
 
-        var run = new UnitRun(_bus, runFolder, request.Action, unit, keepStopped, limit.Token);
+        var run = new UnitRun(_bus, runDirectory, request.Action, unit, keepStopped, limit.Token);
         var answer = await RunWithRetry(run, limit.Token);
         cancel.ThrowIfCancellationRequested();
         if (answer is { ExitCode: 0 } && request.Action is not (OperationName.Stop or "validate-all")
@@ -88,7 +88,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirecto
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(timeout);
-        if (UnitNames.Of(type) is not { } named
+        if (UnitNames.Normalize(type) is not { } named
             || await _bus.Connect(limit.Token) is not { Connection: { } connection }
             || await UnitLookup.Find(_bus, connection, named, limit.Token)
                 is not UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }
@@ -98,7 +98,7 @@ public sealed class SystemdAgent(string runFolder = SystemdBus.DefaultRunDirecto
             return [];
         }
 
-        return UnitAdvice.Of(new UnitDependents(
+        return UnitAdvice.Check(new UnitDependents(
             unit, await All(unit.Triggers), await All(unit.WantedBy),
             await _bus.IsNoOpService(connection, name, path, limit.Token)));
 

@@ -5,8 +5,8 @@ namespace Ha.Resources.Agents.Systemd;
 
 /// <summary>A minimal D-Bus client for the systemd manager. It prefers systemd's private socket, because the system bus
 /// can be restarted and stops early during a host shutdown. Source: org.freedesktop.systemd1(5).</summary>
-/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
-internal sealed class SystemdBus(string runFolder) : IDisposable
+/// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
+internal sealed class SystemdBus(string runDirectory) : IDisposable
 {
     /// <summary>The default directory for runtime state, which contains systemd's sockets.</summary>
     public const string DefaultRunDirectory = "/run";
@@ -27,12 +27,12 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
     private readonly Lock _gate = new();
     private Task<(DbusConnection? Connection, string Error)>? _opening;
 
-    private string PrivateSocket => Path.Combine(runFolder, "systemd/private");
+    private string PrivateSocket => Path.Combine(runDirectory, "systemd/private");
 
-    private string BusSocket => Path.Combine(runFolder, "dbus/system_bus_socket");
+    private string BusSocket => Path.Combine(runDirectory, "dbus/system_bus_socket");
 
     /// <summary>True if systemd is running on this host or is starting.</summary>
-    public bool IsAvailable => Directory.Exists(Path.Combine(runFolder, "systemd/system"))
+    public bool IsAvailable => Directory.Exists(Path.Combine(runDirectory, "systemd/system"))
         || File.Exists(PrivateSocket) || File.Exists(BusSocket);
 
     /// <summary>Returns the shared connection, reconnecting if it has broken. Concurrent callers share one connection
@@ -43,7 +43,7 @@ internal sealed class SystemdBus(string runFolder) : IDisposable
         Task<(DbusConnection? Connection, string Error)> opening;
         lock (_gate)
         {
-            if (_opening is { IsCompletedSuccessfully: true, Result.Connection.LostBecause: not "" }
+            if (_opening is { IsCompletedSuccessfully: true, Result.Connection.DisconnectReason: not "" }
                 or { IsCompletedSuccessfully: true, Result.Connection: null })
             {
                 _opening.Result.Connection?.Dispose();

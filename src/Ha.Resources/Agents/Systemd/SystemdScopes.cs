@@ -5,8 +5,8 @@ namespace Ha.Resources.Agents.Systemd;
 
 /// <summary>Creates systemd scopes, which are units for processes that systemd did not start itself. Source:
 /// systemd.scope(5).</summary>
-/// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
-internal sealed class SystemdScopes(string runFolder) : IDisposable
+/// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
+internal sealed class SystemdScopes(string runDirectory) : IDisposable
 {
     /// <summary>The slice in which the scopes are created, which is the same as for the host's services.</summary>
     public const string Slice = "system.slice";
@@ -20,7 +20,7 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
 
     private static readonly DbusValue[] s_none = [];
 
-    private readonly SystemdBus _bus = new(runFolder);
+    private readonly SystemdBus _bus = new(runDirectory);
 
     /// <summary>True if systemd is running on this host.</summary>
     public bool IsAvailable => _bus.IsAvailable;
@@ -77,7 +77,7 @@ internal sealed class SystemdScopes(string runFolder) : IDisposable
     private static async Task<bool> IsDone(
         DbusConnection connection, DbusWatch watch, string job, CancellationToken limit)
     {
-        while (!limit.IsCancellationRequested && connection.LostBecause.Length == 0)
+        while (!limit.IsCancellationRequested && connection.DisconnectReason.Length == 0)
         {
             await watch.Wait(s_limit, limit);
             while (watch.TryTake(out var signal))

@@ -16,7 +16,7 @@ internal static class UnitAdvice
     private const string PostgresInstance = "postgresql@";
 
     /// <summary>Returns one sentence for each setting that the administrator should change.</summary>
-    public static ValueList<string> Of(UnitDependents around)
+    public static ValueList<string> Check(UnitDependents around)
     {
         var unit = around.Unit;
         var advice = new List<string>();

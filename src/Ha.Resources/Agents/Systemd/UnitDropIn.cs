@@ -11,8 +11,8 @@ internal static class UnitDropIn
     private const string FileName = "50-ha-cluster.conf";
 
     /// <summary>Returns the path of a unit's drop-in file.</summary>
-    public static string PathOf(string runFolder, string unit) =>
-        Path.Combine(runFolder, "systemd/system", unit + ".d", FileName);
+    public static string PathOf(string runDirectory, string unit) =>
+        Path.Combine(runDirectory, "systemd/system", unit + ".d", FileName);
 
     /// <summary>Returns the contents of a unit's drop-in file.</summary>
     public static string TextOf(string unit) =>
@@ -21,9 +21,9 @@ internal static class UnitDropIn
 
     /// <summary>Writes the drop-in unless it already exists with the right contents.</summary>
     /// <returns>A warning if it could not be written, otherwise empty.</returns>
-    public static string Write(string runFolder, string unit)
+    public static string Write(string runDirectory, string unit)
     {
-        var path = PathOf(runFolder, unit);
+        var path = PathOf(runDirectory, unit);
         try
         {
             if (!File.Exists(path) || File.ReadAllText(path) != TextOf(unit))
@@ -41,16 +41,16 @@ internal static class UnitDropIn
     }
 
     /// <summary>Deletes the drop-in. Its settings stay in effect until systemd reloads the unit.</summary>
-    public static void Remove(string runFolder, string unit)
+    public static void Remove(string runDirectory, string unit)
     {
-        var path = PathOf(runFolder, unit);
+        var path = PathOf(runDirectory, unit);
         try
         {
             File.Delete(path);
-            var folder = Path.GetDirectoryName(path)!;
-            if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
+            var directory = Path.GetDirectoryName(path)!;
+            if (Directory.Exists(directory) && !Directory.EnumerateFileSystemEntries(directory).Any())
             {
-                Directory.Delete(folder);
+                Directory.Delete(directory);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -45,11 +45,11 @@ internal static class UnitLookup
 
     /// <summary>Returns the unit whose file declares the name in <c>Alias=</c>, or the name itself if there is
     /// none.</summary>
-    internal static string OwnerOf(string alias, ValueList<string> folders)
+    internal static string OwnerOf(string alias, ValueList<string> directories)
     {
         try
         {
-            return folders.Where(Directory.Exists)
+            return directories.Where(Directory.Exists)
                 .SelectMany(folder => new DirectoryInfo(folder).EnumerateFiles("*" + Path.GetExtension(alias)))
                 .Where(
                     file => file is { LinkTarget: null, Length: < MaxFileBytes } && DeclaresAlias(file.FullName, alias))

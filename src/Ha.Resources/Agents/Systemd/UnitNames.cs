@@ -11,7 +11,7 @@ internal static partial class UnitNames
 
     /// <summary>Returns the unit name for an agent type, appending ".service" if it has no known suffix. Returns null
     /// if the name is invalid.</summary>
-    public static string? Of(string type)
+    public static string? Normalize(string type)
     {
         var name = s_suffixes.Any(ending => type.EndsWith(ending, StringComparison.Ordinal)) ? type : type + ".service";
         return name.Length <= MaxLength && Allowed().IsMatch(name) && !name.Contains("@.", StringComparison.Ordinal)

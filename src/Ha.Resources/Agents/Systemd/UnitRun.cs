@@ -5,14 +5,14 @@ namespace Ha.Resources.Agents.Systemd;
 
 /// <summary>Executes one operation on one systemd unit: reads the unit's state, submits jobs and waits, as
 /// <see cref="UnitMachine"/> directs.</summary>
-/// <param name="runFolder">The runtime directory under which drop-ins are written, normally /run.</param>
+/// <param name="runDirectory">The runtime directory under which drop-ins are written, normally /run.</param>
 /// <param name="action">The action, such as start, stop or monitor.</param>
 /// <param name="named">The unit's name in the cluster configuration, which may be an alias.</param>
 /// <param name="keepStopped">True to also stop the unit's triggers (socket, timer and path units) if the unit is found
 /// stopped, so that it stays stopped.</param>
 /// <param name="limit">Canceled when the operation times out.</param>
 internal sealed class UnitRun(
-    SystemdBus bus, string runFolder, string action, string named, bool keepStopped, CancellationToken limit)
+    SystemdBus bus, string runDirectory, string action, string named, bool keepStopped, CancellationToken limit)
 {
     // The configured name at first, and the unit's primary name once that has been resolved.
     private string _unit = named;
@@ -50,7 +50,7 @@ internal sealed class UnitRun(
             case UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }:
                 if (name != _unit)
                 {
-                    UnitDropIn.Remove(runFolder, _unit);
+                    UnitDropIn.Remove(runDirectory, _unit);
                     _unit = name;
                     WriteDropIn();
                 }
@@ -81,7 +81,7 @@ internal sealed class UnitRun(
     {
         if (action == OperationName.Start && _note.Length == 0)
         {
-            _note = UnitDropIn.Write(runFolder, _unit);
+            _note = UnitDropIn.Write(runDirectory, _unit);
         }
     }
 
@@ -91,7 +91,7 @@ internal sealed class UnitRun(
     // own job follows and ha.service may be stopping.
     private async Task SubmitForTriggers(DbusConnection connection, string method)
     {
-        foreach (var trigger in _last!.Triggers.Where(one => !File.Exists(UnitDropIn.PathOf(runFolder, one))))
+        foreach (var trigger in _last!.Triggers.Where(one => !File.Exists(UnitDropIn.PathOf(runDirectory, one))))
         {
             if (await bus.Find(connection, trigger, limit) is not UnitReply<string>.Answered path
                 || await bus.Read(connection, trigger, path.Value, limit)
@@ -113,7 +113,7 @@ internal sealed class UnitRun(
         DbusConnection connection, string path, DbusWatch watch, TimeSpan pollInterval, int maxJobs)
     {
         UnitProgress progress = new UnitProgress.NotSubmitted();
-        while (!limit.IsCancellationRequested && connection.LostBecause.Length == 0)
+        while (!limit.IsCancellationRequested && connection.DisconnectReason.Length == 0)
         {
             progress = AfterSignals(watch, progress);
             switch (await bus.Read(connection, _unit, path, limit))
@@ -205,7 +205,7 @@ internal sealed class UnitRun(
     // Runs a daemon-reload if systemd loaded the unit before the drop-in was written.
     private async Task<UnitStep.Answer?> LoadDropIn(DbusConnection connection, string path)
     {
-        var file = UnitDropIn.PathOf(runFolder, _unit);
+        var file = UnitDropIn.PathOf(runDirectory, _unit);
         if (action != OperationName.Start || _last!.DropIns.Contains(file, StringComparer.Ordinal) || !File.Exists(
             file))
         {
@@ -250,7 +250,7 @@ internal sealed class UnitRun(
     {
         if (action == OperationName.Stop && answer.ExitCode == 0)
         {
-            UnitDropIn.Remove(runFolder, _unit);
+            UnitDropIn.Remove(runDirectory, _unit);
         }
 
         return answer is { ExitCode: 0, Reason: "" } ? answer with { Reason = _note } : answer;

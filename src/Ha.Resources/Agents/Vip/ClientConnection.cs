@@ -14,7 +14,8 @@ public sealed record ClientConnection(IPEndPoint Local, IPEndPoint Client)
     /// <summary>Returns the established connections in a kernel TCP table whose local address is one of the given
     /// addresses.</summary>
     /// <param name="lines">The lines of /proc/net/tcp or /proc/net/tcp6. Source: the kernel's proc_net_tcp.txt.</param>
-    public static IEnumerable<ClientConnection> In(IEnumerable<string> lines, IReadOnlyCollection<IPAddress> addresses)
+    public static IEnumerable<ClientConnection> ParseTable(
+        IEnumerable<string> lines, IReadOnlyCollection<IPAddress> addresses)
     {
         foreach (var line in lines)
         {

@@ -24,12 +24,12 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "vip"),
-        Meaning = "A virtual IP address",
+        ShortDescription = "A virtual IP address",
         Parameters =
         [
-            new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, Meaning = "The address, IPv4 or IPv6" },
-            new AgentParameter { Name = "cidr_netmask", Type = "integer", Meaning = "Length of its network, where it is not the interface's" },
-            new AgentParameter { Name = "nic", Meaning = "The interface, where it is not the one in the address's network" },
+            new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, ShortDescription = "The address, IPv4 or IPv6" },
+            new AgentParameter { Name = "cidr_netmask", Type = "integer", ShortDescription = "Length of its network, where it is not the interface's" },
+            new AgentParameter { Name = "nic", ShortDescription = "The interface, where it is not the one in the address's network" },
         ],
         Actions =
         [
@@ -45,7 +45,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     {
         Metadata = Metadata,
         Create = around => new VipAgent(around.RingAddresses),
-        CheckFile = AddressChecks.Of(Metadata.Agent, "ip"),
+        CheckFile = AddressChecks.ForAgent(Metadata.Agent, "ip"),
     };
 
     private const int MaxStopAttempts = 3;
@@ -90,14 +90,14 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             return (6, $"parameter ip is '{SafeText.Of(request.Parameters.GetValueOrDefault("ip") ?? "")}', which is no address");
         }
 
-        var most = address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
+        var maxPrefix = address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
         var prefixText = request.Parameters.GetValueOrDefault("cidr_netmask");
-        var prefix = most;
+        var prefix = maxPrefix;
         if (prefixText is not null
             && (!int.TryParse(prefixText, NumberStyles.None, CultureInfo.InvariantCulture, out prefix) || prefix < 1
-                || prefix > most))
+                || prefix > maxPrefix))
         {
-            return (6, $"parameter cidr_netmask is '{SafeText.Of(prefixText)}'; write 1 to {most}");
+            return (6, $"parameter cidr_netmask is '{SafeText.Of(prefixText)}'; write 1 to {maxPrefix}");
         }
 
         if (request.Action is "validate-all")
@@ -255,7 +255,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     // Returns the interface named by the nic parameter, or else the one whose subnet contains the address.
     private static (NetworkInterface? Device, int Prefix, string Error) DeviceFor(VipTarget place, string? name)
     {
-        var most = place.Address.GetAddressBytes().Length * 8;
+        var maxPrefix = place.Address.GetAddressBytes().Length * 8;
         foreach (var device in NetworkInterface.GetAllNetworkInterfaces())
         {
             var network = device.GetIPProperties().UnicastAddresses.FirstOrDefault(own =>
@@ -265,7 +265,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             if (name is not null ? device.Name == name
                 : place.Device != 0 ? Netlink.IndexOf(device.Name) == place.Device : network is not null)
             {
-                return (device, network?.PrefixLength ?? most, "");
+                return (device, network?.PrefixLength ?? maxPrefix, "");
             }
         }
 

@@ -9,7 +9,7 @@ namespace Ha.Resources.Database.Workload;
 public static class WorkloadChecks
 {
     /// <summary>Checks the history and returns the violations and statistics.</summary>
-    public static WorkloadVerdict Judge(WorkloadHistory history)
+    public static WorkloadVerdict Check(WorkloadHistory history)
     {
         var attempts = history.Attempts
             .OrderBy(attempt => attempt.EndedAt).ThenBy(attempt => attempt.Writer).ThenBy(attempt => attempt.Number)

@@ -18,7 +18,7 @@ internal static class Cgroup
 
     /// <summary>Returns the directory of a process's cgroup, or empty if it cannot be determined.</summary>
     /// <param name="process">A PID, or "self".</param>
-    public static string Of(string process)
+    public static string DirectoryOf(string process)
     {
         const string prefix = "0::";
         var path = Lines($"/proc/{process}/cgroup")
@@ -33,11 +33,11 @@ internal static class Cgroup
 
     /// <summary>Creates a cgroup if it does not exist.</summary>
     /// <returns>False if the daemon cannot create it.</returns>
-    public static bool TryCreate(string folder)
+    public static bool TryCreate(string directory)
     {
         try
         {
-            return Directory.Exists(folder) || Directory.CreateDirectory(folder).Exists;
+            return Directory.Exists(directory) || Directory.CreateDirectory(directory).Exists;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -46,19 +46,19 @@ internal static class Cgroup
     }
 
     /// <summary>Removes a cgroup and its descendants. A cgroup that still has processes is left in place.</summary>
-    public static void Remove(string folder)
+    public static void Remove(string directory)
     {
         try
         {
-            foreach (var inner in Children(folder))
+            foreach (var inner in Children(directory))
             {
                 Remove(inner);
             }
 
-            if (Directory.Exists(folder))
+            if (Directory.Exists(directory))
             {
                 // The interface files in a cgroup directory do not prevent rmdir.
-                Directory.Delete(folder);
+                Directory.Delete(directory);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -69,9 +69,9 @@ internal static class Cgroup
 
     /// <summary>Moves a process, and the descendants that it has already forked, into a cgroup.</summary>
     /// <returns>False if the cgroup or the process no longer exists.</returns>
-    public static bool TryAttach(string folder, int process)
+    public static bool TryAttach(string directory, int process)
     {
-        if (!KernelFile.TryWrite(Path.Combine(folder, "cgroup.procs"), process.ToString(CultureInfo.InvariantCulture)))
+        if (!KernelFile.TryWrite(Path.Combine(directory, "cgroup.procs"), process.ToString(CultureInfo.InvariantCulture)))
         {
             return false;
         }
@@ -79,9 +79,9 @@ internal static class Cgroup
         // Children forked after the move inherit the cgroup, but those forked before it must be moved separately.
         foreach (var child in Lines($"/proc/{process}/task/{process}/children").SelectMany(line => line.Split(' ')))
         {
-            if (int.TryParse(child, CultureInfo.InvariantCulture, out var number) && Of(child) != folder)
+            if (int.TryParse(child, CultureInfo.InvariantCulture, out var number) && DirectoryOf(child) != directory)
             {
-                TryAttach(folder, number);
+                TryAttach(directory, number);
             }
         }
 
@@ -89,27 +89,27 @@ internal static class Cgroup
     }
 
     /// <summary>True if the cgroup or one of its descendants contains a process. Zombies do not count.</summary>
-    public static bool IsPopulated(string folder) =>
-        Lines(Path.Combine(folder, "cgroup.events")).Contains("populated 1", StringComparer.Ordinal);
+    public static bool IsPopulated(string directory) =>
+        Lines(Path.Combine(directory, "cgroup.events")).Contains("populated 1", StringComparer.Ordinal);
 
     /// <summary>Returns the processes in the cgroup and its descendants.</summary>
-    public static IReadOnlyList<ProcessStat> Processes(string folder)
+    public static IReadOnlyList<ProcessStat> Processes(string directory)
     {
         var all = new List<ProcessStat>();
-        Collect(folder, all);
+        Collect(directory, all);
         return all;
     }
 
     /// <summary>Kills all processes in the cgroup at once, including any that are being forked.</summary>
-    public static void Kill(string folder)
+    public static void Kill(string directory)
     {
-        if (KernelFile.TryWrite(Path.Combine(folder, "cgroup.kill"), "1"))
+        if (KernelFile.TryWrite(Path.Combine(directory, "cgroup.kill"), "1"))
         {
             return;
         }
 
         // Kernels before 5.14 have no cgroup.kill, so signal the processes one by one.
-        foreach (var process in Processes(folder))
+        foreach (var process in Processes(directory))
         {
             _ = Libc.kill(process.Id, NativeProcess.Kill);
         }
@@ -117,12 +117,12 @@ internal static class Cgroup
 
     /// <summary>Returns the processes that were killed but are stuck in the kernel, still holding their resources.
     /// Waits up to <see cref="KillLimit"/> for dying processes to exit.</summary>
-    public static IReadOnlyList<ProcessStat> Unkillable(string folder)
+    public static IReadOnlyList<ProcessStat> Unkillable(string directory)
     {
         var start = TimeProvider.System.GetTimestamp();
         for (var cleanScans = 0; ;)
         {
-            var all = Processes(folder);
+            var all = Processes(directory);
             var killed = all.Where(process =>
                 process.IsExiting || Lines($"/proc/{process.Id}/status").Any(IsKillPending)).ToList();
             // Require two clean scans in a row, because a killed process briefly has neither SIGKILL pending nor the
@@ -141,13 +141,13 @@ internal static class Cgroup
 
     /// <summary>Writes a limit to a cgroup interface file. Does nothing if the limit is null.</summary>
     /// <returns>False if the required controller is not available.</returns>
-    public static bool TryLimit(string folder, string file, long? limit) =>
+    public static bool TryLimit(string directory, string file, long? limit) =>
         limit is not { } number
-        || KernelFile.TryWrite(Path.Combine(folder, file), number.ToString(CultureInfo.InvariantCulture));
+        || KernelFile.TryWrite(Path.Combine(directory, file), number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Returns the directories of the child cgroups.</summary>
-    public static IEnumerable<string> Children(string folder) =>
-        Directory.Exists(folder) ? Directory.EnumerateDirectories(folder) : [];
+    public static IEnumerable<string> Children(string directory) =>
+        Directory.Exists(directory) ? Directory.EnumerateDirectories(directory) : [];
 
     /// <summary>Returns the lines of a kernel file, or none if the file does not exist.</summary>
     public static IReadOnlyList<string> Lines(string path) =>
@@ -162,9 +162,9 @@ internal static class Cgroup
     /// <summary>Blocks the calling thread for the given time.</summary>
     public static unsafe void Sleep(int lengthMs) => _ = Libc.poll(null, 0, lengthMs);
 
-    private static void Collect(string folder, List<ProcessStat> all)
+    private static void Collect(string directory, List<ProcessStat> all)
     {
-        foreach (var line in Lines(Path.Combine(folder, "cgroup.procs")))
+        foreach (var line in Lines(Path.Combine(directory, "cgroup.procs")))
         {
             if (int.TryParse(line, CultureInfo.InvariantCulture, out var id) && ProcessStat.Find(id) is { } process)
             {
@@ -172,7 +172,7 @@ internal static class Cgroup
             }
         }
 
-        foreach (var inner in Children(folder))
+        foreach (var inner in Children(directory))
         {
             Collect(inner, all);
         }

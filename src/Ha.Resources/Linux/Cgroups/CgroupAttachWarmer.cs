@@ -35,7 +35,7 @@ internal sealed class CgroupAttachWarmer(TimeProvider time)
     private void Move()
     {
         // Writing 0 to cgroup.procs moves the writing process itself.
-        var own = Cgroup.Of("self");
+        var own = Cgroup.DirectoryOf("self");
         while (own.Length > 0 && time.GetElapsedTime(Volatile.Read(ref _askedAt)) < s_length
             && KernelFile.TryWrite(Path.Combine(own, "cgroup.procs"), "0"))
         {

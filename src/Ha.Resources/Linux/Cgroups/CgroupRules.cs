@@ -17,7 +17,7 @@ internal static class CgroupRules
 
     /// <summary>Returns a service's main processes, oldest first: those whose parent is not in the given set. The
     /// others are workers that may exit at any time.</summary>
-    public static IReadOnlyList<ProcessStat> Main(IReadOnlyCollection<ProcessStat> all)
+    public static IReadOnlyList<ProcessStat> MainProcessesOf(IReadOnlyCollection<ProcessStat> all)
     {
         var known = all.Select(process => process.Id).ToHashSet();
         return
@@ -33,12 +33,12 @@ internal static class CgroupRules
         action is not (OperationName.Monitor or "status" or OperationName.Stop or OperationName.Demote or OperationName.Notify or "validate-all" or "meta-data");
 
     /// <summary>True if an agent's exit code for this action means that the resource is running on this node.</summary>
-    public static bool Runs(string action, int exitCode) =>
+    public static bool MeansRunning(string action, int exitCode) =>
         exitCode is 0 or 8 or 9 or 190 or 191 && action is not (OperationName.Stop or OperationName.Notify or "validate-all" or "meta-data");
 
     /// <summary>True if a recurring monitor found the resource not running. The cluster then stops the resource first,
     /// and leftover processes are checked after that stop.</summary>
-    public static bool IsStoppedNext(string action, TimeSpan interval, int exitCode) =>
+    public static bool IsFollowedByStop(string action, TimeSpan interval, int exitCode) =>
         (action, exitCode) is ("monitor", 7) && interval > TimeSpan.Zero;
 
     /// <summary>Returns the name of a resource's scope unit, ha-NAME.scope. Characters that systemd does not allow are

@@ -8,8 +8,8 @@ namespace Ha.Resources.Linux.Cgroups;
 /// <summary>Creates systemd scopes ahead of an expected resource start. Creating a scope takes a few milliseconds, and
 /// about 50 ms for a daemon's first one, which would add to the failover time. A scope exists only while it contains a
 /// process, so a placeholder sleep process keeps it alive until the agent replaces it or the sleep ends.</summary>
-/// <param name="folderOf">Returns the cgroup directory of a resource's scope.</param>
-internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> folderOf, TimeProvider time)
+/// <param name="directoryOf">Returns the cgroup directory of a resource's scope.</param>
+internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> directoryOf, TimeProvider time)
 {
     // The maximum number of prepared scopes. Each costs a process and a thread.
     private const int MaxPrepared = 8;
@@ -30,7 +30,7 @@ internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> 
     {
         lock (_gate)
         {
-            return !_prepared.ContainsKey(resource) && Cgroup.IsPopulated(folderOf(resource));
+            return !_prepared.ContainsKey(resource) && Cgroup.IsPopulated(directoryOf(resource));
         }
     }
 
@@ -40,7 +40,8 @@ internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> 
         var kept = new PreparedScope(limits, time.GetTimestamp(), new TaskCompletionSource<ProcessStat?>());
         lock (_gate)
         {
-            if (_prepared.Count >= MaxPrepared || _entering.Contains(resource) || Directory.Exists(folderOf(resource))
+            if (_prepared.Count >= MaxPrepared || _entering.Contains(resource) || Directory.Exists(
+                directoryOf(resource))
                 || !_prepared.TryAdd(resource, kept))
             {
                 return;
@@ -81,7 +82,7 @@ internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> 
         }
 
         var isIn = kept.Limits == limits && time.GetElapsedTime(kept.At) < s_usable
-            && Cgroup.TryAttach(folderOf(resource), process);
+            && Cgroup.TryAttach(directoryOf(resource), process);
         _ = Libc.kill(sleeper.Id, NativeProcess.Kill);
         return isIn;
     }

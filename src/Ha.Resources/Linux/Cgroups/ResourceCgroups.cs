@@ -37,23 +37,23 @@ public sealed class ResourceCgroups : IDisposable
 
     /// <summary>Detects the host's cgroup and systemd setup.</summary>
     /// <param name="node">This node's name.</param>
-    /// <param name="runFolder">The runtime directory that contains systemd's sockets, normally /run.</param>
+    /// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
     /// <param name="happened">Called with a resource's ID when one of its processes has exited, so that a monitor runs
     /// immediately.</param>
-    public ResourceCgroups(string node, string runFolder, Action<string> happened, TimeProvider time)
+    public ResourceCgroups(string node, string runDirectory, Action<string> happened, TimeProvider time)
     {
         _watch = new ServiceWatch(happened, time);
         _warmer = new CgroupAttachWarmer(time);
         _sweeper = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _scopes = new SystemdScopes(runFolder);
-        _ready = new PreparedScopes(_scopes, Scope, time);
-        var own = Cgroup.Of("self");
+        _scopes = new SystemdScopes(runDirectory);
+        _ready = new PreparedScopes(_scopes, ScopeCgroupOf, time);
+        var own = Cgroup.DirectoryOf("self");
         // Outside a systemd service, use a uniquely named child cgroup, because the daemon may share its cgroup with
         // other processes such as a second test node.
         _own = own.Length == 0 || own.EndsWith(".service", StringComparison.Ordinal)
             ? own
-            : Path.Combine(own, $"ha-{node}-{MountsOf("self")}");
-        _slice = _scopes.IsAvailable && Path.GetDirectoryName(Cgroup.Of("1")) is { Length: > 0 } root
+            : Path.Combine(own, $"ha-{node}-{MountNamespaceIdOf("self")}");
+        _slice = _scopes.IsAvailable && Path.GetDirectoryName(Cgroup.DirectoryOf("1")) is { Length: > 0 } root
             ? Path.Combine(root, SystemdScopes.Slice)
             : "";
     }
@@ -93,18 +93,18 @@ public sealed class ResourceCgroups : IDisposable
     /// kernel.</returns>
     public AgentResult AfterOperation(AgentRequest request, AgentResult result) =>
         _own.Length == 0 || result.Status != OperationStatus.Done
-            || (CgroupRules.Runs(request.Action, result.ExitCode) && _watch.IsWatching(request.ResourceId))
-            || CgroupRules.IsStoppedNext(request.Action, request.Interval, result.ExitCode)
+            || (CgroupRules.MeansRunning(request.Action, result.ExitCode) && _watch.IsWatching(request.ResourceId))
+            || CgroupRules.IsFollowedByStop(request.Action, request.Interval, result.ExitCode)
             ? result
             : CheckProcesses(request, result);
 
     private AgentResult CheckProcesses(AgentRequest request, AgentResult result)
     {
         var resource = request.ResourceId;
-        if (CgroupRules.Runs(request.Action, result.ExitCode))
+        if (CgroupRules.MeansRunning(request.Action, result.ExitCode))
         {
             if (PopulatedCgroupOf(resource) is { Length: > 0 } group
-                && CgroupRules.Main(Cgroup.Processes(group)) is { Count: > 0 } main)
+                && CgroupRules.MainProcessesOf(Cgroup.Processes(group)) is { Count: > 0 } main)
             {
                 _watch.Watch(resource, group, main);
             }
@@ -143,7 +143,7 @@ public sealed class ResourceCgroups : IDisposable
     /// cgroups.</summary>
     internal void Kill(int process)
     {
-        var group = Cgroup.Of($"{process}");
+        var group = Cgroup.DirectoryOf($"{process}");
         if (_own.Length > 0 && (group.StartsWith(_own + "/", StringComparison.Ordinal)
             || (_slice.Length > 0 && group.StartsWith(_slice + "/ha-", StringComparison.Ordinal)
                 && group.Contains(".scope", StringComparison.Ordinal))))
@@ -157,7 +157,7 @@ public sealed class ResourceCgroups : IDisposable
     /// <param name="agent">The resource's agent, which is needed because a systemd unit has its own cgroup.</param>
     public ResourceUsage? UsageOf(string resource, AgentName? agent = null) =>
         PopulatedCgroupOf(resource) is { Length: > 0 } group ? ResourceUsage.Of(group)
-            : _slice.Length > 0 && agent?.Class is "systemd" or "service" && UnitNames.Of(agent.Type) is { } unit
+            : _slice.Length > 0 && agent?.Class is "systemd" or "service" && UnitNames.Normalize(agent.Type) is { } unit
                 ? ResourceUsage.Of(Path.Combine(_slice, unit))
                 : null;
 
@@ -173,15 +173,15 @@ public sealed class ResourceCgroups : IDisposable
         }
     }
 
-    private string Plain(string resource) => Path.Combine(_own, CgroupRules.ScopeOf(resource)[3..^6]);
+    private string NonScopeCgroupOf(string resource) => Path.Combine(_own, CgroupRules.ScopeOf(resource)[3..^6]);
 
-    private string Scope(string resource) =>
+    private string ScopeCgroupOf(string resource) =>
         _slice.Length == 0 ? "" : Path.Combine(_slice, CgroupRules.ScopeOf(resource));
 
     // Returns the cgroup in which the resource has running processes, or empty if there is none.
     private string PopulatedCgroupOf(string resource) =>
-        _slice.Length > 0 && _ready.IsInUse(resource) ? Scope(resource)
-            : _own.Length > 0 && Cgroup.IsPopulated(Plain(resource)) ? Plain(resource)
+        _slice.Length > 0 && _ready.IsInUse(resource) ? ScopeCgroupOf(resource)
+            : _own.Length > 0 && Cgroup.IsPopulated(NonScopeCgroupOf(resource)) ? NonScopeCgroupOf(resource)
             : "";
 
     private string Attach(AgentRequest request, int process, bool mayLeave)
@@ -206,10 +206,10 @@ public sealed class ResourceCgroups : IDisposable
         var limits = mayLeave ? LimitsOf(resource) : ResourceLimits.None;
         if (mayLeave && _slice.Length > 0 && _ready.Attach(resource, process, limits, request.Timeout))
         {
-            return ApplyLimits(resource, Scope(resource), limits);
+            return ApplyLimits(resource, ScopeCgroupOf(resource), limits);
         }
 
-        var plain = Plain(resource);
+        var plain = NonScopeCgroupOf(resource);
         lock (_changing)
         {
             return Cgroup.TryCreate(plain) && Cgroup.TryAttach(plain, process)
@@ -233,7 +233,7 @@ public sealed class ResourceCgroups : IDisposable
     {
         lock (_changing)
         {
-            foreach (var group in _stopped.Select(Plain).Where(group => !Cgroup.IsPopulated(group)))
+            foreach (var group in _stopped.Select(NonScopeCgroupOf).Where(group => !Cgroup.IsPopulated(group)))
             {
                 Cgroup.Remove(group);
             }
@@ -255,7 +255,7 @@ public sealed class ResourceCgroups : IDisposable
         return group;
     }
 
-    private static string MountsOf(string process) =>
+    private static string MountNamespaceIdOf(string process) =>
         new FileInfo($"/proc/{process}/ns/mnt").LinkTarget is { } link
             ? string.Concat(link.Where(char.IsAsciiDigit))
             : "0";

@@ -41,7 +41,7 @@ internal sealed class DbusConnection : IDisposable
     private DbusConnection(Socket socket) => _socket = socket;
 
     /// <summary>The reason why the connection broke; empty while it works.</summary>
-    public string LostBecause => Volatile.Read(ref _lost);
+    public string DisconnectReason => Volatile.Read(ref _lost);
 
     /// <summary>The name of a signal whose body is not decoded because it is not needed; null for none.</summary>
     public string? UnreadSignal { get; set; }
@@ -96,10 +96,10 @@ internal sealed class DbusConnection : IDisposable
         var serial = (uint)Interlocked.Increment(ref _serial);
         var answer = new TaskCompletionSource<DbusReply>(TaskCreationOptions.RunContinuationsAsynchronously);
         _calls[serial] = answer;
-        if (LostBecause.Length > 0)
+        if (DisconnectReason.Length > 0)
         {
             _calls.TryRemove(serial, out _);
-            return new DbusReply.Lost(LostBecause);
+            return new DbusReply.Lost(DisconnectReason);
         }
 
         var answered = AwaitReply(s_callTimeout, serial, answer.Task, member);
@@ -150,7 +150,7 @@ internal sealed class DbusConnection : IDisposable
     {
         var watch = new DbusWatch(wanted, WatchCapacity, ended => _watches.TryRemove(ended, out _));
         _watches[watch] = 0;
-        if (LostBecause.Length > 0)
+        if (DisconnectReason.Length > 0)
         {
             watch.End();
         }

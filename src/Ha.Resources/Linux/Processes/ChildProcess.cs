@@ -165,9 +165,9 @@ internal static unsafe class ChildProcess
                 entries[2] = new NativeProcess.PollEntry { Descriptor = errors.ReadEnd, Events = NativeProcess.PollIn };
                 var waitMs = terminatedAt != 0 ? 50 : (int)Math.Clamp(left.TotalMilliseconds + 1, 1, PollSliceMs);
                 _ = Libc.poll(entries, 3, waitMs);
-                output.Drain(entries[1].Happened != 0);
-                errors.Drain(entries[2].Happened != 0);
-                if (entries[0].Happened != 0 && TryReap(descriptor, out var exitCode, out var signal))
+                output.Drain(entries[1].ReturnedEvents != 0);
+                errors.Drain(entries[2].ReturnedEvents != 0);
+                if (entries[0].ReturnedEvents != 0 && TryReap(descriptor, out var exitCode, out var signal))
                 {
                     output.Drain(true);
                     errors.Drain(true);

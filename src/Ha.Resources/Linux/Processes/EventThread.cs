@@ -95,8 +95,8 @@ internal sealed unsafe class EventThread(string name) : IDisposable
 
     private void Run()
     {
-        const int most = 64;
-        var wakes = stackalloc byte[most];
+        const int bufferBytes = 64;
+        var wakes = stackalloc byte[bufferBytes];
         while (Next() is { } next)
         {
             fixed (NativeProcess.PollEntry* start = next.Entries)
@@ -104,14 +104,14 @@ internal sealed unsafe class EventThread(string name) : IDisposable
                 _ = Libc.poll(start, (ulong)next.Entries.Length, -1);
             }
 
-            if (next.Entries[0].Happened != 0)
+            if (next.Entries[0].ReturnedEvents != 0)
             {
-                _ = Libc.read(next.Entries[0].Descriptor, wakes, most);
+                _ = Libc.read(next.Entries[0].Descriptor, wakes, bufferBytes);
             }
 
             for (var index = 1; index < next.Entries.Length; index++)
             {
-                if (next.Entries[index].Happened != 0)
+                if (next.Entries[index].ReturnedEvents != 0)
                 {
                     RunExclusive(next.Actions[index - 1]);
                 }

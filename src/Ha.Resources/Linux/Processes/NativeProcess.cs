@@ -44,7 +44,7 @@ internal static unsafe class NativeProcess
     {
         public int Descriptor;
         public short Events;
-        public short Happened;
+        public short ReturnedEvents;
     }
 
     /// <summary>The siginfo_t that waitid fills in, padded to its full 128 bytes.</summary>

@@ -57,7 +57,7 @@ public sealed record Route
     public uint Priority { get; init; }
 
     /// <summary>The type of service (TOS) that packets must have; 0 matches all.</summary>
-    public byte Service { get; init; }
+    public byte Tos { get; init; }
 
     /// <summary>The route scope (global, link, host and so on) as the kernel's number; null to derive it from the other
     /// fields.</summary>
@@ -113,7 +113,7 @@ public sealed record RoutingRule
     public uint Mask { get; init; } = uint.MaxValue;
 
     /// <summary>The type of service (TOS) to match; 0 for any.</summary>
-    public byte Service { get; init; }
+    public byte Tos { get; init; }
 
     /// <summary>The IP protocol number to match; 0 for any.</summary>
     public byte Protocol { get; init; }
@@ -129,5 +129,5 @@ public sealed record RoutingRule
 
     /// <summary>Ignores routes whose prefix length is at most this value (suppress_prefixlength); null to ignore
     /// none.</summary>
-    public uint? LongerThan { get; init; }
+    public uint? SuppressPrefixLength { get; init; }
 }

@@ -138,7 +138,7 @@ public static class RouteText
                     _route = _route with { Priority = words.Number(word) };
                     return true;
                 case "tos" or "dsfield":
-                    _route = _route with { Service = (byte)words.Number(word, 255, isHexadecimal: true) };
+                    _route = _route with { Tos = (byte)words.Number(word, 255, isHexadecimal: true) };
                     return true;
                 default:
                     if (!s_metrics.TryGetValue(word, out var number))

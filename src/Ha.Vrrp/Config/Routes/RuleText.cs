@@ -71,7 +71,7 @@ public static class RuleText
                 var (mark, mask) = words.Mark(word);
                 return rule with { Mark = mark, Mask = mask };
             case "tos" or "dsfield":
-                return rule with { Service = (byte)words.Number(word, 255, isHexadecimal: true) };
+                return rule with { Tos = (byte)words.Number(word, 255, isHexadecimal: true) };
             case "ipproto" or "ip_proto":
                 var name = words.Text(word);
                 if (!s_protocols.TryGetValue(name, out var number) && !byte.TryParse(name, out number))
@@ -87,7 +87,7 @@ public static class RuleText
             case "uidrange":
                 return rule with { Users = words.Range(word) };
             case "suppress_prefixlength" or "suppress_prefixlen" or "sup_prefixlen" or "sup_pl":
-                return rule with { LongerThan = words.Number(word, 128) };
+                return rule with { SuppressPrefixLength = words.Number(word, 128) };
             default:
                 words.Fail($"'{word}' is not known here");
                 return null;

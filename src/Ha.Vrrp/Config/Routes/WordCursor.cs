@@ -60,25 +60,25 @@ internal sealed class WordCursor(string text)
     }
 
     /// <summary>Reads a number. The prefix 0x selects hexadecimal.</summary>
-    public uint Number(string of, uint most = uint.MaxValue, bool isHexadecimal = false)
+    public uint Number(string of, uint max = uint.MaxValue, bool isHexadecimal = false)
     {
         var word = Text(of);
-        if (TryNumber(word, isHexadecimal, out var number) && number <= most)
+        if (TryNumber(word, isHexadecimal, out var number) && number <= max)
         {
             return number;
         }
 
-        Fail($"'{word}' after '{of}' is no number from 0 to {most}");
+        Fail($"'{word}' after '{of}' is no number from 0 to {max}");
         return 0;
     }
 
     /// <summary>Reads a single number or a range such as 10-20.</summary>
-    public NumberRange Range(string of, uint most = uint.MaxValue)
+    public NumberRange Range(string of, uint max = uint.MaxValue)
     {
         var word = Text(of);
         var parts = word.Split('-');
         if (parts.Length <= 2 && TryNumber(parts[0], false, out var first) && TryNumber(parts[^1], false, out var last)
-            && first <= last && last <= most)
+            && first <= last && last <= max)
         {
             return new NumberRange(first, last);
         }
@@ -136,12 +136,13 @@ internal sealed class WordCursor(string text)
             return null;
         }
 
-        var most = address.GetAddressBytes().Length * 8;
-        var length = most;
+        var maxLength = address.GetAddressBytes().Length * 8;
+        var length = maxLength;
         if (parts.Length == 2
-            && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out length) || length > most))
+            && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out length)
+                || length > maxLength))
         {
-            Fail($"'{word}' has no right length; write 0 to {most} after the /");
+            Fail($"'{word}' has no right length; write 0 to {maxLength} after the /");
             return null;
         }
 

@@ -114,7 +114,7 @@ public sealed class KeepalivedAgreementTests
             return string.Join('\n', diagnostics);
         }
 
-        var (plan, mistakes) = VrrpPlanner.Of(section, "lb1", AddressesOf);
+        var (plan, mistakes) = VrrpConfigResolver.Of(section, "lb1", AddressesOf);
         return plan is null
             ? string.Join('\n', mistakes)
             : string.Join('\n', section.Routers.OrderBy(router => router.Id, StringComparer.Ordinal)
@@ -132,7 +132,7 @@ public sealed class KeepalivedAgreementTests
                     .Select(check => $"\n{NameOf(check.Id)} every {check.Interval.TotalSeconds} {check.Rise}/{check.Fall}"));
     }
 
-    private static string RoutesOf(IEnumerable<RouterPlan> plans) => string.Concat(plans.SelectMany(plan =>
+    private static string RoutesOf(IEnumerable<ResolvedRouter> plans) => string.Concat(plans.SelectMany(plan =>
         plan.Settings.Routes.Select(route => $"\n  {Show(route)}").Concat(plan.Settings.Rules.Select(rule => $"\n  {Show(rule)}"))));
 
     private static string Show(Route route) =>

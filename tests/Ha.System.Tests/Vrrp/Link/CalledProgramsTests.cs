@@ -138,9 +138,9 @@ public sealed class CalledProgramsTests
     private static RoleChange Change(VirtualRouterRole from, VirtualRouterRole to) =>
         new("web", from, to, RoleCause.Silence, 100, DateTimeOffset.UnixEpoch);
 
-    private static VrrpPlan PlanOf(IReadOnlyList<string> notify, IReadOnlyList<VrrpCheck> checks) => new(
+    private static ResolvedVrrpConfig PlanOf(IReadOnlyList<string> notify, IReadOnlyList<VrrpCheck> checks) => new(
         [
-            new RouterPlan(
+            new ResolvedRouter(
                 RouterScript.Router(), new VrrpRouter { Id = "web", Notify = notify.ToValueList() },
                 [.. checks.Index().Select(item => item.Index)], 0, []),
         ],

@@ -23,7 +23,7 @@ public sealed class InterfaceAnewTests
 
         var (section, _) = VrrpReader.ReadFile("f", Encoding.UTF8.GetBytes(
             "vrrp.routers.web { vrid = 51, interface = v0, addresses = [\"10.66.0.100/24\"], members.a { } }"));
-        var (plan, _) = VrrpPlanner.Of(section!, "a", InterfaceAddresses.Of);
+        var (plan, _) = VrrpConfigResolver.Of(section!, "a", InterfaceAddresses.Of);
         using var link = new VrrpLink(plan!, null);
         Assert.False(link.IsOutdated);
         await Ip("link del v0");

@@ -101,7 +101,8 @@ public sealed partial class AlertTakeoverTests : IDisposable
 
     // The cluster knows that all but one receiver have everything, and that one what came first.
     private bool IsMarked(long last, string node = "n1") => DeliveryCursor.Of(_cib.Status.Find(node)!) is { } mark
-        && mark.All >= last * 1000 && mark.Late.Count == 1 && mark.Late.Values.Single() / 1000 == 1;
+        && mark.DefaultPosition >= last * 1000 && mark.LaggingPositions.Count == 1
+        && mark.LaggingPositions.Values.Single() / 1000 == 1;
 
     private long Commit(params CibChange[] changes)
     {

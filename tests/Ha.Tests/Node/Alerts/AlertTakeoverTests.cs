@@ -166,7 +166,7 @@ public sealed partial class AlertTakeoverTests
     {
         Commit(Epoch("n1", "n1", "n2"));
         var last = Commit(Failure(1));
-        Pass(TimeSpan.FromSeconds(1), () => DeliveryCursor.Of(_cib.Status.Find("n1")!) is { Late.Count: 0 } mark && mark.All == AlertEntry.EndOf(last));
+        Pass(TimeSpan.FromSeconds(1), () => DeliveryCursor.Of(_cib.Status.Find("n1")!) is { LaggingPositions.Count: 0 } mark && mark.DefaultPosition == AlertEntry.EndOf(last));
         Pass(TimeSpan.FromSeconds(1), () => !_desks["n1"].IsFlushing);
         Commit(new CibChange.LeaveNode("n1", _time.GetUtcNow().ToUnixTimeSeconds()));
         PowerOff("n1");
@@ -272,13 +272,14 @@ public sealed partial class AlertTakeoverTests
             else
             {
                 Pass(TimeSpan.Zero, () => DeliveryCursor.Of(_cib.Status.Find(coordinator)) is { } mark
-                    && mark.All == AlertEntry.EndOf(last) && mark.Late.Count <= 1);
+                    && mark.DefaultPosition == AlertEntry.EndOf(last) && mark.LaggingPositions.Count <= 1);
             }
 
             PowerOff(goes);
             coordinator = stays;
             last = Commit(Epoch(stays, stays) with { FenceBasis = [goes] });
-            Pass(TimeSpan.Zero, () => DeliveryCursor.Of(_cib.Status.Find(stays))?.All >= AlertEntry.EndOf(last));
+            Pass(TimeSpan.Zero, () => DeliveryCursor.Of(_cib.Status.Find(stays))?.DefaultPosition >= AlertEntry.EndOf(
+                last));
             PowerOn(goes, random.Next(10));
             Commit(Epoch(stays, "n1", "n2"), Report(goes));
         }

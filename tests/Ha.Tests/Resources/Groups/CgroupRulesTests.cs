@@ -11,7 +11,8 @@ public sealed class CgroupRulesTests
     [InlineData("10<1@5 11<10@6 12<11@7 13<99@8", "10 13")]         // one whose parent is in another group
     [InlineData("", "")]
     public void A_service_lives_in_those_whose_parent_is_not_of_it(string processes, string expected) =>
-        Assert.Equal(expected, string.Join(' ', CgroupRules.Main(Parse(processes)).Select(process => process.Id)));
+        Assert.Equal(
+            expected, string.Join(' ', CgroupRules.MainProcessesOf(Parse(processes)).Select(process => process.Id)));
 
     [Theory]
     [InlineData("web", "ha-web.scope")]

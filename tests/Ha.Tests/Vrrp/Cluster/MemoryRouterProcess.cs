@@ -57,8 +57,8 @@ internal sealed class MemoryRouterProcess : IRouterProcess
             case RouterOrderKind.Take:
                 Become(VirtualRouterRole.Active, RoleCause.TakeoverOrdered);
                 break;
-            case RouterOrderKind.Grant when _hasQuorum && order.Epoch > Epoch:
-                Epoch = order.Epoch;
+            case RouterOrderKind.Grant when _hasQuorum && order.GrantNumber > Epoch:
+                Epoch = order.GrantNumber;
                 Become(VirtualRouterRole.Active, RoleCause.Granted);
                 break;
             case RouterOrderKind.Yield or RouterOrderKind.CallBack when Role == VirtualRouterRole.Active:

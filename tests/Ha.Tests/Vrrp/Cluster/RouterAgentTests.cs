@@ -120,7 +120,7 @@ public sealed class RouterAgentTests
         Assert.Equal(8, (await world.Run("monitor")).ExitCode);
         var before = world.Process.Orders.Count(order => order.Kind == RouterOrderKind.Grant);
         await world.Until("a renewal", () =>
-            world.Process.Orders.Count(order => order is { Kind: RouterOrderKind.Grant, Epoch: 42 }) > before);
+            world.Process.Orders.Count(order => order is { Kind: RouterOrderKind.Grant, GrantNumber: 42 }) > before);
         Assert.Equal(0, (await world.Run("stop")).ExitCode);
         Assert.Equal(7, (await world.Run("monitor")).ExitCode);
         Assert.Null(world.Attribute("master-r"));

@@ -88,7 +88,7 @@ public sealed class RouterFileTests
             new("class", "fenced"), new("advertise_interval", "100ms"), new("virtual_mac", "true"),
         ]));
         Assert.True(mistakes.IsEmpty);
-        var (plan, wrong) = MemberPlanner.Of(router!, "a", Addresses);
+        var (plan, wrong) = ClusterRouterResolver.Of(router!, "a", Addresses);
         Assert.Equal([], wrong);
         Assert.Equal(2, plan!.Routers.Count);
         Assert.All(plan.Routers, one => Assert.Equal(
@@ -106,7 +106,7 @@ public sealed class RouterFileTests
             new("vrid", "51"), new("interface", "eth0"), new("addresses", "192.0.2.100/24"),
             new("unicast", "192.0.2.11, 192.0.2.12"), new("foreign", foreign),
         ]));
-        var (plan, _) = MemberPlanner.Of(router!, "a", Addresses);
+        var (plan, _) = ClusterRouterResolver.Of(router!, "a", Addresses);
         var settings = Assert.Single(plan!.Routers).Settings;
         var peer = Assert.Single(settings.Peers);
         Assert.Equal(expected, $"{peer.Address} {(peer.IsMember ? "member" : "foreign")}");

@@ -44,20 +44,22 @@ public sealed class RouterTargetTests
     [Fact]
     public void What_the_LAN_takes_back_stays_each_time_for_longer()
     {
-        var hold = default(RouterHold).Ordered(Seconds(10));
-        Assert.False(hold.Taken(Seconds(11), RoleCause.Resign).IsHeld(Seconds(11))); // somebody resigned: no quarrel
-        Assert.False(hold.Taken(Seconds(90), RoleCause.Silence).IsHeld(Seconds(90))); // long after
-        hold = hold.Taken(Seconds(11), RoleCause.Silence);
+        var hold = default(RouterHold).OnDemoted(Seconds(10));
+        Assert.False(
+            hold.OnBecameActive(Seconds(11), RoleCause.Resign).IsHeld(Seconds(11))); // somebody resigned: no quarrel
+        Assert.False(hold.OnBecameActive(Seconds(90), RoleCause.Silence).IsHeld(Seconds(90))); // long after
+        hold = hold.OnBecameActive(Seconds(11), RoleCause.Silence);
         Assert.True(hold.IsHeld(Seconds(40)) && !hold.IsHeld(Seconds(42)));
-        hold = hold.Ordered(Seconds(43)).Taken(Seconds(44), RoleCause.Silence);
+        hold = hold.OnDemoted(Seconds(43)).OnBecameActive(Seconds(44), RoleCause.Silence);
         Assert.True(hold.IsHeld(Seconds(103)) && !hold.IsHeld(Seconds(105)));
         for (var times = 0; times < 20; times++)
         {
-            hold = hold.Ordered(hold.Until).Taken(hold.Until + Seconds(1), RoleCause.Silence);
+            hold = hold.OnDemoted(hold.Until).OnBecameActive(hold.Until + Seconds(1), RoleCause.Silence);
         }
 
         var from = hold.Until;
-        Assert.True(hold.Ordered(from).Taken(from, RoleCause.Silence).Until - from <= TimeSpan.FromMinutes(10));
+        Assert.True(
+            hold.OnDemoted(from).OnBecameActive(from, RoleCause.Silence).Until - from <= TimeSpan.FromMinutes(10));
     }
 
     private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);

@@ -22,8 +22,8 @@ public sealed class TakenRoleTests
         Assert.DoesNotContain(
             PolicyEngine.Plan(taken, 60).Graph.Actions,
             action => action.ResourceId == "r" && action.Task is "promote" or "demote" or "stop" or "start");
-        Assert.True(CibChanges.Concerns(taken, "n1", new CibChange.TakeRole("n2", "r", "n2-1", "", 50)));
-        Assert.False(CibChanges.Concerns(taken, "n3", new CibChange.TakeRole("n2", "r", "n2-1", "", 50)));
+        Assert.True(CibChanges.AffectsHistory(taken, "n1", new CibChange.TakeRole("n2", "r", "n2-1", "", 50)));
+        Assert.False(CibChanges.AffectsHistory(taken, "n3", new CibChange.TakeRole("n2", "r", "n2-1", "", 50)));
         Assert.True(HostView.IsPromoted(taken, "n2", "r") && !HostView.IsPromoted(taken, "n1", "r"));
 
         // The same word twice counts once.

@@ -20,7 +20,7 @@ public sealed class CarriedFileTests
     {
         var (section, result) = Read(lines);
         Assert.Empty(result.Problems);
-        var (plan, mistakes) = VrrpPlanner.Of(section, "lb1", name => name == "eth0" ? [AddressOf("192.0.2.5")] : null);
+        var (plan, mistakes) = VrrpConfigResolver.Of(section, "lb1", name => name == "eth0" ? [AddressOf("192.0.2.5")] : null);
         Assert.True(plan is not null, string.Join('\n', mistakes));
     }
 
@@ -70,7 +70,7 @@ public sealed class CarriedFileTests
         {
             Routers = [section.Routers[0] with { Members = [section.Routers[0].Members[0] with { Priority = 255 }] }],
         };
-        var (_, mistakes) = VrrpPlanner.Of(owner, "lb1", _ => [AddressOf("192.0.2.5")]);
+        var (_, mistakes) = VrrpConfigResolver.Of(owner, "lb1", _ => [AddressOf("192.0.2.5")]);
         Assert.Contains("priority 255 is for the host whose own address it is", Assert.Single(mistakes), StringComparison.Ordinal);
     }
 

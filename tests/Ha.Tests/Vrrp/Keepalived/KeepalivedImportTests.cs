@@ -138,7 +138,7 @@ public sealed class KeepalivedImportTests
         Assert.Empty(result.Problems);
         var (section, diagnostics) = VrrpReader.ReadFile("f", Encoding.UTF8.GetBytes(result.Text));
         Assert.True(section is not null, string.Join('\n', diagnostics));
-        var (plan, mistakes) = VrrpPlanner.Of(section, "lb1", name => name == "eth0" ? [Of("192.0.2.1")] : [Of("10.9.0.2")]);
+        var (plan, mistakes) = VrrpConfigResolver.Of(section, "lb1", name => name == "eth0" ? [Of("192.0.2.1")] : [Of("10.9.0.2")]);
         Assert.True(plan is not null, string.Join('\n', mistakes));
         Assert.Equal(["VI_1", "VI_2"], plan.Routers.Select(router => router.Settings.Id));
     }

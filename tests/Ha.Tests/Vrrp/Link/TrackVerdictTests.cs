@@ -66,7 +66,7 @@ public sealed class TrackVerdictTests
         }
 
         var first = new KernelSettings(memory, root);
-        Assert.Empty(first.Apply(KernelSettingPlan.ForInterface("eth0", hasVirtualMac: true)));
+        Assert.Empty(first.Apply(RequiredSysctls.ForInterface("eth0", hasVirtualMac: true)));
         first.LiftReversePathFilter();
         Assert.Equal("1 2 1 0 2", Now());
         File.WriteAllText(PathOf("eth0", "arp_announce"), "0");
@@ -75,7 +75,7 @@ public sealed class TrackVerdictTests
         // The first run crashes; the second knows what was before it.
         var second = new KernelSettings(memory, root);
         second.LoadOriginals();
-        Assert.Empty(second.Apply(KernelSettingPlan.ForInterface("eth0", hasVirtualMac: true)));
+        Assert.Empty(second.Apply(RequiredSysctls.ForInterface("eth0", hasVirtualMac: true)));
         second.Restore();
         Assert.Equal("0 0 0 1 2", Now());
         Assert.False(File.Exists(memory));
@@ -99,6 +99,6 @@ public sealed class TrackVerdictTests
 
         Assert.Equal(32_768, meter.Quantile(0.5));
         Assert.Equal(3_000_000, meter.Worst);
-        Assert.Equal(12_000_000, meter.Floor);
+        Assert.Equal(12_000_000, meter.MinIntervalNs);
     }
 }

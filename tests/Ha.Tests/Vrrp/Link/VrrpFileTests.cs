@@ -132,11 +132,11 @@ public sealed class VrrpFileTests
         Assert.True(plan!.Routers[0].Settings.IsOwner);
     }
 
-    private static (VrrpPlan? Plan, IReadOnlyList<string> Mistakes) Plan(string text)
+    private static (ResolvedVrrpConfig? Plan, IReadOnlyList<string> Mistakes) Plan(string text)
     {
         var (section, diagnostics) = VrrpReader.ReadFile("f", Encoding.UTF8.GetBytes(text));
         Assert.True(section is not null, string.Join('\n', diagnostics));
-        return VrrpPlanner.Of(section, "a", name => name switch
+        return VrrpConfigResolver.Of(section, "a", name => name switch
         {
             "eth0" => [Of("10.0.0.1", 24) with { IsHostsOwn = true }, Of("fe80::1", 64)],
             "eth1" => [Of("10.0.0.33", 24)],

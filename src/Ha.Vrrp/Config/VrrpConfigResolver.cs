@@ -8,9 +8,9 @@ using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
 
-/// <summary>Builds one host's <see cref="VrrpPlan"/> from the <c>vrrp</c> section of a configuration file, and
-/// validates it against the host.</summary>
-public static class VrrpPlanner
+/// <summary>Builds one host's <see cref="ResolvedVrrpConfig"/> from the <c>vrrp</c> section of a configuration file,
+/// and validates it against the host.</summary>
+public static class VrrpConfigResolver
 {
     private const int MaxDeviceName = 15;
 
@@ -20,86 +20,86 @@ public static class VrrpPlanner
     /// <param name="addressesOf">Returns an interface's addresses, or null if it does not exist. Pass null for this
     /// callback to skip the interface checks, when the configuration is for another host.</param>
     /// <returns>The configuration, or null and the error messages with their source locations.</returns>
-    public static (VrrpPlan? Plan, IReadOnlyList<string> Mistakes) Of(
+    public static (ResolvedVrrpConfig? Plan, IReadOnlyList<string> Mistakes) Of(
         VrrpSection section, string node, Func<string, IReadOnlyList<InterfaceAddress>?>? addressesOf)
     {
-        var mistakes = new List<string>();
+        var errors = new List<string>();
         var checks = new List<VrrpCheck>(section.Checks);
-        var routers = new List<RouterPlan>();
+        var routers = new List<ResolvedRouter>();
         foreach (var router in section.Routers)
         {
             if (router.Members.FirstOrDefault(member => member.Node == node) is { } member)
             {
-                var before = mistakes.Count;
-                var plans = PlansOf(section, router, member, checks, mistakes).ToList();
-                if (mistakes.Count == before)
+                var before = errors.Count;
+                var resolved = ResolveRouter(section, router, member, checks, errors).ToList();
+                if (errors.Count == before)
                 {
                     if (addressesOf is not null)
                     {
-                        CheckInterface(router, member, plans, addressesOf, mistakes);
+                        CheckInterface(router, member, resolved, addressesOf, errors);
                     }
 
-                    routers.AddRange(plans);
+                    routers.AddRange(resolved);
                 }
             }
         }
 
-        if (routers.Count == 0 && mistakes.Count == 0)
+        if (routers.Count == 0 && errors.Count == 0)
         {
             var known = section.Routers.SelectMany(router => router.Members).Select(member => member.Node)
                 .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
-            mistakes.Add($"this host is '{node}', and no virtual router has it as a member; members are: "
+            errors.Add($"this host is '{node}', and no virtual router has it as a member; members are: "
                 + $"{string.Join(", ", known)}; name it with --name");
         }
 
-        CheckDuplicateVrids(routers, mistakes);
-        if (mistakes.Count > 0)
+        CheckDuplicateVrids(routers, errors);
+        if (errors.Count > 0)
         {
-            return (null, mistakes);
+            return (null, errors);
         }
 
-        var (ordered, groups) = GroupsOf(RoutePlanner.AssignRulePriorities(routers));
-        return (new VrrpPlan(ordered, checks, groups, section.Alerts), mistakes);
+        var (ordered, groups) = GroupsOf(RouteResolver.AssignRulePriorities(routers));
+        return (new ResolvedVrrpConfig(ordered, checks, groups, section.Alerts), errors);
     }
 
     /// <summary>Returns true if this host currently has the interfaces, addresses and routing tables that the VRRP
     /// configuration requires.</summary>
-    public static bool Fits(VrrpPlan plan, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf)
+    public static bool Fits(ResolvedVrrpConfig config, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf)
     {
-        var mistakes = new List<string>();
-        foreach (var router in plan.Routers)
+        var errors = new List<string>();
+        foreach (var router in config.Routers)
         {
-            CheckInterface(router.Source, router.Source.Members[0], [router], addressesOf, mistakes);
+            CheckInterface(router.Source, router.Source.Members[0], [router], addressesOf, errors);
         }
 
-        return mistakes.Count == 0;
+        return errors.Count == 0;
     }
 
-    private static IEnumerable<RouterPlan> PlansOf(
-        VrrpSection section, VrrpRouter router, VrrpMember member, List<VrrpCheck> checks, List<string> mistakes)
+    private static IEnumerable<ResolvedRouter> ResolveRouter(
+        VrrpSection section, VrrpRouter router, VrrpMember member, List<VrrpCheck> checks, List<string> errors)
     {
         var device = member.Interface.Length > 0 ? member.Interface : router.Interface;
         if (!IsDeviceName(device))
         {
-            mistakes.Add($"{router.PlaceOf("interface")}: '{SafeText.Of(device)}' is no name of an interface");
+            errors.Add($"{router.PlaceOf("interface")}: '{SafeText.Of(device)}' is no name of an interface");
         }
 
-        var advertised = AddressesOf(router.Addresses, true, mistakes);
-        var others = AddressesOf(router.MoreAddresses, false, mistakes);
-        var before = mistakes.Count;
-        var peers = PeersOf(router, member, mistakes);
-        var source = SourceOf(router, member, mistakes);
+        var advertised = AddressesOf(router.Addresses, true, errors);
+        var others = AddressesOf(router.MoreAddresses, false, errors);
+        var before = errors.Count;
+        var peers = PeersOf(router, member, errors);
+        var source = SourceOf(router, member, errors);
         var tracked = TrackedOf(section, router, checks);
-        var routes = new RoutePlanner(router, mistakes);
+        var routes = new RouteResolver(router, errors);
         var families = advertised.Select(address => address.Address.IsIpv6).Distinct().Order().ToList();
         if (router.Version == 2 && families.Contains(true))
         {
-            mistakes.Add($"{router.PlaceOf("version")}: router '{router.Id}' has IPv6 addresses, and version 2 is IPv4's; use version = 3");
+            errors.Add($"{router.PlaceOf("version")}: router '{router.Id}' has IPv6 addresses, and version 2 is IPv4's; use version = 3");
         }
 
         if (advertised.Count > 255)
         {
-            mistakes.Add($"{router.PlaceOf("addresses")}: an advert names at most 255 addresses; put the others into more-addresses");
+            errors.Add($"{router.PlaceOf("addresses")}: an advert names at most 255 addresses; put the others into more-addresses");
         }
 
         foreach (var isIpv6 in families)
@@ -107,7 +107,7 @@ public static class VrrpPlanner
             var own = advertised.Where(address => address.Address.IsIpv6 == isIpv6).ToList();
             if (isIpv6 && !own[0].Address.IsLinkLocal)
             {
-                mistakes.Add($"{router.PlaceOf("addresses")}: the first IPv6 address of router '{router.Id}' must be a link-local one "
+                errors.Add($"{router.PlaceOf("addresses")}: the first IPv6 address of router '{router.Id}' must be a link-local one "
                     + "(RFC 9568, section 5.2.9); write one such as fe80::10/64 before the others");
             }
 
@@ -122,13 +122,13 @@ public static class VrrpPlanner
                 Source = source is { } from && from.IsIpv6 == isIpv6 ? from : new VrrpAddress(0, isIpv6),
                 SyncGroup = section.SyncGroups.FirstOrDefault(group => group.Routers.Contains(router.Id))?.Id ?? "",
             };
-            if (router.IsUnicast && settings.Peers.Length == 0 && mistakes.Count == before)
+            if (router.IsUnicast && settings.Peers.Length == 0 && errors.Count == before)
             {
-                mistakes.Add($"{router.PlaceOf("transport")}: router '{router.Id}' has unicast transport and nobody to speak to in "
+                errors.Add($"{router.PlaceOf("transport")}: router '{router.Id}' has unicast transport and nobody to speak to in "
                     + $"{(isIpv6 ? "IPv6" : "IPv4")}; write address = ... at its members, or peers");
             }
 
-            yield return new RouterPlan(
+            yield return new ResolvedRouter(
                 routes.AddTo(settings, families.Count == 1), router, tracked, RankOf(router, member),
                 MembersOf(router, member));
         }
@@ -191,7 +191,7 @@ public static class VrrpPlanner
         };
 
     private static List<VirtualAddress> AddressesOf(
-        ValueList<VrrpAddressText> texts, bool isAdvertised, List<string> mistakes)
+        ValueList<VrrpAddressText> texts, bool isAdvertised, List<string> errors)
     {
         var addresses = new List<VirtualAddress>();
         foreach (var text in texts)
@@ -199,11 +199,11 @@ public static class VrrpPlanner
             var (address, error) = AddressOf(text.Text, isAdvertised);
             if (address is null)
             {
-                mistakes.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' {error}");
+                errors.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' {error}");
             }
             else if (addresses.Exists(other => other.Address == address.Address))
             {
-                mistakes.Add($"{text.Origin}: {address.Address} is there twice; remove one");
+                errors.Add($"{text.Origin}: {address.Address} is there twice; remove one");
             }
             else
             {
@@ -230,12 +230,12 @@ public static class VrrpPlanner
             return (null, "is no address that a host can have; write one such as 192.0.2.1/24");
         }
 
-        var most = address.Bytes * 8;
-        var prefix = most;
+        var maxPrefix = address.Bytes * 8;
+        var prefix = maxPrefix;
         if (parts.Length == 2 && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out prefix)
-            || prefix < 1 || prefix > most))
+            || prefix < 1 || prefix > maxPrefix))
         {
-            return (null, $"has no right length of its network; write 1 to {most} after the /");
+            return (null, $"has no right length of its network; write 1 to {maxPrefix} after the /");
         }
 
         var device = words.Length == 3 ? words[2] : "";
@@ -244,7 +244,7 @@ public static class VrrpPlanner
             : (new VirtualAddress(address, prefix, device, isAdvertised), "");
     }
 
-    private static List<VrrpPeer> PeersOf(VrrpRouter router, VrrpMember self, List<string> mistakes)
+    private static List<VrrpPeer> PeersOf(VrrpRouter router, VrrpMember self, List<string> errors)
     {
         var peers = new List<VrrpPeer>();
         if (!router.IsUnicast)
@@ -261,7 +261,7 @@ public static class VrrpPlanner
             }
             else
             {
-                mistakes.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' needs address = ..., since its "
+                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' needs address = ..., since its "
                     + "transport is unicast");
             }
         }
@@ -274,14 +274,14 @@ public static class VrrpPlanner
             }
             else
             {
-                mistakes.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' is no address of a router; write one such as 192.0.2.12");
+                errors.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' is no address of a router; write one such as 192.0.2.12");
             }
         }
 
         return peers;
     }
 
-    private static VrrpAddress? SourceOf(VrrpRouter router, VrrpMember member, List<string> mistakes)
+    private static VrrpAddress? SourceOf(VrrpRouter router, VrrpMember member, List<string> errors)
     {
         if (member.Address.Length == 0)
         {
@@ -289,7 +289,7 @@ public static class VrrpPlanner
             // used.
             if (router.IsUnicast && (router.Peers.IsEmpty || router.Members.Count > 1))
             {
-                mistakes.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' needs address = ..., since its "
+                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' needs address = ..., since its "
                     + "transport is unicast");
             }
 
@@ -301,7 +301,7 @@ public static class VrrpPlanner
             return address;
         }
 
-        mistakes.Add($"{member.Origin}: '{SafeText.Of(member.Address)}' is no address; write one such as 192.0.2.11");
+        errors.Add($"{member.Origin}: '{SafeText.Of(member.Address)}' is no address; write one such as 192.0.2.11");
         return null;
     }
 
@@ -331,25 +331,25 @@ public static class VrrpPlanner
     }
 
     private static void CheckInterface(
-        VrrpRouter router, VrrpMember member, IReadOnlyList<RouterPlan> plans,
-        Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf, List<string> mistakes)
+        VrrpRouter router, VrrpMember member, IReadOnlyList<ResolvedRouter> resolved,
+        Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf, List<string> errors)
     {
         var place = member.Interface.Length > 0 ? member.Origin : router.PlaceOf("interface");
-        foreach (var plan in plans)
+        foreach (var plan in resolved)
         {
-            RoutePlanner.Check(plan, name => addressesOf(name) is not null, mistakes);
+            RouteResolver.Check(plan, name => addressesOf(name) is not null, errors);
             foreach (var address in plan.Settings.Addresses)
             {
                 var name = address.Interface.Length > 0 ? address.Interface : plan.Settings.Interface;
                 if (addressesOf(name) is not { } own)
                 {
-                    mistakes.Add($"{place}: there is no interface {name} on this host; 'ip link' shows which there are");
+                    errors.Add($"{place}: there is no interface {name} on this host; 'ip link' shows which there are");
                     return;
                 }
 
                 if (name == plan.Settings.Interface && !own.Any(one => one.Address.IsIpv6 == plan.Settings.IsIpv6))
                 {
-                    mistakes.Add($"{place}: {name} has no {(plan.Settings.IsIpv6 ? "IPv6" : "IPv4")} address, and adverts need one to "
+                    errors.Add($"{place}: {name} has no {(plan.Settings.IsIpv6 ? "IPv6" : "IPv4")} address, and adverts need one to "
                         + "come from; give it one that stays here");
                     return;
                 }
@@ -357,33 +357,34 @@ public static class VrrpPlanner
                 var here = own.FirstOrDefault(one => one.Address == address.Address);
                 if (plan.Settings.IsOwner && here == default)
                 {
-                    mistakes.Add($"{member.Origin}: priority 255 is for the host whose own address it is, and {name} does not have "
+                    errors.Add($"{member.Origin}: priority 255 is for the host whose own address it is, and {name} does not have "
                         + $"{address.Address}: nobody would have it; write 254 or less");
                 }
                 else if (!plan.Settings.IsOwner && here.IsHostsOwn)
                 {
-                    mistakes.Add($"{router.PlaceOf("addresses")}: {address.Address} is this host's own address on {name}, which must not "
+                    errors.Add($"{router.PlaceOf("addresses")}: {address.Address} is this host's own address on {name}, which must not "
                         + "move; write one that no host has, or priority = 255 at this member");
                 }
             }
         }
     }
 
-    private static void CheckDuplicateVrids(IReadOnlyList<RouterPlan> routers, List<string> mistakes)
+    private static void CheckDuplicateVrids(IReadOnlyList<ResolvedRouter> routers, List<string> errors)
     {
         foreach (var same in routers.GroupBy(plan =>
             (plan.Settings.Interface, plan.Settings.IsIpv6, plan.Settings.Vrid)).Where(group => group.Count() > 1))
         {
             var (first, second) = (same.First(), same.Last());
-            mistakes.Add($"{second.Source.PlaceOf("vrid")}: '{first.Settings.Id}' and '{second.Settings.Id}' are both number "
+            errors.Add($"{second.Source.PlaceOf("vrid")}: '{first.Settings.Id}' and '{second.Settings.Id}' are both number "
                 + $"{same.Key.Vrid} on {same.Key.Interface}; each needs a number of its own");
         }
     }
 
     // Reorders the routers so that the members of each sync group are adjacent.
-    private static (List<RouterPlan> Routers, List<RouterGroup> Groups) GroupsOf(IReadOnlyList<RouterPlan> routers)
+    private static (List<ResolvedRouter> Routers, List<RouterGroup> Groups) GroupsOf(
+        IReadOnlyList<ResolvedRouter> routers)
     {
-        var ordered = new List<RouterPlan>();
+        var ordered = new List<ResolvedRouter>();
         var groups = new List<RouterGroup>();
         foreach (var router in routers)
         {

@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Model;
 namespace Ha.Policy.Scheduling.Placement;
 
 /// <summary>Queries about where resources are active and which nodes can run them.</summary>
-internal static class Places
+internal static class PlacementQueries
 {
     /// <summary>Returns true if the node is available to run resources.</summary>
     public static bool CanRun(PolicyNode node) => node.IsAvailable;
@@ -148,5 +148,5 @@ internal static class Places
 
     /// <summary>Returns the score table of the instance's clone or bundle, which also counts the instances assigned to
     /// each node.</summary>
-    public static NodeTable TopTable(PolicyResource instance) => (instance.Parent ?? instance).Allowed;
+    public static NodeTable ParentTable(PolicyResource instance) => (instance.Parent ?? instance).Allowed;
 }

@@ -8,14 +8,14 @@ namespace Ha.Vrrp.Config;
 
 /// <summary>Converts the parameters of a virtual router resource into the VRRP configuration of one host. The daemon
 /// sets the router's priority and takeover order later, from the scheduler's node preferences.</summary>
-public static class MemberPlanner
+public static class ClusterRouterResolver
 {
     /// <summary>Builds this host's VRRP configuration for the resource.</summary>
     /// <param name="cluster">The resource's parsed parameters.</param>
     /// <param name="node">This node's name.</param>
     /// <param name="addressesOf">Returns an interface's addresses, or null if it does not exist.</param>
     /// <returns>The configuration, or null and the error messages.</returns>
-    public static (VrrpPlan? Plan, IReadOnlyList<string> Mistakes) Of(
+    public static (ResolvedVrrpConfig? Plan, IReadOnlyList<string> Mistakes) Of(
         ClusterRouter cluster, string node, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf)
     {
         var own = cluster.Unicast.FirstOrDefault(text => IsHere(text, addressesOf(cluster.Router.Interface)));
@@ -43,21 +43,22 @@ public static class MemberPlanner
             Routers = [router],
             SyncGroups = hasBoth ? [new VrrpSyncGroup(router.Id, [router.Id], Origin.None)] : [],
         };
-        var (plan, mistakes) = VrrpPlanner.Of(section, node, addressesOf);
-        return plan is null
-            ? (null, [.. mistakes.Select(text => text.TrimStart(':', ' '))])
-            : (plan with { Routers = [.. plan.Routers.Select(one => WithClass(one, cluster))] }, []);
+        var (config, errors) = VrrpConfigResolver.Of(section, node, addressesOf);
+        return config is null
+            ? (null, [.. errors.Select(text => text.TrimStart(':', ' '))])
+            : (config with { Routers = [.. config.Routers.Select(one => WithClass(one, cluster))] }, []);
     }
 
     /// <summary>Returns true if any of the router's addresses is configured on this host.</summary>
-    public static bool IsHeld(ClusterRouter cluster) => cluster.Router.Addresses.Concat(cluster.Router.MoreAddresses)
+    public static bool HasAnyAddress(ClusterRouter cluster) =>
+        cluster.Router.Addresses.Concat(cluster.Router.MoreAddresses)
         .Any(address => VrrpAddress.TryParse(address.Text.Split(' ', '/')[0], out var parsed)
             && !parsed.IsNone && InterfaceAddresses.IsSet(parsed));
 
-    private static RouterPlan WithClass(RouterPlan plan, ClusterRouter cluster) => plan with
+    private static ResolvedRouter WithClass(ResolvedRouter router, ClusterRouter cluster) => router with
     {
         Rank = 0,
-        Settings = plan.Settings with
+        Settings = router.Settings with
         {
             Class = cluster.Class switch
             {

@@ -5,28 +5,28 @@ namespace Ha.Cli.CrmTools;
 
 /// <summary>The outcome of an emulated Pacemaker tool: the output to print or the effect to perform. The nested records
 /// are the only cases.</summary>
-internal abstract record ToolStep
+internal abstract record ToolOutcome
 {
-    private ToolStep()
+    private ToolOutcome()
     {
     }
 
     /// <summary>Prints the text and exits with <see cref="Code"/>.</summary>
-    public sealed record Print(string Text) : ToolStep
+    public sealed record Print(string Text) : ToolOutcome
     {
         /// <summary>The exit status; 0 unless it conveys a result, as with crm_diff.</summary>
         public int Code { get; init; }
     }
 
     /// <summary>Submits a change to the replicated log, and succeeds once it is committed.</summary>
-    public sealed record Change(CibChange Wanted) : ToolStep;
+    public sealed record Change(CibChange Wanted) : ToolOutcome;
 
     /// <summary>Writes the text to the file named by CIB_file.</summary>
-    public sealed record Rewrite(string Text) : ToolStep;
+    public sealed record Rewrite(string Text) : ToolOutcome;
 
     /// <summary>Submits a fencing request and waits until the request with this ID completes. If the change to submit
     /// is null, the request is already pending and the tool only waits for it.</summary>
-    public sealed record Fencing(CibChange? Wanted, string Id) : ToolStep;
+    public sealed record Fencing(CibChange? Wanted, string Id) : ToolOutcome;
 
     /// <summary>Changes a node attribute after a dampening delay, as attrd_updater --delay does. The delayed values of
     /// this attribute on other nodes take effect at the same time. A delay of 0 changes the attribute at once and
@@ -35,10 +35,10 @@ internal abstract record ToolStep
     /// <param name="Name">The attribute's name.</param>
     /// <param name="Value">The new value; null to delete the attribute.</param>
     /// <param name="Seconds">The delay in seconds.</param>
-    public sealed record Dampen(string Node, string Name, string? Value, long Seconds) : ToolStep;
+    public sealed record Dampen(string Node, string Name, string? Value, long Seconds) : ToolOutcome;
 
     /// <summary>Prints an error and exits with the given Pacemaker exit status.</summary>
-    public sealed record Fail(int ExitCode, string Text) : ToolStep;
+    public sealed record Fail(int ExitCode, string Text) : ToolOutcome;
 }
 
 /// <summary>The inputs of an emulated Pacemaker tool, other than its options.</summary>

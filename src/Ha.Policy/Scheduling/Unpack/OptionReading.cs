@@ -8,7 +8,7 @@ namespace Ha.Policy.Scheduling.Unpack;
 
 /// <summary>Reads the cluster options under their current and legacy names. Source: Pacemaker Explained, "Cluster
 /// options".</summary>
-internal static class OptionsView
+internal static class OptionReading
 {
     private static readonly (string Old, string Name)[] s_oldNames =
     [
@@ -37,7 +37,7 @@ internal static class OptionsView
         .ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>Returns true if two lists of properties define the same scheduler options.</summary>
-    public static bool IsAlike(ValueList<AttributeSet> one, ValueList<AttributeSet> other) =>
+    public static bool HaveSameOptions(ValueList<AttributeSet> one, ValueList<AttributeSet> other) =>
         one == other || Read(one) == Read(other);
 
     private static ValueList<AttributeSet> Read(ValueList<AttributeSet> sets) => sets

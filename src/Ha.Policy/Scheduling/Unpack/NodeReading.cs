@@ -6,7 +6,7 @@ namespace Ha.Policy.Scheduling.Unpack;
 
 /// <summary>Creates the run's nodes: the configured ones, and the remote, guest and bundle nodes that resources
 /// define.</summary>
-internal static class NodesView
+internal static class NodeReading
 {
     /// <summary>Adds all nodes in name order, with their permanent attributes.</summary>
     /// <param name="run">The scheduler run.</param>

@@ -13,25 +13,25 @@ namespace Ha.Redis;
 public sealed record RedisReplicaView(
     string Node, bool IsWaiting, bool IsOnline, bool IsGone, ulong Acknowledged, ulong? DeniedAt);
 
-/// <summary>The next step that <see cref="RedisVoterMachine"/> asks the primary to take.</summary>
-public abstract record VoterStep
+/// <summary>The next step that <see cref="RedisSyncStandbyMachine"/> asks the primary to take.</summary>
+public abstract record RedisSyncStandbyStep
 {
-    private VoterStep()
+    private RedisSyncStandbyStep()
     {
     }
 
     /// <summary>Do nothing.</summary>
     /// <param name="HasCopy">True if at least one replica is online and receiving the writes.</param>
-    public sealed record Idle(bool HasCopy) : VoterStep;
+    public sealed record Idle(bool HasCopy) : RedisSyncStandbyStep;
 
     /// <summary>Lock these replicas out, so that they can no longer acknowledge writes.</summary>
-    public sealed record Deny(ValueList<string> Nodes) : VoterStep;
+    public sealed record Deny(ValueList<string> Nodes) : RedisSyncStandbyStep;
 
     /// <summary>Allow these locked-out replicas to connect again, because no other replica is online.</summary>
-    public sealed record Allow(ValueList<string> Nodes) : VoterStep;
+    public sealed record Allow(ValueList<string> Nodes) : RedisSyncStandbyStep;
 
     /// <summary>Commit this sync record, and then allow the replicas that it adds to connect.</summary>
-    public sealed record Commit(SyncRecord Record) : VoterStep;
+    public sealed record Commit(SyncRecord Record) : RedisSyncStandbyStep;
 }
 
 /// <summary>Pure logic that maintains the synchronous standbys: the replicas that may acknowledge writes.</summary>
@@ -39,43 +39,43 @@ public abstract record VoterStep
 /// allowed to connect. A standby is removed from the record only after it has been locked out, and another standby has
 /// everything that it may have received. So whenever the primary fails, every write confirmed by WAIT is on at least
 /// one listed standby.</remarks>
-public static class RedisVoterMachine
+public static class RedisSyncStandbyMachine
 {
     /// <summary>Returns the primary's next step.</summary>
     /// <param name="self">The primary's node name.</param>
     /// <param name="record">The committed sync record. It lists the primary among the synchronous standbys until a
     /// replica has all the data that the primary had at its promotion.</param>
     /// <param name="others">All other nodes.</param>
-    public static VoterStep Next(string self, SyncRecord record, ValueList<RedisReplicaView> others)
+    public static RedisSyncStandbyStep Next(string self, SyncRecord record, ValueList<RedisReplicaView> others)
     {
-        var waiting = others.Where(one => one.IsWaiting && !record.Voters.Contains(one.Node))
+        var waiting = others.Where(one => one.IsWaiting && !record.SyncStandbys.Contains(one.Node))
             .Select(one => one.Node).ToList();
         if (waiting.Count > 0)
         {
-            return Write(record, record.Voters.Concat(waiting));
+            return Write(record, record.SyncStandbys.Concat(waiting));
         }
 
-        var voters = others.Where(one => record.Voters.Contains(one.Node)).ToList();
+        var voters = others.Where(one => record.SyncStandbys.Contains(one.Node)).ToList();
         var sure = voters.Where(one => one is { IsOnline: true, DeniedAt: null }).ToList();
         var gone = voters.Where(one => one is { IsGone: true, DeniedAt: null }).Select(one => one.Node).ToValueList();
         if (gone.Count > 0 && sure.Count > 0)
         {
-            return new VoterStep.Deny(gone);
+            return new RedisSyncStandbyStep.Deny(gone);
         }
 
         var shut = voters.Where(one => one.DeniedAt is not null).Select(one => one.Node).ToValueList();
         if (shut.Count > 0 && sure.Count == 0)
         {
-            return new VoterStep.Allow(shut);
+            return new RedisSyncStandbyStep.Allow(shut);
         }
 
-        var most = sure.Select(one => one.Acknowledged).DefaultIfEmpty().Max();
-        var needless = voters.Where(one => one.DeniedAt <= most).Select(one => one.Node)
-            .Concat(record.Reached.Lsn <= most ? [self] : (string[])[])
-            .Where(record.Voters.Contains).ToList();
+        var maxAcknowledged = sure.Select(one => one.Acknowledged).DefaultIfEmpty().Max();
+        var needless = voters.Where(one => one.DeniedAt <= maxAcknowledged).Select(one => one.Node)
+            .Concat(record.Reached.Lsn <= maxAcknowledged ? [self] : (string[])[])
+            .Where(record.SyncStandbys.Contains).ToList();
         return sure.Count > 0 && needless.Count > 0
-            ? Write(record, record.Voters.Except(needless, StringComparer.Ordinal))
-            : new VoterStep.Idle(sure.Count > 0);
+            ? Write(record, record.SyncStandbys.Except(needless, StringComparer.Ordinal))
+            : new RedisSyncStandbyStep.Idle(sure.Count > 0);
     }
 
     /// <summary>Returns the <see cref="SyncRecord"/> for a promotion. The previous synchronous standbys are kept,
@@ -85,9 +85,9 @@ public static class RedisVoterMachine
     /// <param name="identity">The database identifier.</param>
     /// <param name="offset">The new primary's replication offset.</param>
     public static SyncRecord AtPromotion(string self, SyncRecord? record, ulong identity, ulong offset) => new(
-        (record?.Serial ?? 0) + 1, identity, self, SyncRecord.Sorted([.. record?.Voters ?? [], self]), Needed: 1,
+        (record?.Serial ?? 0) + 1, identity, self, SyncRecord.Sorted([.. record?.SyncStandbys ?? [], self]), Needed: 1,
         new WalPosition((record?.Reached.Timeline ?? 0) + 1, offset));
 
-    private static VoterStep.Commit Write(SyncRecord record, IEnumerable<string> voters) =>
-        new(record with { Serial = record.Serial + 1, Voters = SyncRecord.Sorted(voters) });
+    private static RedisSyncStandbyStep.Commit Write(SyncRecord record, IEnumerable<string> voters) =>
+        new(record with { Serial = record.Serial + 1, SyncStandbys = SyncRecord.Sorted(voters) });
 }

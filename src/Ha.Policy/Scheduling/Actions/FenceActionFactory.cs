@@ -4,8 +4,8 @@ using Ha.Policy.Scheduling.Model;
 namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Creates or finds the single action that reboots, powers off or unfences a node, and computes its
-/// priority-fencing-delay. <see cref="FencingActions"/> decides which nodes are fenced.</summary>
-internal static class FenceActions
+/// priority-fencing-delay. <see cref="FenceAndShutdownPlanner"/> decides which nodes are fenced.</summary>
+internal static class FenceActionFactory
 {
     /// <summary>Returns the fencing action for a node, creating it if needed. The kind is reboot, off or on; null means
     /// the cluster's fencing-action. The action becomes required only if the node can be fenced.</summary>

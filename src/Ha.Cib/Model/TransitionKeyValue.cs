@@ -6,13 +6,13 @@ namespace Ha.InformationBase.Model;
 /// key with the prefix "status:exit-code;". Values from large imported files are stored as parsed fields, because
 /// thousands of entries share the owner string and the text is rarely needed. Other values are stored as text. Two
 /// values are equal if their texts are.</summary>
-internal readonly struct TransitionMark : IEquatable<TransitionMark>
+internal readonly struct TransitionKeyValue : IEquatable<TransitionKeyValue>
 {
     // The key's owner field if the value is stored in parsed form; otherwise the whole text.
     private readonly string? _text;
     private readonly Form _form;
 
-    private TransitionMark(string text, Form form)
+    private TransitionKeyValue(string text, Form form)
     {
         _text = text;
         _form = form;
@@ -45,11 +45,11 @@ internal readonly struct TransitionMark : IEquatable<TransitionMark>
     public bool HasParts => _form != Form.Text;
 
     /// <summary>Wraps a text without parsing it.</summary>
-    public static TransitionMark Of(string text) =>
-        string.IsNullOrEmpty(text) ? default : new TransitionMark(text, Form.Text);
+    public static TransitionKeyValue Of(string text) =>
+        string.IsNullOrEmpty(text) ? default : new TransitionKeyValue(text, Form.Text);
 
     /// <summary>Creates a transition key in parsed form.</summary>
-    public static TransitionMark Key(int action, int transition, int expected, string owner) =>
+    public static TransitionKeyValue Key(int action, int transition, int expected, string owner) =>
         new(owner, Form.Key) { Action = action, Transition = transition, Expected = expected };
 
     /// <summary>Returns the expected exit code in the text of a key, or -1 if the text is not a valid key.</summary>
@@ -70,19 +70,19 @@ internal readonly struct TransitionMark : IEquatable<TransitionMark>
     }
 
     /// <summary>Creates the transition magic for this key, which must be in parsed form.</summary>
-    public TransitionMark Magic(int status, int exitCode) => new(_text!, Form.Magic)
+    public TransitionKeyValue Magic(int status, int exitCode) => new(_text!, Form.Magic)
     {
         Action = Action, Transition = Transition, Expected = Expected, Status = status, ExitCode = exitCode,
     };
 
     /// <inheritdoc/>
-    public bool Equals(TransitionMark other) => _form != other._form
+    public bool Equals(TransitionKeyValue other) => _form != other._form
         ? ToString() == other.ToString()
         : _text == other._text && (Action, Transition, Expected, Status, ExitCode)
             == (other.Action, other.Transition, other.Expected, other.Status, other.ExitCode);
 
     /// <inheritdoc/>
-    public override bool Equals(object? obj) => obj is TransitionMark other && Equals(other);
+    public override bool Equals(object? obj) => obj is TransitionKeyValue other && Equals(other);
 
     /// <inheritdoc/>
     public override int GetHashCode() => string.GetHashCode(ToString(), StringComparison.Ordinal);

@@ -6,7 +6,7 @@ namespace Ha.History;
 /// daemon that starts while the server is down still knows which items are new.</summary>
 /// <param name="database">The base path of the file; null if the database is a local file, which needs no
 /// cache.</param>
-internal sealed class HistoryMarks(string? database)
+internal sealed class LastNumberCache(string? database)
 {
     private string FilePath => database + ".last";
 

@@ -6,7 +6,7 @@ using Ha.Vrrp.Protocol;
 namespace Ha.Vrrp.Config;
 
 /// <summary>Parses a virtual router's routes and policy routing rules, and validates them against this host.</summary>
-internal sealed class RoutePlanner
+internal sealed class RouteResolver
 {
     // Automatic rule priorities count down from here, as in keepalived: after typical manual rules, and before the
     // kernel's main and default rules.
@@ -17,15 +17,15 @@ internal sealed class RoutePlanner
 
     /// <summary>Parses the routes and rules.</summary>
     /// <param name="router">The router's configuration.</param>
-    /// <param name="mistakes">Receives a message for each entry that cannot be parsed.</param>
-    public RoutePlanner(VrrpRouter router, List<string> mistakes)
+    /// <param name="errors">Receives a message for each entry that cannot be parsed.</param>
+    public RouteResolver(VrrpRouter router, List<string> errors)
     {
         foreach (var text in router.Routes)
         {
             var (route, problem) = RouteText.Read(text.Text);
             if (route is null)
             {
-                mistakes.Add($"{text.Origin}: the route '{SafeText.Of(text.Text)}' cannot be set: {SafeText.Of(problem)}");
+                errors.Add($"{text.Origin}: the route '{SafeText.Of(text.Text)}' cannot be set: {SafeText.Of(problem)}");
                 continue;
             }
 
@@ -37,7 +37,7 @@ internal sealed class RoutePlanner
             var (rule, problem) = RuleText.Read(text.Text);
             if (rule is null)
             {
-                mistakes.Add($"{text.Origin}: the rule '{SafeText.Of(text.Text)}' cannot be set: {SafeText.Of(problem)}");
+                errors.Add($"{text.Origin}: the rule '{SafeText.Of(text.Text)}' cannot be set: {SafeText.Of(problem)}");
                 continue;
             }
 
@@ -61,31 +61,31 @@ internal sealed class RoutePlanner
 
     /// <summary>Adds an error for each routing table or interface that the routes and rules name but this host does not
     /// have.</summary>
-    public static void Check(RouterPlan plan, Func<string, bool> hasInterface, List<string> mistakes)
+    public static void Check(ResolvedRouter resolved, Func<string, bool> hasInterface, List<string> errors)
     {
-        var (router, settings) = (plan.Source, plan.Settings);
+        var (router, settings) = (resolved.Source, resolved.Settings);
         var tables = settings.Routes.Select(route => (route.Table, Place: router.PlaceOf("routes")))
             .Concat(settings.Rules.Select(rule => (rule.Table, Place: router.PlaceOf("rules"))));
         foreach (var (table, place) in tables.Distinct()
             .Where(item => item.Table.Length > 0 && RouteTables.NumberOf(item.Table) == 0))
         {
-            mistakes.Add($"{place}: there is no routing table '{SafeText.Of(table)}'; write its number, or name it in /etc/iproute2/rt_tables");
+            errors.Add($"{place}: there is no routing table '{SafeText.Of(table)}'; write its number, or name it in /etc/iproute2/rt_tables");
         }
 
         foreach (var name in settings.Routes.SelectMany(route => route.Hops).Select(hop => hop.Device)
             .Distinct(StringComparer.Ordinal).Where(name => name.Length > 0 && !hasInterface(name)))
         {
-            mistakes.Add($"{router.PlaceOf("routes")}: there is no interface {SafeText.Of(name)} on this host; 'ip link' shows which there are");
+            errors.Add($"{router.PlaceOf("routes")}: there is no interface {SafeText.Of(name)} on this host; 'ip link' shows which there are");
         }
     }
 
     /// <summary>Assigns a unique priority to each rule that has none.</summary>
-    public static IReadOnlyList<RouterPlan> AssignRulePriorities(IReadOnlyList<RouterPlan> plans)
+    public static IReadOnlyList<ResolvedRouter> AssignRulePriorities(IReadOnlyList<ResolvedRouter> routers)
     {
         var next = new Dictionary<bool, uint> { [false] = FirstAutoPriority, [true] = FirstAutoPriority };
         return
         [
-            .. plans.Select(plan => plan.Settings.Rules.Count == 0 ? plan : plan with
+            .. routers.Select(plan => plan.Settings.Rules.Count == 0 ? plan : plan with
             {
                 Settings = plan.Settings with
                 {

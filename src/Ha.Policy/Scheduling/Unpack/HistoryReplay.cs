@@ -7,7 +7,7 @@ namespace Ha.Policy.Scheduling.Unpack;
 
 /// <summary>Replays a resource's operations on a node from oldest to newest, to determine its role and the response to
 /// its failures.</summary>
-internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resource, PolicyNode node)
+internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resource, PolicyNode node)
 {
     private HistoryEntry? _lastFailure;
 
@@ -31,8 +31,8 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
 
         var isMasked = StatusFacts.IsMaskedProbe(entry) && !HistoryOutcome.IsInBundle(resource);
         var isExpired = FailureExpiry.Check(this, entry);
-        var judged = Classify(entry, isMasked, isExpired);
-        if (isExpired && judged.WasUnexpected)
+        var result = Classify(entry, isMasked, isExpired);
+        if (isExpired && result.WasUnexpected)
         {
             // Reschedule the recurring operation, so that the failure is reported again if it persists.
             if (entry.Interval > TimeSpan.Zero && node is { IsOnline: true, IsUnclean: false })
@@ -49,48 +49,48 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
             }
         }
 
-        if (isMasked && judged.WasUnexpected)
+        if (isMasked && result.WasUnexpected)
         {
-            Succeed(entry, 7, isMasked: true);
-            Record(entry);
+            ApplySuccess(entry, 7, isMasked: true);
+            RecordFailure(entry);
             Ban(entry);
             return;
         }
 
-        switch (judged.Status)
+        switch (result.Status)
         {
             case OperationStatus.Pending:
                 PendingOperations.Read(resource, node, entry, Run);
                 break;
             case OperationStatus.Done:
-                Succeed(entry, judged.ExitCode, isMasked);
+                ApplySuccess(entry, result.ExitCode, isMasked);
                 break;
             case OperationStatus.NotInstalled:
-                Fail(entry, judged, ResponseTo(entry) == FailureResponse.Ignore
+                ApplyFailure(entry, result, ResponseTo(entry) == FailureResponse.Ignore
                     ? FailureResponse.Ban
                     : ResponseTo(entry));
                 Ban(entry);
                 break;
             default:
-                ReadFailure(entry, judged);
+                ReadFailure(entry, result);
                 break;
         }
     }
 
-    private void ReadFailure(HistoryEntry entry, ClassifiedResult judged)
+    private void ReadFailure(HistoryEntry entry, ClassifiedResult result)
     {
-        if (judged.Status == OperationStatus.NotConnected && resource is { RemoteNode: not null, IsManaged: true })
+        if (result.Status == OperationStatus.NotConnected && resource is { RemoteNode: not null, IsManaged: true })
         {
-            FencingRequests.Fail(resource);
+            FencingRequests.MarkFailed(resource);
         }
 
         var response = ResponseTo(entry);
         if (response == FailureResponse.Ignore
             || (response == FailureResponse.RestartContainer && entry.Operation == Tasks.Stop))
         {
-            Succeed(entry, judged.Expected, isMasked: false);
+            ApplySuccess(entry, result.Expected, isMasked: false);
             resource.HasFailureIgnored = true;
-            Record(entry);
+            RecordFailure(entry);
             if (response == FailureResponse.RestartContainer
                 && FailureSettings.Severity(OnFailure) <= FailureSettings.Severity(FailureResponse.Restart))
             {
@@ -100,12 +100,12 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
             return;
         }
 
-        Fail(entry, judged, response);
-        if (judged.Status == OperationStatus.HardError)
+        ApplyFailure(entry, result, response);
+        if (result.Status == OperationStatus.HardError)
         {
             Ban(entry);
         }
-        else if (judged.Status == OperationStatus.FatalError)
+        else if (result.Status == OperationStatus.FatalError)
         {
             Ban(entry, isEverywhere: true);
         }
@@ -124,7 +124,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         };
         if (exitCode != entry.ExitCode && !isExpired && (!node.IsShuttingDown || node.IsOnline))
         {
-            Record(entry);
+            RecordFailure(entry);
         }
 
         var wasUnexpected = entry.ExitCode != expected;
@@ -200,7 +200,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
 
     /// <summary>Applies a successful operation: updates the role and clears the failure responses that it
     /// resolves.</summary>
-    private void Succeed(HistoryEntry entry, int exitCode, bool isMasked)
+    private void ApplySuccess(HistoryEntry entry, int exitCode, bool isMasked)
     {
         var clears = false;
         if (isMasked)
@@ -262,10 +262,10 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
         }
     }
 
-    private void Fail(HistoryEntry entry, ClassifiedResult judged, FailureResponse response)
+    private void ApplyFailure(HistoryEntry entry, ClassifiedResult result, FailureResponse response)
     {
         _lastFailure = entry;
-        Record(entry);
+        RecordFailure(entry);
         if (FailureSettings.Severity(OnFailure) < FailureSettings.Severity(response))
         {
             OnFailure = response;
@@ -302,11 +302,11 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
             case Tasks.Demote:
                 // The resource may still be promoted, but recording that would cause an endless demote loop. Recovery
                 // stops it anyway.
-                resource.Role = judged.ExitCode == 7 ? Role.Stopped : Role.Unpromoted;
+                resource.Role = result.ExitCode == 7 ? Role.Stopped : Role.Unpromoted;
                 break;
         }
 
-        if (IsProbe(entry) && judged.ExitCode == 5)
+        if (IsProbe(entry) && result.ExitCode == 5)
         {
             resource.Role = Role.Stopped;
         }
@@ -336,7 +336,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
     // Bans the resource after a hard failure, which would recur if retried.
     private void Ban(HistoryEntry entry, bool isEverywhere = false)
     {
-        var (code, text) = FailureTexts.Ban(entry, resource.Source is Primitive { Agent.Class: "ha" });
+        var (code, text) = FailureTexts.DescribeBan(entry, resource.Source is Primitive { Agent.Class: "ha" });
         Bans.Add(Run, ResourceToBan(), isEverywhere ? null : node, code, text, entry.Origin);
     }
 
@@ -355,7 +355,7 @@ internal sealed class HistoryWalk(HistoryReading reading, PolicyResource resourc
     // Instances of an anonymous clone are interchangeable, so a ban applies to the whole clone.
     private PolicyResource ResourceToBan() => resource.IsGloballyUnique ? resource : resource.Top();
 
-    private void Record(HistoryEntry entry)
+    private void RecordFailure(HistoryEntry entry)
     {
         foreach (var failure in Run.Failures)
         {

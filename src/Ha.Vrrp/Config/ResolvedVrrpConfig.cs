@@ -10,23 +10,23 @@ namespace Ha.Vrrp.Config;
 /// <param name="Groups">The sync groups, in the order of <paramref name="Routers"/>. Every router is in exactly one
 /// group, possibly alone.</param>
 /// <param name="Alerts">The alert recipients.</param>
-public sealed record VrrpPlan(
-    IReadOnlyList<RouterPlan> Routers, IReadOnlyList<VrrpCheck> Checks, IReadOnlyList<RouterGroup> Groups,
+public sealed record ResolvedVrrpConfig(
+    IReadOnlyList<ResolvedRouter> Routers, IReadOnlyList<VrrpCheck> Checks, IReadOnlyList<RouterGroup> Groups,
     VrrpAlerts Alerts);
 
 /// <summary>The configuration of one virtual router on this host, for one address family.</summary>
 /// <param name="Settings">The settings for the state machine and the network layer.</param>
 /// <param name="Source">The router as written in the configuration file.</param>
-/// <param name="Checks">The tracked checks, as indexes into <see cref="VrrpPlan.Checks"/>.</param>
+/// <param name="Checks">The tracked checks, as indexes into <see cref="ResolvedVrrpConfig.Checks"/>.</param>
 /// <param name="Rank">This host's position, starting at 1, when the members are sorted by descending priority; 0 if the
 /// other routers are not all known.</param>
 /// <param name="Members">The addresses of the other members. If empty, every sender with the router's VRID counts as a
 /// member.</param>
-public sealed record RouterPlan(
+public sealed record ResolvedRouter(
     VirtualRouterSettings Settings, VrrpRouter Source, IReadOnlyList<int> Checks, int Rank,
     VrrpAddress[] Members);
 
-/// <summary>A sync group: consecutive entries of <see cref="VrrpPlan.Routers"/> that are always active
+/// <summary>A sync group: consecutive entries of <see cref="ResolvedVrrpConfig.Routers"/> that are always active
 /// together.</summary>
 /// <param name="Id">The sync group's name; empty for a single router.</param>
 /// <param name="First">The index of the first router.</param>

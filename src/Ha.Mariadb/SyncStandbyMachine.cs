@@ -6,36 +6,37 @@ namespace Ha.Mariadb;
 /// <summary>The primary's view of another node. A sync point is a numbered binlog position that the primary publishes
 /// and that replicas report when they reach it.</summary>
 /// <param name="IsFollowing">True if the node replicates from this primary.</param>
-/// <param name="SilentSince">The number of the sync point that was current when the primary found that the node no
+/// <param name="NotAckingSince">The number of the sync point that was current when the primary found that the node no
 /// longer acknowledges commits, because it is down or reported this. Null while it may acknowledge.</param>
-/// <param name="Covered">The number of the latest sync point that the node has reached; 0 for none.</param>
-/// <param name="Wanted">The number of the sync point that the node must reach before it can be a synchronous
+/// <param name="ReachedPoint">The number of the latest sync point that the node has reached; 0 for none.</param>
+/// <param name="RequiredPoint">The number of the sync point that the node must reach before it can be a synchronous
 /// standby.</param>
-public sealed record MariadbReplicaView(string Node, bool IsFollowing, long? SilentSince, long Covered, long Wanted);
+public sealed record MariadbReplicaView(
+    string Node, bool IsFollowing, long? NotAckingSince, long ReachedPoint, long RequiredPoint);
 
-/// <summary>The input of <see cref="VoterMachine"/>: the primary's view of its replicas.</summary>
+/// <summary>The input of <see cref="SyncStandbyMachine"/>: the primary's view of its replicas.</summary>
 /// <param name="Self">The primary's node name.</param>
 /// <param name="Record">The committed sync record.</param>
 /// <param name="Point">The number of the latest sync point, a binlog position that replicas report reaching.</param>
 /// <param name="Others">All other nodes.</param>
-public sealed record VoterView(string Self, SyncRecord Record, long Point, ValueList<MariadbReplicaView> Others);
+public sealed record SyncStandbyView(string Self, SyncRecord Record, long Point, ValueList<MariadbReplicaView> Others);
 
-/// <summary>The next step that <see cref="VoterMachine"/> asks the primary to take.</summary>
-public abstract record VoterStep
+/// <summary>The next step that <see cref="SyncStandbyMachine"/> asks the primary to take.</summary>
+public abstract record SyncStandbyStep
 {
-    private VoterStep()
+    private SyncStandbyStep()
     {
     }
 
     /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
-    public sealed record Idle(string Note) : VoterStep;
+    public sealed record Idle(string Note) : SyncStandbyStep;
 
     /// <summary>Publish the current end of the binlog as a new sync point with this number. Replicas report when they
     /// have reached it.</summary>
-    public sealed record NewPoint(long Number) : VoterStep;
+    public sealed record NewPoint(long Number) : SyncStandbyStep;
 
     /// <summary>Commit this sync record to the replicated log.</summary>
-    public sealed record Commit(SyncRecord Record) : VoterStep;
+    public sealed record Commit(SyncRecord Record) : SyncStandbyStep;
 }
 
 /// <summary>Pure logic that maintains the synchronous standbys: the replicas that may acknowledge commits.</summary>
@@ -44,46 +45,47 @@ public abstract record VoterStep
 /// when it has definitely stopped acknowledging, and the remaining standbys have everything that it may have
 /// acknowledged. So whenever the primary fails, every acknowledged transaction is on at least one listed
 /// standby.</remarks>
-public static class VoterMachine
+public static class SyncStandbyMachine
 {
     /// <summary>Returns the primary's next step.</summary>
-    public static VoterStep Next(VoterView view)
+    public static SyncStandbyStep Next(SyncStandbyView view)
     {
         var record = view.Record;
-        var wanted = view.Others.Where(one => one.IsFollowing).Select(one => one.Wanted).DefaultIfEmpty().Max();
+        var wanted = view.Others.Where(one => one.IsFollowing).Select(one => one.RequiredPoint).DefaultIfEmpty().Max();
         if (wanted > view.Point)
         {
-            return new VoterStep.NewPoint(wanted);
+            return new SyncStandbyStep.NewPoint(wanted);
         }
 
         // Replicas that are connected and caught up may acknowledge commits once the next sync record lists them.
         var ready = view.Others
-            .Where(one => one is { IsFollowing: true, Covered: > 0 } && one.Covered >= one.Wanted
-                && (one.SilentSince is not null || !record.Voters.Contains(one.Node)))
+            .Where(one => one is { IsFollowing: true, ReachedPoint: > 0 } && one.ReachedPoint >= one.RequiredPoint
+                && (one.NotAckingSince is not null || !record.SyncStandbys.Contains(one.Node)))
             .Select(one => one.Node)
             .ToList();
         if (ready.Count > 0)
         {
-            return Write(record, record.Voters.Concat(ready));
+            return Write(record, record.SyncStandbys.Concat(ready));
         }
 
-        var silent = view.Others.Where(one => one.SilentSince is not null && record.Voters.Contains(one.Node)).ToList();
-        var rest = record.Voters.Where(
+        var silent = view.Others.Where(one => one.NotAckingSince is not null && record.SyncStandbys.Contains(one.Node))
+            .ToList();
+        var rest = record.SyncStandbys.Where(
             node => node != view.Self && silent.TrueForAll(one => one.Node != node)).ToList();
-        if (rest.Count == record.Voters.Count || rest.Count == 0)
+        if (rest.Count == record.SyncStandbys.Count || rest.Count == 0)
         {
-            return new VoterStep.Idle(NoteOf(view));
+            return new SyncStandbyStep.Idle(NoteOf(view));
         }
 
         // Before a standby is removed, the remaining standbys must reach a binlog position (sync point) published after
         // it stopped acknowledging. They then have every transaction that only the removed standby had. This also holds
         // if the removed standby is this node, which is still listed from before its promotion.
-        var since = silent.Select(one => one.SilentSince!.Value).DefaultIfEmpty().Max();
-        return since >= view.Point ? new VoterStep.NewPoint(view.Point + 1)
+        var since = silent.Select(one => one.NotAckingSince!.Value).DefaultIfEmpty().Max();
+        return since >= view.Point ? new SyncStandbyStep.NewPoint(view.Point + 1)
             : rest.TrueForAll(node =>
-                view.Others.Any(one => one.Node == node && one.IsFollowing && one.Covered > since))
+                view.Others.Any(one => one.Node == node && one.IsFollowing && one.ReachedPoint > since))
                 ? Write(record, rest)
-                : new VoterStep.Idle(NoteOf(view));
+                : new SyncStandbyStep.Idle(NoteOf(view));
     }
 
     /// <summary>Returns the <see cref="SyncRecord"/> for a promotion. The synchronous standbys are unchanged, because
@@ -93,18 +95,19 @@ public static class VoterMachine
     /// <param name="identity">The database identifier.</param>
     /// <param name="number">The new primary's latest transaction number.</param>
     public static SyncRecord AtPromotion(string self, SyncRecord? record, ulong identity, ulong number) => new(
-        (record?.Serial ?? 0) + 1, identity, self, record?.Voters ?? [], Needed: 1,
+        (record?.Serial ?? 0) + 1, identity, self, record?.SyncStandbys ?? [], Needed: 1,
         new WalPosition((record?.Reached.Timeline ?? 0) + 1, number));
 
     /// <summary>True if a replica may send semi-sync acknowledgments.</summary>
     /// <param name="record">The committed sync record.</param>
     /// <param name="self">The replica's node name.</param>
     /// <param name="isComplete">True if the replica has every row that it ever acknowledged.</param>
-    /// <param name="silentUnder">The serial of the record under which the replica reported that it does not
+    /// <param name="notAckingSerial">The serial of the record under which the replica reported that it does not
     /// acknowledge; null if there is no such report. The replica must not resume under that record, because the primary
     /// may be about to remove it from the synchronous standbys.</param>
-    public static bool MayAcknowledge(SyncRecord record, string self, bool isComplete, long? silentUnder) =>
-        isComplete && record.Voters.Contains(self) && (silentUnder is not { } serial || record.Serial > serial);
+    public static bool MayAcknowledge(SyncRecord record, string self, bool isComplete, long? notAckingSerial) =>
+        isComplete && record.SyncStandbys.Contains(self)
+            && (notAckingSerial is not { } serial || record.Serial > serial);
 
     /// <summary>True if a server's data is known to be a prefix of the current primary's history: the server already
     /// replicated from that primary, or its data ends at or before the point of promotion. False if this cannot be
@@ -112,10 +115,10 @@ public static class VoterMachine
     public static bool IsPrefix(SyncRecord record, WalPosition own) => own.Timeline == record.Reached.Timeline
         || (own.Timeline == record.Reached.Timeline - 1 && own.Lsn <= record.Reached.Lsn);
 
-    private static VoterStep.Commit Write(SyncRecord record, IEnumerable<string> voters) =>
-        new(record with { Serial = record.Serial + 1, Voters = SyncRecord.Sorted(voters) });
+    private static SyncStandbyStep.Commit Write(SyncRecord record, IEnumerable<string> voters) =>
+        new(record with { Serial = record.Serial + 1, SyncStandbys = SyncRecord.Sorted(voters) });
 
-    private static string NoteOf(VoterView view) => view.Others.Any(one =>
-        one is { IsFollowing: true, SilentSince: null } && view.Record.Voters.Contains(one.Node)) ? ""
+    private static string NoteOf(SyncStandbyView view) => view.Others.Any(one =>
+        one is { IsFollowing: true, NotAckingSince: null } && view.Record.SyncStandbys.Contains(one.Node)) ? ""
             : "COMMITS WAIT: no replica is there that would have them, too";
 }

@@ -3,8 +3,8 @@ using Ha.Policy.Scheduling.Model;
 namespace Ha.Policy.Scheduling.Actions;
 
 /// <summary>Decides which nodes the plan fences or shuts down, and orders other actions around that.
-/// <see cref="FenceActions"/> creates the individual fencing actions.</summary>
-internal static class FencingActions
+/// <see cref="FenceActionFactory"/> creates the individual fencing actions.</summary>
+internal static class FenceAndShutdownPlanner
 {
     public static void Schedule(PolicyRun run)
     {
@@ -120,10 +120,10 @@ internal static class FencingActions
 
     private static PolicyAction Fence(PolicyRun run, PolicyNode node)
     {
-        var fencing = FenceActions.Get(run, node, null, isOptional: false, node.FencingReason ?? "node is unclean");
+        var fencing = FenceActionFactory.Get(run, node, null, isOptional: false, node.FencingReason ?? "node is unclean");
         if (node.IsFencingDelayed)
         {
-            FenceActions.AddPriorityDelay(run, fencing, node);
+            FenceActionFactory.AddPriorityDelay(run, fencing, node);
         }
 
         node.IsToBeFenced = true;
@@ -167,14 +167,14 @@ internal static class FencingActions
         var container = node.RemoteResource!.Launcher;
         var stop = container is null ? null : ActionTable.FindTask(container, Tasks.Stop);
         var isRebooting = container is not null && ActionTable.FindTask(container, Tasks.Start) is not null;
-        var fencing = FenceActions.Get(
+        var fencing = FenceActionFactory.Get(
             run, node, isRebooting ? "reboot" : "off", isOptional: false, node.FencingReason ?? "guest is unclean");
         fencing.IsPseudo = true;
         fencing.IsRunnable = true;
         node.IsToBeFenced = true;
         if (stop is { IsPseudo: true, Node: { } host })
         {
-            var parent = FenceActions.Get(run, host, null, isOptional: false, null);
+            var parent = FenceActionFactory.Get(run, host, null, isOptional: false, null);
             ActionTable.Order(parent, fencing, Follows);
         }
         else if (stop is not null)
