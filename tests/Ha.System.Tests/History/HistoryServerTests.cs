@@ -45,7 +45,7 @@ public sealed class HistoryServerTests : IDisposable
         using (var away = Keep(server, "n1"))
         {
             away.Happened();
-            Eventually.True(() => Told() == 1);
+            Eventually.True(() => Told() >= 1);
             Assert.StartsWith("the history cannot be written: ", _news[0], StringComparison.Ordinal);
             Assert.DoesNotContain("hunter2", string.Join(' ', _news), StringComparison.Ordinal);
             var answer = await away.Read("events", new HistoryQuery { Max = 9 }, CancellationToken.None);

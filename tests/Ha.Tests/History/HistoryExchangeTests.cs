@@ -29,7 +29,7 @@ public sealed class HistoryExchangeTests : IDisposable
         Start("a", [.. Enumerable.Range(1, 20)]);
         var b = Start("b", [1, 2, 3, 18, 19, 20]);
         await Until(b, Enumerable.Range(1, 20));
-        Eventually.True(() => b.Learned.Count == 14);
+        Eventually.True(() => b.Learned.Count >= 14);
         Assert.Equal(Enumerable.Range(4, 14), b.Learned.Order());
 
         // It stays, and nobody is asked twice.

@@ -86,7 +86,7 @@ public sealed class AlertDeskTests : IDisposable
         var alert = Program("[ \"$CRM_alert_node\" = n1 ] && exec sleep 1000; echo no mail server >&2; exit 3")
             with { Timeout = TimeSpan.FromSeconds(0.5) };
         Hear(alert, "n1", Epoch("n1", "n1", "n2"));
-        Eventually.True(() => Log().Count == 2);
+        Eventually.True(() => Log().Count >= 2);
         Assert.Equal(
             [
                 $"alert ops: {alert.Path} took longer than 0.5 s and was ended; it was about: n1 is a member",

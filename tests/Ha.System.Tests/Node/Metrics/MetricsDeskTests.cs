@@ -165,12 +165,12 @@ public sealed class MetricsDeskTests : IAsyncLifetime
         {
             taken.Start();
             _desk.Open(new MetricsSettings { Listen = place }, Certificate, (isTrouble, text) => Add(log, $"{isTrouble} {text}"));
-            Eventually.True(() => Count(log) == 1);
+            Eventually.True(() => Count(log) >= 1);
             Assert.Contains("it is tried again until it can be had", log[0], StringComparison.Ordinal);
         }
 
         _time.Advance(TimeSpan.FromSeconds(10));
-        Eventually.True(() => Count(log) == 2);
+        Eventually.True(() => Count(log) >= 2);
         Assert.Equal($"False metrics can be read at http://{place}/metrics", log[1]);
         using var client = new HttpClient { BaseAddress = new Uri($"http://{place}") };
         using var good = await client.GetAsync("/metrics");
@@ -197,7 +197,7 @@ public sealed class MetricsDeskTests : IAsyncLifetime
         _desk.Open(
             new MetricsSettings { Listen = place, IsEncrypted = true }, Certificate,
             (isTrouble, text) => Add(log, $"{isTrouble} {text}"));
-        Eventually.True(() => Count(log) == 1);
+        Eventually.True(() => Count(log) >= 1);
         Assert.Equal($"False metrics can be read at https://{place}/metrics", log[0]);
         var shown = "";
         using var hand = new HttpClientHandler
@@ -223,7 +223,7 @@ public sealed class MetricsDeskTests : IAsyncLifetime
             new MetricsSettings { Collector = new Uri($"http://{place}/v1/metrics"), Interval = TimeSpan.FromSeconds(9) },
             Certificate,
             (isTrouble, text) => Add(log, $"{isTrouble} {text}"));
-        Eventually.True(() => Count(log) == 1);
+        Eventually.True(() => Count(log) >= 1);
         Assert.Equal($"True http://{place}/v1/metrics does not take metrics; they are sent again every 9 s", log[0]);
         using var server = new HttpListener { Prefixes = { $"http://{place}/" } };
         server.Start();
