@@ -149,22 +149,28 @@ public sealed class HistoryStore : IDisposable
 
     private string SpoolNewItems()
     {
-        foreach (var stream in _streams)
+        foreach (var stream in _streams.Where(stream => !_last.ContainsKey(stream.Name)))
         {
-            if (!_last.TryGetValue(stream.Name, out var last))
-            {
-                var waiting = _spool.Read(stream.Name);
-                last = waiting.Count == 0 && _marks.Find(stream.Name) is { } cachedLast
-                    ? cachedLast : HistoryReader.LastNumber(Database(), waiting, stream.Name);
-            }
+            var waiting = _spool.Read(stream.Name);
+            _last[stream.Name] = waiting.Count == 0 && _marks.Find(stream.Name) is { } cachedLast
+                ? cachedLast : HistoryReader.LastNumber(Database(), waiting, stream.Name);
+        }
 
-            if (last > stream.Newest())
-            {
-                StartNewHistory();
-                last = 0;
-            }
+        if (_streams.Any(stream => _last[stream.Name] > stream.Newest()))
+        {
+            StartNewHistory();
+        }
 
-            if (stream.After(last) is { Count: > 0 } items)
+        // A later stream must never be stored further than an earlier one, because gaps in the events are detected from
+        // the changes. Commits continue meanwhile, so collect in reverse order and write in forward order. Otherwise a
+        // power loss could leave a gap in the events that is never backfilled.
+        var batches = _streams.Reverse()
+            .Select(stream => (Stream: stream, Items: stream.After(_last.GetValueOrDefault(stream.Name)))).ToList();
+        batches.Reverse();
+        foreach (var (stream, items) in batches)
+        {
+            var last = _last.GetValueOrDefault(stream.Name);
+            if (items.Count > 0)
             {
                 AddGaps(stream.GapsBefore(last, items));
                 _spool.Append(stream.Name, items);

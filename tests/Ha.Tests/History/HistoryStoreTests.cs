@@ -50,6 +50,28 @@ public sealed class HistoryStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_commit_during_a_write_never_puts_a_later_stream_ahead_of_an_earlier_one()
+    {
+        // Each time the store asks a stream for its items, one more change is committed to both streams.
+        IReadOnlyList<HistoryItem> After(long after)
+        {
+            Happen(_events.Count + 1);
+            return [.. _events.Where(item => item.Number > after)];
+        }
+
+        using var store = new HistoryStore(
+            new HistorySettings(FilePath) { FlushInterval = TimeSpan.FromDays(1), WriteDelay = TimeSpan.Zero },
+            [new("events", 1000, After, () => long.MaxValue), new("steps", 1000, After, () => long.MaxValue)],
+            (job, _) => new HistoryWriteResult("not written in this test", ""), _ => { });
+        store.NotifyNewItems();
+        Eventually.True(() => store.IsReady);
+
+        var query = new HistoryQuery { Max = 100 };
+        var (steps, events) = (await store.Read("steps", query, default), await store.Read("events", query, default));
+        Assert.InRange(steps.Items.Count, 1, events.Items.Count);
+    }
+
+    [Fact]
     public async Task What_waits_when_a_node_ends_is_written()
     {
         var never = TimeSpan.FromDays(1);
