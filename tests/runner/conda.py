@@ -8,6 +8,10 @@ from runner.paths import ARTIFACTS
 from runner.stage import Stage, StageError
 
 
+class NoInstallerError(StageError):
+    """Neither micromamba, mamba nor conda is on the PATH."""
+
+
 @dataclass(frozen=True)
 class Environment:
     prefix: Path
@@ -24,7 +28,7 @@ class Environment:
             return
         installer = next(filter(None, map(shutil.which, ("micromamba", "mamba", "conda"))), None)
         if installer is None:
-            raise StageError(
+            raise NoInstallerError(
                 f"Missing from conda-forge: {wanted}.\n"
                 "Put micromamba, mamba or conda on the PATH, and ./test will install them."
             )

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-from runner.conda import LINTERS
+from runner.conda import LINTERS, NoInstallerError
 from runner.paths import ARTIFACTS, ROOT, TESTS
 from runner.stage import Stage, StageError
 
@@ -20,8 +20,15 @@ COMMANDS = (
 )
 
 
-def lint(stage: Stage) -> None:
-    LINTERS.install(stage)
+def lint(stage: Stage, skips_fail: bool) -> None:
+    try:
+        LINTERS.install(stage)
+    except NoInstallerError as error:
+        if skips_fail:
+            raise
+        print(f"SKIPPED lint: {error}")
+        stage.skipped += 1
+        return
     lines = (TESTS / "lint/exempt.txt").read_text(encoding="utf8").splitlines()
     exempt = {line for line in lines if not line.startswith("#")}
     languages = {name: _language(ROOT / name) for name in _files()}

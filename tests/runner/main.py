@@ -49,7 +49,7 @@ def main(arguments: list[str]) -> int:
 
 def _run(plan: Plan, report: Report) -> None:
     if plan.lints:
-        report.stage("lint", lint)
+        report.stage("lint", partial(lint, skips_fail=plan.skips_fail))
     if plan.builds and not report.stage("build", partial(prepare.build, targets=plan.builds)):
         return
 

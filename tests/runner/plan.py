@@ -35,7 +35,7 @@ def plan_for(arguments: list[str]) -> Plan:
             fast = [suite for suite in gate if suite.project != LAB_PROJECT]
             return Plan(fast, SOLUTION, lints=True, installs=is_root)
         case ["lint"]:
-            return Plan([], [], lints=True)
+            return Plan([], [], lints=True, skips_fail=True)
         case ["unit"]:
             unit = [suite for suite in suites if suite.tier == "unit"]
             return Plan(unit, _projects(unit))
