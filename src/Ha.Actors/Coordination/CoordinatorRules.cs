@@ -73,7 +73,8 @@ public static class CoordinatorRules
     /// resource is pending on a live node. Probes on failed nodes are ignored, because their results never
     /// arrive.</summary>
     public static bool AwaitsOtherProbes(CibChange.RecordResult result, Cib cib) =>
-        result is { Failure: null, Entry: { Operation: OperationName.Monitor, Interval.Ticks: 0, ExitCode: 7 } }
+        result is { Failure: null,
+            Entry: { Operation: OperationName.Monitor, Interval.Ticks: 0, ExitCode: OcfExit.NotRunning } }
         && cib.Status.Nodes.Any(state => state is { IsMember: true, IsProcessUp: true }
             && state.History.Any(history => history.ResourceId == result.ResourceId && history.Entries.Any(entry =>
                 entry is { Operation: OperationName.Monitor, Interval.Ticks: 0, Status: OperationStatus.Pending })));

@@ -235,8 +235,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         return known.Count == 0 ? null : known.Min();
     }
 
-    // Proposes the watchdog promise while heartbeats are acknowledged in time, and withdraws it otherwise. If changes
-    // commit but heartbeats are not acknowledged, the peers may run a release that does not support heartbeats.
+    // Proposes the watchdog promise while heartbeats are acknowledged in time, and withdraws it otherwise. Committed
+    // changes do not count as contact, because peers on an older release commit without acknowledging heartbeats.
     private void UpdatePromise(TimeSpan? wanted)
     {
         if (!HasJoined || _isProposing)

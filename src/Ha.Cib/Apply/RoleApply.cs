@@ -52,7 +52,7 @@ internal static class RoleApply
             .Any(entry => entry.TransitionKey == Taken + take.Id) ?? false;
 
     private static bool IsPromoted(HistoryEntry entry) => entry is { Operation: OperationName.Promote, ExitCode: 0 }
-        or { Operation: OperationName.Monitor, ExitCode: 8 };
+        or { Operation: OperationName.Monitor, ExitCode: OcfExit.RunningPromoted };
 
     // Returns the last finished, non-recurring operation.
     private static HistoryEntry? Last(ResourceHistory history) => history.Entries

@@ -198,8 +198,9 @@ internal sealed class PlainEntryReader(AsciiPool texts)
         return at + 1 < text.Length && text[at] == '/' && text[at + 1] == '>' ? at + 2 : 0;
     }
 
-    // Returns the length of the attribute value at the start of the text; -1 if the value is not plain ASCII. Most
-    // values equal those of the previous entry, so the cached value is compared first, which saves a scan.
+    // Returns the length of the attribute value at the start of the text. Returns -1 if the value contains an entity, a
+    // '<' or a byte that is not printable ASCII, or if its closing quote is missing. Most values equal those of the
+    // previous entry, so the cached value is compared first, which saves a scan.
     private int LengthOfValue(ReadOnlySpan<byte> text, Field field)
     {
         var known = _known.AsSpan((int)field * KnownBytes, KnownBytes);

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents;
@@ -67,7 +68,7 @@ internal static partial class AgentPaths
             4, $"{path} may not be run: is its folder, or the one of its interpreter, mounted with noexec?"),
         NoFormat => AgentResult.NotRun(
             4, $"{path} cannot be run: its first line names no interpreter, such as #!/bin/sh"),
-        _ => AgentResult.NotRun(1, $"{path} could not be run: error {error}"),
+        _ => AgentResult.NotRun(OcfExit.Failed, $"{path} could not be run: error {error}"),
     };
 
     [GeneratedRegex("^[A-Za-z0-9][A-Za-z0-9_.-]*$")]

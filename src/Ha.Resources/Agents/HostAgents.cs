@@ -38,7 +38,7 @@ public sealed class HostAgents(
             .Select(pair => parameters[pair.Key]).ToValueList();
         var mayHaveRun = started.BeforeOperation(request);
         var result = error.Length > 0 && request.Action != OperationName.Stop
-            ? AgentResult.NotRun(5, error) with { Status = OperationStatus.NoSecrets }
+            ? AgentResult.NotRun(OcfExit.NotInstalled, error) with { Status = OperationStatus.NoSecrets }
             : await RunWith(request with { Parameters = parameters, Secrets = found }, cancel);
         Addresses?.AfterOperation(request with { Parameters = parameters }, result);
         return started.AfterOperation(request, result, mayHaveRun);
@@ -55,6 +55,6 @@ public sealed class HostAgents(
         "service" when lsb.Has(request.Agent.Type) => lsb.Run(request, cancel),
         "service" => systemd.Run(request, cancel),
         var other => Task.FromResult(
-            AgentResult.NotRun(5, $"agents of class {SafeText.Of(other)} are not supported")),
+            AgentResult.NotRun(OcfExit.NotInstalled, $"agents of class {SafeText.Of(other)} are not supported")),
     };
 }

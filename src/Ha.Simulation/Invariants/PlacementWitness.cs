@@ -67,7 +67,8 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
     {
         var isGone = result.Status == OperationStatus.Done
             && (request.Action == OperationName.Stop && result.ExitCode == 0
-                || request is { Action: OperationName.Monitor, Interval.Ticks: 0 } && result.ExitCode == 7);
+                || request is { Action: OperationName.Monitor, Interval.Ticks: 0 }
+                    && result.ExitCode == OcfExit.NotRunning);
         if (isGone && _mayRun.TryGetValue(request.ResourceId, out var places))
         {
             places.Remove(host.Name);

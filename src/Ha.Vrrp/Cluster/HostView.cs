@@ -22,7 +22,7 @@ public static class HostView
     /// <summary>Returns true if an instance of the primitive is promoted on the node.</summary>
     public static bool IsPromoted(Cib cib, string node, string primitive) =>
         Last(cib, node, primitive) is { Operation: OperationName.Promote, ExitCode: 0 }
-            or { Operation: OperationName.Monitor, ExitCode: 8 };
+            or { Operation: OperationName.Monitor, ExitCode: OcfExit.RunningPromoted };
 
     /// <summary>Returns the IDs of the virtual router primitives that are inside clones.</summary>
     public static IReadOnlyList<string> Routers(Configuration configuration) =>

@@ -289,7 +289,8 @@ internal static class StatusFacts
         return highest;
     }
 
-    // Returns the node where all of the resource's primitives are active; null if there is none or more than one.
+    // Returns the only node on which any of the resource's primitives is active; null if there is none or more than
+    // one.
     private static PolicyNode? SingleActiveNode(PolicyResource resource)
     {
         PolicyNode? place = null;

@@ -150,7 +150,7 @@ internal static class GraphLoops
         kind &= ~OrderKind.IfFirstUnmigratable;
         return kind switch
         {
-            // An optional ordering after a probe, which may be for a resource that cannot be active yet.
+            // An optional ordering from a probe or monitor to any action except a start is the first to be removed.
             OrderKind.Ordered when input.Is(Tasks.Monitor) && !action.Is(Tasks.Start) => 0,
             // A serialization: the rest of the cycle already keeps the two actions from overlapping.
             OrderKind.Ordered | OrderKind.Serialize => 1,

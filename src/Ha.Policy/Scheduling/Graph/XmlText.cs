@@ -28,8 +28,8 @@ internal sealed class XmlText(TextWriter text)
     public ReadOnlySpan<char> Since(long length) =>
         length < _flushed ? default : _buffer.AsSpan(0, _count)[(int)(length - _flushed)..];
 
-    /// <summary>Appends previously generated XML verbatim. It must complete the open tag and may contain further
-    /// elements.</summary>
+    /// <summary>Appends previously generated XML verbatim. The given text must close the pending start tag, because
+    /// this writer treats that tag as closed afterwards.</summary>
     public void WriteRaw(string written)
     {
         Put(written);

@@ -302,11 +302,11 @@ internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resou
             case Tasks.Demote:
                 // The resource may still be promoted, but recording that would cause an endless demote loop. Recovery
                 // stops it anyway.
-                resource.Role = result.ExitCode == 7 ? Role.Stopped : Role.Unpromoted;
+                resource.Role = result.ExitCode == OcfExit.NotRunning ? Role.Stopped : Role.Unpromoted;
                 break;
         }
 
-        if (IsProbe(entry) && result.ExitCode == 5)
+        if (IsProbe(entry) && result.ExitCode == OcfExit.NotInstalled)
         {
             resource.Role = Role.Stopped;
         }

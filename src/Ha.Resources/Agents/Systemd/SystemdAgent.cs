@@ -46,7 +46,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
 
         if (!_bus.IsAvailable)
         {
-            return AgentResult.NotRun(5, $"systemd does not run here: {runDirectory}/systemd is not there");
+            return AgentResult.NotRun(OcfExit.NotInstalled, $"systemd does not run here: {runDirectory}/systemd is not there");
         }
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -76,7 +76,8 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
                 OperationStatus.Timeout, 1,
                 SafeText.Of($"{request.Action} took longer than {request.Timeout.TotalSeconds:0.###} s: {run.Situation}"),
                 took),
-            { ExitCode: 5 } => new AgentResult(OperationStatus.NotInstalled, 5, answer.Reason, took),
+            { ExitCode: OcfExit.NotInstalled } => new AgentResult(
+                OperationStatus.NotInstalled, OcfExit.NotInstalled, answer.Reason, took),
             _ => new AgentResult(OperationStatus.Done, answer.ExitCode, answer.Reason, took),
         };
     }

@@ -59,7 +59,7 @@ internal sealed class UnitRun(
                 using (var watch = SystemdBus.Watch(connection, _unit, path))
                 {
                     var answer = await Loop(connection, path, watch, pollInterval, maxJobs);
-                    if (keepStopped && answer is { ExitCode: 7 })
+                    if (keepStopped && answer is { ExitCode: OcfExit.NotRunning })
                     {
                         await SubmitForTriggers(connection, "StopUnit");
                     }
