@@ -45,7 +45,7 @@ internal static class ExitCode
 
     /// <summary>The configuration revision differs from the expected one (--expect-rev), because another change was
     /// applied first.</summary>
-    public const int RevisionConflict = 103;
+    public const int RevisionMoved = 103;
 
     /// <summary>The named object does not exist.</summary>
     public const int NoSuchObject = 105;
@@ -61,7 +61,7 @@ internal static class ExitCode
 
     /// <summary>The change is valid, but the scheduler cannot carry it out, for example a move to a node from which the
     /// resource is banned.</summary>
-    public const int Infeasible = 113;
+    public const int CannotBeReached = 113;
 
     /// <summary>The node has quorum, but there is no coordinator yet.</summary>
     public const int NoCoordinator = 114;

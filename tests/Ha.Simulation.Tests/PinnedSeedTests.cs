@@ -2,10 +2,9 @@ namespace Ha.Simulation.Tests;
 
 /// <summary>Seeds that found something once.</summary>
 [Collection("one world at a time")]
-[Trait("Tier", "unit")]
 public sealed class PinnedSeedTests
 {
-    [Theory]
+    [Theory, Trait("Tier", "unit")]
     [InlineData(15)]
     [InlineData(16)]
     [InlineData(17)]
@@ -50,7 +49,7 @@ public sealed class PinnedSeedTests
         }
     }
 
-    [Theory]
+    [Theory, Trait("Tier", "full/sim")]
     [InlineData(1085, 12)]
     [InlineData(1316, 54)]
     [InlineData(1105, 77)]

@@ -7,11 +7,13 @@ from collections import Counter
 
 from runner import conda
 from runner.paths import LAB_PROGRAM, ROOT
-from runner.stage import Stage, StageError, tail
+from runner.stage import FAST_JIT, Stage, StageError, tail
 from runner.trx import Result, read_results
 
 SLOW_SECONDS = 20
 MESSAGE_LINES = 30
+# Not the simulations, which run long enough to gain from profiling, and not the lab, which runs ha as users do.
+SHORT_TEST_PROJECTS = ("Ha.Tests", "Ha.System.Tests", "Ha.Page.Tests")
 
 
 def run_tests(stage: Stage, project: str, test_filter: str, repeat_commands: list[str], skips_fail: bool) -> None:
@@ -20,7 +22,7 @@ def run_tests(stage: Stage, project: str, test_filter: str, repeat_commands: lis
     status, output = stage.run(
         *("dotnet", "test", f"tests/{project}", "--no-build", "-nologo", "--logger", f"trx;LogFileName={trx}"),
         *(("--filter", test_filter) if test_filter else ()),
-        env=_environment(stage),
+        env={**(FAST_JIT if project in SHORT_TEST_PROJECTS else {}), **_environment(stage)},
     )
     results = read_results(trx)
     skipped = [result for result in results if result.is_skipped and not skips_fail]

@@ -4,7 +4,7 @@ import shutil
 
 from runner import conda
 from runner.paths import ARTIFACTS, UNPACKED_PACKAGE
-from runner.stage import Stage, StageError
+from runner.stage import FAST_JIT, Stage, StageError
 
 LAB = "corosync iproute2 nftables nginx-light openssl procps python3 resource-agents"
 DATABASES = "postgresql-15 mariadb-server mariadb-backup redis-server resource-agents-paf"
@@ -38,7 +38,7 @@ def install(stage: Stage, tier: str) -> None:
 
 def build(stage: Stage, targets: list[str]) -> None:
     for target in targets:
-        stage.check("dotnet", "build", target, "-v", "q", "-nologo", "-clp:NoSummary")
+        stage.check("dotnet", "build", target, "-v", "q", "-nologo", "-clp:NoSummary", env=FAST_JIT)
 
 
 def package(stage: Stage) -> None:
@@ -47,7 +47,7 @@ def package(stage: Stage) -> None:
         old.unlink()
     shutil.rmtree(UNPACKED_PACKAGE, ignore_errors=True)
     # The build stage has already run the analyzers over the same sources.
-    stage.check("deploy/package", "quick", env={"RunAnalyzers": "false"})
+    stage.check("deploy/package", "quick", env={**FAST_JIT, "RunAnalyzers": "false"})
     built = next(ARTIFACTS.glob("ha_*.deb"), None)
     if built is None:
         raise StageError("deploy/package did not create artifacts/ha_*.deb.")

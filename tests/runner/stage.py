@@ -10,6 +10,8 @@ from pathlib import Path
 from runner.paths import ROOT
 
 TAIL_LINES = 40
+# The compiler and most test hosts spend much of their time in the JIT compiler. These settings make it cheaper.
+FAST_JIT = {"DOTNET_TieredPGO": "0", "DOTNET_EnableWriteXorExecute": "0"}
 
 
 class StageError(Exception):

@@ -71,7 +71,7 @@ internal static class CibPatch
             source.Attribute(name) is { } number && number.Value != (cib.Attribute(name)?.Value ?? "0")))
         {
             return new ToolOutcome.Fail(
-                ExitCode.RevisionConflict, "Call failed: Update was older than existing configuration: look again, and compare anew");
+                ExitCode.RevisionMoved, "Call failed: Update was older than existing configuration: look again, and compare anew");
         }
 
         foreach (var change in patch.Elements("change"))

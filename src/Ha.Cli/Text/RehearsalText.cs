@@ -101,7 +101,8 @@ internal static class RehearsalText
         foreach (var pair in pairs)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
-                $"  {pair.First}, then {pair.Second}: {(pair.Down.IsEmpty ? $"all comes back, after {FormatDuration(pair.Worst)} at worst" : $"{string.Join(", ", pair.Down)} stay down: {pair.Why}")}  (--seed {pair.Seed})");
+                $"  {pair.First}, then {pair.Second}: "
+                + $"{(pair.Down.IsEmpty ? $"all comes back, after {FormatDuration(pair.Worst)} at worst" : $"{string.Join(", ", pair.Down)} stay down: {pair.Why}")}  (--seed {pair.Seed})");
         }
     }
 

@@ -70,7 +70,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 context, ExitCode.Refused,
                 $"this would also stop or move {string.Join(", ", disturbed)}; add --allow {string.Join(' ', disturbed)}, or --yes"),
             GuardVerdict.Unreachable unreachable => Refuse(
-                context, ExitCode.Infeasible, $"{unreachable.Reason}; to ask for it all the same: --yes"),
+                context, ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes"),
             _ => changes.Propose(context, change),
         });
     }

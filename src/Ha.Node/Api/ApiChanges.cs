@@ -114,7 +114,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             var cib = node.View.Cib;
             var preview = PreviewView.Of(cib, change, now());
             await (preview.Refusal.Length > 0
-                ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.RevisionConflict, preview.Refusal)
+                ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.RevisionMoved, preview.Refusal)
                 : ApiServer.Write(
                     context,
                     preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, configuration)] },

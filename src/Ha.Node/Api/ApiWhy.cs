@@ -69,7 +69,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
                 nodeError ?? NameLookup.UnknownResourceOrNode(view.Cib, name))
             : isPromoted && WhyView.NotPromotable(view, name) is { } reason
-            ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.Infeasible, reason)
+            ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.CannotBeReached, reason)
             // Suggested commands are omitted for a past state, since they no longer apply.
             : ApiServer.Write(
                 context, at is null ? why : why with { At = at, Next = [] }, ReplyJson.Default.WhyReply);

@@ -185,7 +185,7 @@ internal static class FileCommands
             var preview = PreviewView.Of(cib, change, now);
             if (preview.Refusal.Length > 0)
             {
-                return call.Fail(ExitCode.RevisionConflict, preview.Refusal);
+                return call.Fail(ExitCode.RevisionMoved, preview.Refusal);
             }
 
             var reply = preview.Reply with { Changes = [.. lines] };

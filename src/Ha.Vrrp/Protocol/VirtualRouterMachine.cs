@@ -15,10 +15,7 @@ public static class VirtualRouterMachine
     /// <summary>The number of copies sent of a resignation (an advertisement with priority 0).</summary>
     public const int ResignCopies = 3;
 
-    /// <summary>Applies one event.</summary>
-    /// <param name="settings">The router's configuration.</param>
-    /// <param name="state">The current state.</param>
-    /// <param name="happened">The event.</param>
+    /// <summary>Applies one event to a router's state.</summary>
     /// <param name="nowNs">The monotonic time in nanoseconds.</param>
     /// <param name="effects">Receives the actions to perform, in order.</param>
     /// <returns>The new state.</returns>

@@ -173,7 +173,7 @@ public sealed class CommandTests : IAsyncLifetime
         var other = TestNode.Configuration.Replace("interval = 10s", "interval = 5s", StringComparison.Ordinal);
         Assert.Equal(ExitCode.Differs, await Code("diff", File("other.conf", other)));
         Assert.Equal(ExitCode.Differs, await Code("apply", "--dry-run", "--exit-code", File("other.conf", other)));
-        Assert.Equal(ExitCode.RevisionConflict, await Code("apply", "--expect-rev", "9", File("other.conf", other)));
+        Assert.Equal(ExitCode.RevisionMoved, await Code("apply", "--expect-rev", "9", File("other.conf", other)));
         Assert.Empty(_node.Proposed);
         Assert.Equal(ExitCode.Ok, await Code("apply", "--expect-rev", "1", File("other.conf", other)));
         var warned = TestNode.Configuration.Replace("fencing {", "nothing {", StringComparison.Ordinal)
@@ -243,14 +243,14 @@ public sealed class CommandTests : IAsyncLifetime
     {
         _node.Become(CibChanges.Apply(Running("a n1", "b n2", "power n1"), new CibChange.SetAttribute("n2", "standby", "on", true, "")).Cib);
         var (code, _, error) = await CommandLine.Run(_node, "move", "a", "--to", "n2");
-        Assert.Equal(ExitCode.Infeasible, code);
+        Assert.Equal(ExitCode.CannotBeReached, code);
         Assert.Contains("a would not go to n2: node-drained: it is drained; ha why a --on n2", error, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
     }
 
     [Theory]
-    [InlineData("n2", "-INFINITY", ExitCode.Infeasible)]
-    [InlineData("n1", "-INFINITY", ExitCode.Infeasible)]
+    [InlineData("n2", "-INFINITY", ExitCode.CannotBeReached)]
+    [InlineData("n1", "-INFINITY", ExitCode.CannotBeReached)]
     [InlineData("n1", "10", ExitCode.Ok)]
     [InlineData("n2", "10", ExitCode.Ok)]
     public async Task A_clone_moves_to_any_node_where_it_can_be_promoted(string node, string score, int expected)

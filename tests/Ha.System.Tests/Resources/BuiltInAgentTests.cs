@@ -90,9 +90,10 @@ public sealed class BuiltInAgentTests : IDisposable
                 },
             ],
         };
+        var configuration = ClusterFileReader.ReadText("resources.m.agent = \"ha:marker\"").Configuration!;
         Assert.Equal(
             new AgentNotes("m", "n1", $"somebody wrote into {path}"),
-            Assert.Single(AgentNotes.Of(Cib.Empty with { Status = status })));
+            Assert.Single(AgentNotes.Of(Cib.Empty with { Configuration = configuration, Status = status })));
         Assert.Equal("0 7", $"{await Run("stop")} {await Run("monitor")}");
 
         async Task<int> Run(string action) => (await agents.Run(

@@ -7,6 +7,7 @@ using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
+using Ha.Node;
 using Ha.Policy;
 
 namespace Ha.Tests.Resources;
@@ -116,7 +117,7 @@ public sealed class CibAdminTests
         var patched = Assert.IsType<ToolOutcome.Rewrite>(Decide($"--patch|--xml-text={patch.Text}", FileScene(Small)));
         Assert.Contains("by-handler-e", patched.Text, StringComparison.Ordinal);
         Assert.Equal(
-            ExitCode.RevisionConflict,
+            ExitCode.RevisionMoved,
             Assert.IsType<ToolOutcome.Fail>(Decide($"--patch|--xml-text={patch.Text}", FileScene(changed))).ExitCode);
         if (File.Exists(Installed))
         {
@@ -196,7 +197,8 @@ public sealed class CibAdminTests
 
     private static ToolOutcome Decide(string line, ToolContext scene) => ToolOptions.TryParse(
         line.Split('|'), CibAdmin.Options, out var options, out var error)
-        ? CibAdmin.Decide(options, scene) : new ToolOutcome.Fail(ExitCode.Usage, error);
+        ? CibAdmin.Decide(options, scene with { Agents = () => BuiltInAgents.Catalog })
+        : new ToolOutcome.Fail(ExitCode.Usage, error);
 
     private static ToolOutcome Diff(string before, string after) => ToolOptions.TryParse(
         ["-O", before, "-N", after], CibPatch.Options, out var options, out var error)

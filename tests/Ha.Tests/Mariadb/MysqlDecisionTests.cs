@@ -51,7 +51,7 @@ public sealed class MysqlDecisionTests
 
     [Theory]
     [InlineData("A:1-10", "A:1-9", 3, 0, "Yes")]
-    [InlineData("A:1-9", "A:1-10", 3, 0, "After")]
+    [InlineData("A:1-9", "A:1-10", 3, 0, "AfterCatchUp")]
     [InlineData("A:1-9,C:1-5", "A:1-10", 3, 0, "No")]
     [InlineData("A:1-9,C:1-5", "A:1-10", 3, 7, "Yes")]
     // What the last primary was promoted without was never acknowledged.

@@ -84,7 +84,7 @@ internal static class ChangeRun
                     $"refused, since only what a command names may stop or move: {string.Join(", ", disturbed.Select(id => WithSourceLocation(cib, id)))}; "
                     + $"look with --dry-run, then add --allow {string.Join(' ', disturbed)}, or --yes");
             case GuardVerdict.Unreachable unreachable:
-                return call.Fail(ExitCode.Infeasible, $"{unreachable.Reason}; to ask for it all the same: --yes");
+                return call.Fail(ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes");
         }
 
         var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
@@ -99,7 +99,7 @@ internal static class ChangeRun
                 reply.Outcome == "unknown" ? ExitCode.TimedOut
                 : change is CibChange.ConfirmOff ? ExitCode.Refused
                 : !state.Active ? state.Quorate ? ExitCode.NoCoordinator : ExitCode.NoQuorum
-                : reply.Text.Contains("revision", StringComparison.Ordinal) ? ExitCode.RevisionConflict
+                : reply.Text.Contains("revision", StringComparison.Ordinal) ? ExitCode.RevisionMoved
                 : ExitCode.Failed,
                 reply.Text);
         }
@@ -139,7 +139,7 @@ internal static class ChangeRun
     private static int ExitCodeOfInvalid(Cib cib, CibChange change) => change switch
     {
         CibChange.SetConfiguration { ExpectedRevision: { } expected } when expected != cib.Revision =>
-            ExitCode.RevisionConflict,
+            ExitCode.RevisionMoved,
         CibChange.ConfirmOff or CibChange.SetConfiguration => ExitCode.Refused,
         _ => ExitCode.Failed,
     };
