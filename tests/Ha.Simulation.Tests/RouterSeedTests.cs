@@ -7,14 +7,20 @@ namespace Ha.Simulation.Tests;
 [Collection("one world at a time")]
 public sealed class RouterSeedTests(ITestOutputHelper output)
 {
+    private const int GateSeeds = 15;
     private const int Seeds = 60;
     private static readonly TimeSpan s_healing = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public void Whatever_breaks_a_fenced_address_is_never_on_two_hosts_and_all_addresses_are_there_in_the_end()
+    public void A_fenced_address_is_never_on_two_hosts_and_every_address_is_up_in_the_end() => Check(0, GateSeeds);
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void The_same_holds_for_the_remaining_seeds() => Check(GateSeeds, Seeds);
+
+    private void Check(int first, int end)
     {
         var problems = new List<string>();
-        for (var seed = 0; seed < Seeds && problems.Count < 3; seed++)
+        for (var seed = first; seed < end && problems.Count < 3; seed++)
         {
             var run = new SeedRun(seed, null, Scenario.WithRouters).Run();
             if (run.Problem.Length > 0)
@@ -30,7 +36,7 @@ public sealed class RouterSeedTests(ITestOutputHelper output)
                 $"seed {seed}: {router} is on [{string.Join(", ", run.Cluster.HoldersOf(router))}] in the end\n{run.Explain()}"));
         }
 
-        output.WriteLine($"{Seeds} seeds");
+        output.WriteLine($"{end - first} seeds");
         Assert.True(problems.Count == 0, string.Join("\n", problems));
     }
 

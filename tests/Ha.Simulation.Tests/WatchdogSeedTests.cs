@@ -9,15 +9,21 @@ namespace Ha.Simulation.Tests;
 public sealed class WatchdogSeedTests(ITestOutputHelper output)
 {
     private const int First = 10_000;
+    private const int GateSeeds = 80;
     private const int Seeds = 300;
     private static readonly TimeSpan s_time = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public void Whatever_breaks_a_lost_host_counts_as_dead_only_when_its_watchdog_has_restarted_it()
+    public void A_lost_host_counts_as_fenced_only_after_its_watchdog_has_reset_it() => Check(First, First + GateSeeds);
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void The_same_holds_for_the_remaining_seeds() => Check(First + GateSeeds, First + Seeds);
+
+    private void Check(int first, int end)
     {
         var problems = new List<string>();
         var (runs, counted) = (0, 0);
-        for (var seed = First; seed < First + Seeds && problems.Count < 3; seed++)
+        for (var seed = first; seed < end && problems.Count < 3; seed++)
         {
             using var run = RunOf(seed);
             if (run.NodeCount < 3)

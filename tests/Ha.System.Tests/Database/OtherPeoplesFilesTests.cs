@@ -5,6 +5,7 @@ namespace Ha.Tests.Database;
 
 /// <summary>What is in a data folder was put there by the server's account: root neither follows its links nor runs its
 /// programs, and the cluster touches nothing of others.</summary>
+[Trait("Tier", "full/databases")]
 public sealed class OtherPeoplesFilesTests
 {
     [Fact, Requires(Need.Postgres)]

@@ -6,6 +6,7 @@ namespace Ha.Tests.Database;
 
 /// <summary>A host that is set up wrongly is told so before its server is started, and the agent says so while it
 /// waits.</summary>
+[Trait("Tier", "full/databases")]
 public sealed class PostgresHostInspectionTests
 {
     private static readonly PostgresSettings s_settings = PostgresSettings.Read(

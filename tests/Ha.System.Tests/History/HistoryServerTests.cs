@@ -7,6 +7,7 @@ using Ha.Node.Events;
 namespace Ha.Tests.History;
 
 /// <summary>The history in a database on a server: a real one, made for the test.</summary>
+[Trait("Tier", "full/databases")]
 public sealed class HistoryServerTests : IDisposable
 {
     private static readonly DateTimeOffset s_begin = DateTimeOffset.FromUnixTimeSeconds(1_700_000_000);

@@ -13,6 +13,7 @@ namespace Ha.Tests.Vrrp.Keepalived;
 
 /// <summary>Of many made files keepalived and our reader understand the same. HA_KEEPALIVED_FILES says how many,
 /// HA_KEEPALIVED_FIRST the number of the first.</summary>
+[Trait("Tier", "full/vrrp")]
 public sealed class KeepalivedAgreementTests
 {
     private const int Usual = 150;
