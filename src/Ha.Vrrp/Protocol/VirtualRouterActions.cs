@@ -47,16 +47,16 @@ internal static class VirtualRouterActions
             ReleasedGrant = releasedGrant,
         });
 
-    /// <summary>Sends the periodic advertisement. Until a router of class "free" has received a peer's advertisement,
-    /// it uses the older pseudo-header checksum in every tenth one. This is for keepalived: while active, it rejects
-    /// advertisements with the RFC 9568 checksum and stops sending its own when it receives them. Both routers would
-    /// then stay active after a partition heals.</summary>
+    /// <summary>Sends the periodic advertisement. A router of class "free" that uses the RFC 9568 checksum sends every
+    /// tenth one with the older pseudo-header checksum. This is for keepalived: while active, it rejects advertisements
+    /// with the RFC 9568 checksum and stops sending its own when it receives them. Both routers would then stay active.
+    /// A peer that uses RFC 9568 does not end this, because keepalived may be a third router.</summary>
     internal static VirtualRouterState SendDueAdvert(
         VirtualRouterSettings settings, in VirtualRouterState state, ref EffectBuffer effects)
     {
-        var isAlone = state.PeerChecksum == VrrpChecksumForms.None && settings.Class == VipClass.Free;
-        var next = isAlone ? state with { AdvertsWithoutPeer = state.AdvertsWithoutPeer + 1 } : state;
-        var sendState = isAlone && next.AdvertsWithoutPeer % OtherChecksumEvery == 0
+        var probes = state.PeerChecksum != VrrpChecksumForms.PseudoHeader && settings.Class == VipClass.Free;
+        var next = probes ? state with { AdvertsWithNewChecksum = state.AdvertsWithNewChecksum + 1 } : state;
+        var sendState = probes && next.AdvertsWithNewChecksum % OtherChecksumEvery == 0
             ? next with { PeerChecksum = VrrpChecksumForms.PseudoHeader } : next;
         SendAdvert(settings, sendState, VirtualRouterTimes.Priority(settings, state.Weight), 1, ref effects);
         return next;

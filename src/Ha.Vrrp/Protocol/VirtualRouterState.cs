@@ -199,8 +199,8 @@ public readonly record struct VirtualRouterState
     /// <summary>The checksum form of the last VRRPv3 IPv4 advertisement received; None until one arrives.</summary>
     public VrrpChecksumForms PeerChecksum { get; init; }
 
-    /// <summary>The number of advertisements sent while no peer's checksum form was known.</summary>
-    public int AdvertsWithoutPeer { get; init; }
+    /// <summary>The number of advertisements sent while no peer was known to use the pseudo-header checksum.</summary>
+    public int AdvertsWithNewChecksum { get; init; }
 
     /// <summary>The number of gratuitous ARPs or neighbor advertisements sent per address in the current series. A
     /// series starts at a takeover or after an address conflict.</summary>
