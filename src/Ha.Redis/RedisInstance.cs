@@ -99,7 +99,9 @@ internal sealed class RedisInstance : IDatabaseInstance
                     return _server.LastError;
                 }
 
-                if (_server.Time.GetElapsedTime(startedAt) > s_appearTimeout && !_server.Process.Find())
+                // After a crash, the PID file names the dead server until the new one has replaced the file, so the
+                // file cannot show whether the new server is still starting.
+                if (_server.Time.GetElapsedTime(startedAt) > s_appearTimeout && _server.Process.All().Count == 0)
                 {
                     break;
                 }
