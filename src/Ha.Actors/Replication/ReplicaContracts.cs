@@ -1,3 +1,4 @@
+using Ha.Actors.Messaging;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
@@ -14,7 +15,13 @@ public abstract record EpochState
     /// <param name="IsQuorate">True if the engine reports quorum, so an epoch may be about to form, or if the
     /// connection to the engine was lost after this node had been active.</param>
     /// <param name="Since">The time when the node became inactive, on the actors' monotonic clock.</param>
-    public sealed record Inactive(string Reason, bool IsQuorate, TimeSpan Since) : EpochState;
+    public sealed record Inactive(string Reason, bool IsQuorate, TimeSpan Since) : EpochState
+    {
+        /// <summary>True if the daemons in this node's partition have at least half of the votes, and the engine
+        /// reports quorum. An epoch then forms once any necessary fencing has succeeded. <c>IsQuorate</c> is weaker: it
+        /// also counts hosts on which no daemon runs.</summary>
+        public bool HasVotes { get; init; }
+    }
 
     /// <summary>The node is a member of an epoch whose first entry is committed.</summary>
     /// <param name="Number">The epoch.</param>
@@ -47,6 +54,13 @@ public sealed record ReplicaView(
     /// <summary>The names of the hosts that the engine can reach, including hosts on which the daemon is not
     /// responding.</summary>
     public ValueList<string> Hosts { get; init; } = [];
+
+    /// <summary>The current problems between this node and its peers, sorted by node.</summary>
+    public ValueList<PeerProblem> PeerProblems { get; init; } = [];
+
+    /// <summary>This daemon's recent fencing attempts that are not in <see cref="Cib"/>, oldest first. They ran while
+    /// no epoch was active. A record with the ID of a pending request in the CIB supersedes that request.</summary>
+    public ValueList<FencingRecord> UnloggedFencing { get; init; } = [];
 
     /// <summary>True if this node is in an active epoch.</summary>
     public bool IsActive => Epoch is EpochState.Active;
@@ -170,6 +184,10 @@ public abstract record ReplicaEvent
     /// <param name="View">The state after them.</param>
     /// <param name="Changes">The changes, in order.</param>
     public sealed record LogReplayed(Cib Before, ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
+
+    /// <summary>Something happened that is not in the log. Only <c>NodePorts.Watcher</c> receives this
+    /// event.</summary>
+    public sealed record Observed(LocalEvent Event) : ReplicaEvent;
 
     /// <summary>A direct message arrived from another node's daemon. Only <c>NodePorts.Watcher</c> receives this
     /// event.</summary>

@@ -1,0 +1,28 @@
+namespace Ha.Actors.Messaging;
+
+/// <summary>A problem between this node and a peer, as this node observes it. Other nodes may not observe it.</summary>
+/// <param name="Node">The peer's name.</param>
+/// <param name="Kind">The kind of problem.</param>
+/// <param name="Text">What is wrong and what to do, in full sentences that name the peer.</param>
+public sealed record PeerProblem(string Node, PeerProblemKind Kind, string Text)
+{
+    /// <summary>For <see cref="PeerProblemKind.LinkDown"/>, the peer's address on the broken network.</summary>
+    public string Address { get; init; } = "";
+}
+
+/// <summary>The kinds of <see cref="PeerProblem"/>.</summary>
+public enum PeerProblemKind
+{
+    /// <summary>One of several networks to the peer is broken, and another one works.</summary>
+    LinkDown,
+
+    /// <summary>The connection to the peer broke repeatedly, so the peer is left out of the cluster for a
+    /// while.</summary>
+    LeftOut,
+
+    /// <summary>The peer's daemon is running but cannot write its log, for example because its disk is full.</summary>
+    LogUnwritable,
+
+    /// <summary>The peer's daemon can connect to this node, but connections in the other direction fail.</summary>
+    PortClosed,
+}
