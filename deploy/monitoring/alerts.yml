@@ -3,14 +3,16 @@
 groups:
   - name: hacluster
     rules:
+      # A node without quorum reports 2 after it has stopped its resources, even if the majority runs them by now.
       - alert: HaDown
-        expr: max by (cluster) (ha_state == 2)
+        expr: max by (cluster) (ha_state == 2) unless on (cluster) ha_state < 2
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.cluster }}: something that is wanted runs nowhere"
           next: "ha status names it; ha why NAME"
 
+      # This includes ha_peer_problem, such as a broken redundant link.
       - alert: HaDegraded
         expr: max by (cluster) (ha_state == 1)
         for: 10m
@@ -28,7 +30,7 @@ groups:
           next: "ha status; ha why NODE"
 
       - alert: HaNodeOutside
-        expr: ha_state == 3
+        expr: ha_state == 3 or (ha_state == 2 and on (cluster, instance) ha_quorate == 0)
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -52,7 +54,9 @@ groups:
           next: "ha why {{ $labels.node }}"
 
       - alert: HaFencingFailed
-        expr: max by (cluster, target) (increase(ha_fencing_total{result="failed"}[15m])) > 0
+        expr: >-
+          max by (cluster, target) (increase(ha_fencing_total{result="failed"}[15m])) > 0
+          or max by (cluster, target) (ha_fencing_failing) == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.cluster }}: fencing of {{ $labels.target }} failed"

@@ -63,6 +63,10 @@ internal static class ExitCode
     /// resource is banned.</summary>
     public const int CannotBeReached = 113;
 
+    /// <summary><c>--wait</c>: the change was committed and the cluster is idle, but a resource did not reach the
+    /// requested state.</summary>
+    public const int NotAchieved = 22;
+
     /// <summary>The node has quorum, but there is no coordinator yet.</summary>
     public const int NoCoordinator = 114;
 

@@ -9,6 +9,7 @@ namespace Ha.Api;
 internal static class NodeBuild
 {
     private const string Attribute = "#ha-version";
+    private const string RestartAttribute = "#ha-completes-restarts";
 
     /// <summary>The version of this build, without the commit hash.</summary>
     public static string Version =>
@@ -48,4 +49,16 @@ internal static class NodeBuild
     public static CibChange? PendingAnnouncement(ReplicaView view, string version) =>
         view.IsActive && view.Cib.Status.Find(view.Self) is { IsProcessUp: true, Join: "member" } own && Of(own) != version
             ? new CibChange.SetAttribute(view.Self, Attribute, version, IsPermanent: false, "") : null;
+
+    /// <summary>True if every member can act on <see cref="RestartRequests"/> as the coordinator.</summary>
+    public static bool CanCompleteRestarts(Cib cib) => cib.Status.Nodes
+        .Where(node => node is { IsMember: true, Expected: "member" })
+        .All(node => node.Attributes.FindFirst(RestartAttribute) is not null);
+
+    /// <summary>Returns the change that publishes this node's support for restart requests, or null if none is
+    /// due.</summary>
+    public static CibChange? PendingRestartSupport(ReplicaView view) =>
+        view.IsActive && view.Cib.Status.Find(view.Self) is { IsProcessUp: true, Join: "member" } own
+        && own.Attributes.FindFirst(RestartAttribute) is null
+            ? new CibChange.SetAttribute(view.Self, RestartAttribute, "true", IsPermanent: false, "") : null;
 }

@@ -176,6 +176,45 @@ internal abstract class HistoryDatabase
 
         public override string IdOf(string stream) => $"{server.Owner}/{stream}";
 
+        // Akka.Persistence.Sql would create the table with a message column of 255 bytes and without an index, as it
+        // did for earlier releases. Such a table is widened in place, which keeps its rows.
+        public override string Prepare()
+        {
+            using var connection = Open(toWrite: true);
+            using var command = connection.CreateCommand();
+            command.CommandText =
+                """
+                CREATE TABLE IF NOT EXISTS journal(
+                    ordering BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY, deleted BOOLEAN NOT NULL,
+                    persistence_id VARCHAR(255) NOT NULL, sequence_number BIGINT NOT NULL, created BIGINT NOT NULL,
+                    tags VARCHAR(100), message LONGBLOB NOT NULL, identifier INT, manifest VARCHAR(500),
+                    writer_uuid VARCHAR(128))
+                """;
+            command.ExecuteNonQuery();
+            command.CommandText =
+                """
+                SELECT count(*) FROM information_schema.columns WHERE table_schema = DATABASE()
+                    AND table_name = 'journal' AND column_name = 'message' AND data_type = 'longblob'
+                """;
+            if (command.ExecuteScalar() is not > 0L)
+            {
+                command.CommandText = "ALTER TABLE journal MODIFY message LONGBLOB NOT NULL";
+                command.ExecuteNonQuery();
+            }
+
+            try
+            {
+                command.CommandText = "CREATE INDEX journal_by_stream ON journal(persistence_id, sequence_number)";
+                command.ExecuteNonQuery();
+            }
+            catch (MySqlException e) when (e.ErrorCode == MySqlErrorCode.DuplicateKeyName)
+            {
+                // The index exists. MySQL has no CREATE INDEX IF NOT EXISTS.
+            }
+
+            return "";
+        }
+
         public override DbConnection Open(bool toWrite)
         {
             var connection = new MySqlConnection(server.ConnectionOf(password, isPooled: false));

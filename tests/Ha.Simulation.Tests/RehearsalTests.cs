@@ -31,7 +31,7 @@ public sealed class RehearsalTests(ITestOutputHelper output)
     [InlineData("single-place", "reports", "constraints {",
         "constraints { location { a { rsc = reports, node = alpha, score = -INFINITY }, b { rsc = reports, node = beta, score = -INFINITY } }")]
     [InlineData("no-quorum-spare", "alpha", "alpha { id = 1,", "alpha { id = 1, votes = 3,")]
-    [InlineData("no-monitor", "reports", "op    { monitor { interval = 20s } }", "op    { }")]
+    [InlineData("no-monitor", "reports", "op    { monitor { interval = 20s } }", "op    { monitor { enabled = false } }")]
     [InlineData("no-fencing", "the cluster", "fencing-enabled = true", "fencing-enabled = false")]
     [InlineData("late-detection", "the cluster", "rsc-defaults {", "totem { token = 15s }\nrsc-defaults {")]
     public void A_planted_weakness_is_named_and_no_other(string code, string subject, string good, string bad)

@@ -198,6 +198,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         TransitionMachine
         .Next(plan, view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self, Now, ref notifications)
         .Concat(Reassignments(view))
+        .Concat(RestartRules.Completed(plan, view.Cib))
         .Concat(CoordinatorRules.EndedMoves(plan, view.Cib, Now))
         .ToValueList();
 

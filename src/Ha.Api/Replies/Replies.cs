@@ -83,8 +83,15 @@ internal sealed record ResourceReply
     public required string Agent { get; init; }
 
     /// <summary>The resource's state: started, stopped, promoted, failed, blocked, starting, stopping, promoting,
-    /// demoting or partial.</summary>
+    /// demoting, partial or unknown.</summary>
     public required string State { get; init; }
+
+    /// <summary>True if the state cannot be confirmed at present. <see cref="On"/> is then the last known
+    /// location.</summary>
+    public bool Stale { get; init; }
+
+    /// <summary>True if the resource should be running and is not serving clients.</summary>
+    public bool Down { get; init; }
 
     public required IReadOnlyList<string> On { get; init; }
 
@@ -221,7 +228,14 @@ internal sealed record ChangeReply
 
     /// <summary>True if the cluster became idle after the change; null if the command did not wait.</summary>
     public bool? Settled { get; init; }
+
+    /// <summary>The resources that did not reach the requested state; omitted if there are none, or if the command did
+    /// not wait. <see cref="Outcome"/> only reports whether the change was committed.</summary>
+    public IReadOnlyList<FailedResourceReply>? Failed { get; init; }
 }
+
+/// <summary>A resource that did not reach the requested state, with the reason code of <c>ha why</c>.</summary>
+internal sealed record FailedResourceReply(string Resource, string Cause, string Text);
 
 /// <summary>A node's copy of the CIB, for commands that run the scheduler themselves. Schema ha/cib/1.</summary>
 internal sealed record CibReply
@@ -243,6 +257,10 @@ internal sealed record CibReply
 
     /// <summary>The CIB in its canonical encoding.</summary>
     public required byte[] Cib { get; init; }
+
+    /// <summary>The fencing history including attempts that are not in the CIB; omitted if there are no such
+    /// attempts.</summary>
+    public IReadOnlyList<FenceRecordReply>? Fencing { get; init; }
 }
 
 /// <summary>An error response. Schema ha/error/1.</summary>

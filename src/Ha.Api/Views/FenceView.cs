@@ -50,11 +50,14 @@ internal static class FenceView
     }
 
     /// <summary>Returns the fencing history, oldest first.</summary>
-    public static FenceHistoryReply History(Cib cib, string? only) => new()
+    public static FenceHistoryReply History(Cib cib, string? only) => History(cib.Status.Fencing, only);
+
+    /// <summary>Returns the given fencing records, oldest first.</summary>
+    public static FenceHistoryReply History(IEnumerable<FencingRecord> records, string? only) => new()
     {
         Records =
         [
-            .. cib.Status.Fencing.Where(record => only is null || record.Target == only)
+            .. records.Where(record => only is null || record.Target == only)
                 .OrderBy(record => record.RequestedAt)
                 .Select(record => new FenceRecordReply
                 {

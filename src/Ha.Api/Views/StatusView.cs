@@ -1,3 +1,4 @@
+using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
@@ -7,24 +8,25 @@ using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Api.Views;
 
-/// <summary>Builds the <c>ha status</c> reply as a pure function of the committed state and its plan, so all members of
-/// an epoch report the same status.</summary>
+/// <summary>Builds the <c>ha status</c> reply as a pure function of the committed state, its plan, and what the
+/// responding node has observed outside the log.</summary>
 internal static class StatusView
 {
-    public static StatusReply Of(ReplicaView view, Plan plan, long now)
+    public static StatusReply Of(ReplicaView view, Plan plan, long now, LocalFacts? local = null)
     {
+        local ??= LocalFacts.None;
         var cib = view.Cib;
         var coordinator = view.Epoch is EpochState.Active active ? active.Coordinator : "";
-        var isQuorate = view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true };
-        var resources = cib.Configuration.Resources.Select(resource => ResourceOf(resource, plan, cib, now)).ToList();
+        var resources = cib.Configuration.Resources
+            .Select(resource => ResourceOf(resource, plan, view, local, now)).ToList();
         var attention = Attention(view, plan).ToList();
         var nodes = NodesOf(view, plan, coordinator);
         return new StatusReply
         {
             Cluster = cib.Configuration.ClusterName,
-            State = StateOf(view, plan, attention.Count > 0),
+            State = StateOf(view, resources, attention.Count > 0),
             Node = view.Self,
-            Quorate = isQuorate,
+            Quorate = HealthRules.IsQuorate(view),
             Coordinator = coordinator,
             FencingEnabled = cib.Configuration.IsFencingEnabled,
             Revision = cib.Revision,
@@ -34,20 +36,23 @@ internal static class StatusView
             NodesOnline = nodes.Count(node => node.State is "online" or "drained" or "maintenance"),
             NodesTotal = nodes.Count,
             Resources = resources,
-            Transition = view.Epoch is EpochState.Inactive inactive ? $"no epoch: {inactive.Reason}"
+            Transition = view.Epoch is EpochState.Inactive ? "no epoch: the state below may be out of date"
                 : plan.IsSettled && plan.Resources.All(resource => resource.InFlight.Length == 0) ? "settled"
                 : "in transition",
-            Token = TokenOf(view),
+            Token = TokenOf(view, local),
         };
     }
 
     /// <summary>Returns a long-poll token that changes whenever the status may have changed.</summary>
-    public static string TokenOf(ReplicaView view) => view.Epoch switch
+    public static string TokenOf(ReplicaView view, LocalFacts? local = null) => view.Epoch switch
     {
         EpochState.Active active => $"{active.Number}-{view.CommitIndex}-{active.Coordinator}",
         EpochState.Inactive inactive => $"0-{view.CommitIndex}-{inactive.Reason}",
         _ => "",
-    };
+    }
+        + string.Concat(view.PeerProblems.Select(problem => $"-{problem.Node}{problem.Kind}{problem.Address}"))
+        + (view.UnloggedFencing is [.., var last] ? $"-{last.Id}{last.State}" : "")
+        + (view.IsActive ? "" : $"-{view.LinkMembers.Count}-{local?.Results.Sum(one => one.At) ?? 0}");
 
     /// <summary>Filters a status to the named nodes and resources. An empty list keeps everything.</summary>
     public static StatusReply Filter(StatusReply status, IReadOnlyList<string> names) => names.Count == 0
@@ -91,21 +96,38 @@ internal static class StatusView
     private static IEnumerable<ResourceReply> WithMembers(ResourceReply resource) =>
         resource.Members.SelectMany(WithMembers).Prepend(resource);
 
-    private static string StateOf(ReplicaView view, Plan plan, bool hasAttention) =>
-        !view.IsActive ? "UNKNOWN"
-        : plan.Resources.Any(resource => resource.IsWanted && resource.ActiveOn.IsEmpty) ? "DOWN"
+    private static string StateOf(ReplicaView view, List<ResourceReply> resources, bool hasAttention) =>
+        resources.Exists(resource => resource.Down) ? "DOWN"
+        : !view.IsActive ? "UNKNOWN"
         : hasAttention ? "DEGRADED"
         : "HEALTHY";
 
-    private static IEnumerable<AttentionReply> Attention(ReplicaView view, Plan plan)
+    private static IEnumerable<AttentionReply> Attention(ReplicaView view, Plan plan) =>
+        AttentionToMembership(view, plan).Concat(AttentionToState(view, plan));
+
+    private static IEnumerable<AttentionReply> AttentionToMembership(ReplicaView view, Plan plan)
     {
-        var cib = view.Cib;
-        if (view.Epoch is EpochState.Inactive inactive)
+        foreach (var failed in HealthRules.FailedFencing(view, plan))
         {
             yield return new AttentionReply(
-                $"this node ({view.Self}) is in no active epoch: {inactive.Reason}; what follows is what it knew last", "");
+                $"fencing of {failed.Target} failed: {failed.Error}",
+                $"power {failed.Target} off, verify that it is off, then: ha node confirm-off {failed.Target}");
         }
 
+        if (view.Epoch is EpochState.Inactive inactive)
+        {
+            yield return new AttentionReply(inactive.Reason, "");
+        }
+
+        foreach (var problem in view.PeerProblems)
+        {
+            yield return new AttentionReply(problem.Text, "");
+        }
+    }
+
+    private static IEnumerable<AttentionReply> AttentionToState(ReplicaView view, Plan plan)
+    {
+        var cib = view.Cib;
         if (!cib.Configuration.IsFencingEnabled)
         {
             yield return new AttentionReply(
@@ -132,22 +154,14 @@ internal static class StatusView
                 $"{name} has not said that its watchdog restarts it when it loses the others, and no device reaches it", "ha check on that host");
         }
 
-        // Ignore a fencing failure if the node has since come back online or been fenced successfully.
-        var failed = cib.Status.Fencing.Where(record => record.State == FencingState.Failed)
-            .Where(record => !plan.Nodes.Any(node => node is { IsOnline: true, IsUnclean: false }
-                && node.Name == record.Target))
-            .Where(record => !cib.Status.Fencing.Any(later => later.Target == record.Target
-                && later.State == FencingState.Succeeded && later.RequestedAt >= record.RequestedAt))
-            .LastOrDefault();
-        if (failed is not null)
+        foreach (var resource in RestartRequests.Of(cib.Configuration))
         {
-            yield return new AttentionReply(
-                $"fencing of {failed.Target} failed: {failed.Error}",
-                $"switch {failed.Target} off by hand, make sure, then: ha node confirm-off {failed.Target}");
+            yield return new AttentionReply($"{resource.Id} is being restarted", "ha events -f");
         }
 
         foreach (var resource in plan.Resources.Where(resource => resource.Code.Length > 0 && resource.IsWanted
-            && resource.Code is not (Cause.Running or Cause.MaintenanceCluster)))
+            && resource.Code is not Cause.MaintenanceCluster
+            && (resource.Code is not Cause.Running || resource.InFlight.Split(' ')[0] is "start" or "stop")))
         {
             yield return new AttentionReply($"{resource.Id}: {resource.Text}", $"ha why {resource.Id}");
         }
@@ -198,7 +212,10 @@ internal static class StatusView
             .. plan.Nodes.Select(node => WithVersion(NodeOf(node, plan, coordinator), view)).Select(node =>
                 view.IsActive || view.LinkMembers.Contains(node.Name)
                     ? node
-                    : node with { State = "unseen", Note = "the engine does not see it" }),
+                    : node with { State = "unseen", Note = $"unreachable from {view.Self}" })
+                .Select(node => view.PeerProblems.FirstOrDefault(problem =>
+                    problem.Node == node.Name && problem.Kind != PeerProblemKind.LinkDown) is { } problem
+                    ? node with { Note = problem.Text } : node),
         ];
 
     // Adds the node's ha version. The version also appears in the note column while the nodes run different versions,
@@ -229,7 +246,7 @@ internal static class StatusView
         : node.IsMaintenance ? "maintenance"
         : "online";
 
-    private static ResourceReply ResourceOf(Resource resource, Plan plan, Cib cib, long now)
+    private static ResourceReply ResourceOf(Resource resource, Plan plan, ReplicaView view, LocalFacts local, long now)
     {
         if (resource is not Primitive primitive)
         {
@@ -240,7 +257,7 @@ internal static class StatusView
                 Bundle { Child: { } child } => [child],
                 _ => [],
             };
-            var members = parts.Select(member => ResourceOf(member, plan, cib, now)).ToList();
+            var members = parts.Select(member => ResourceOf(member, plan, view, local, now)).ToList();
             var states = members.Select(member => member.State).Distinct().ToList();
             return new ResourceReply
             {
@@ -251,20 +268,33 @@ internal static class StatusView
                 On = [.. members.SelectMany(member => member.On).Distinct()],
                 PromotedOn = [.. members.SelectMany(member => member.PromotedOn).Distinct()],
                 Failures = "",
+                Stale = members.Exists(member => member.Stale),
+                Down = members.Exists(member => member.Down),
                 Members = members,
             };
         }
 
         var known = plan.Resources.FirstOrDefault(candidate => candidate.Id == primitive.Id);
+        known = known is null ? null : HealthRules.WithLocalResults(view, known, local);
+        var (cib, state) = (view.Cib, StateOf(known));
+        var isUnconfirmed = known is not null && HealthRules.IsUnconfirmed(view, plan, known, local);
+
+        // Without an epoch, a fence device's location is irrelevant: any node can use it.
+        var isDown = known is not null && (view.IsActive || !primitive.IsFencingDevice)
+            && HealthRules.IsDown(view, plan, known, local);
         return new ResourceReply
         {
             Id = primitive.Id,
             Kind = primitive.IsFencingDevice ? "fencing" : "primitive",
             Agent = primitive.Agent?.ToString() ?? $"template {primitive.TemplateId}",
-            State = StateOf(known),
+            State = isUnconfirmed && state is not ("failed" or "blocked") && (isDown || !view.IsActive)
+                ? "unknown" : state,
+            Stale = isUnconfirmed || (!view.IsActive && !local.HasStopped(primitive.Id)),
+            Down = isDown,
             On = [.. known?.PromotedOn ?? [], .. (known?.ActiveOn ?? []).Except(known?.PromotedOn ?? [])],
             PromotedOn = [.. known?.PromotedOn ?? []],
-            SinceSeconds = Since(cib, primitive.Id, known, now),
+            SinceSeconds = !view.IsActive && local.ResultOf(primitive.Id) is { } result
+                ? Math.Max(0, now - result.At) : Since(cib, primitive.Id, known, local, now),
             Failures = Failures(cib, primitive.Id),
             Cause = known is { IsWanted: true } ? known.Code : "",
         };
@@ -284,7 +314,7 @@ internal static class StatusView
         _ => "stopped",
     };
 
-    private static long? Since(Cib cib, string id, ResourcePlan? resource, long now)
+    private static long? Since(Cib cib, string id, ResourcePlan? resource, LocalFacts local, long now)
     {
         var node = resource is { ActiveOn.IsEmpty: false } ? resource.ActiveOn[0] : null;
         var last = cib.Status.Nodes
@@ -293,7 +323,8 @@ internal static class StatusView
             .Where(history => history.ResourceId == id)
             .SelectMany(history => history.Entries)
             .Where(entry => entry.Interval == TimeSpan.Zero && entry.LastChange > 0)
-            .Select(entry => entry.LastChange)
+            .Select(entry => entry.Operation == OperationName.Monitor
+                ? Math.Min(entry.LastChange, local.ChangedAt(id, entry.OnNode) ?? long.MaxValue) : entry.LastChange)
             .DefaultIfEmpty(0)
             .Max();
         return last == 0 ? null : Math.Max(0, now - last);

@@ -86,7 +86,15 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
     // Without an active epoch the cluster's current state is unknown, so explain what this node does.
     private static WhyAnswer OfInactive(ReplicaView view, EpochState.Inactive inactive, ResourcePlan resource)
     {
-        if (inactive.IsQuorate)
+        if (HealthRules.UnloggedFailures(view).FirstOrDefault() is { } failed)
+        {
+            return With(
+                resource, $" (what {view.Self} knew last)",
+                new CauseReply(
+                    Cause.WaitsForFencing, failed.Target, $"fencing of {failed.Target} failed: {failed.Error}", ""));
+        }
+
+        if (inactive.HasVotes)
         {
             return With(
                 resource, $" (what {view.Self} knew last)",

@@ -13,9 +13,10 @@ internal static class WhyNext
     /// <summary>Returns the suggestions for one primitive.</summary>
     public static IEnumerable<string> Of(ReplicaView view, ResourcePlan resource)
     {
-        if (view.Epoch is EpochState.Inactive { IsQuorate: false })
+        if (!view.IsActive)
         {
-            return OfNoQuorum(view);
+            return view is { Epoch: EpochState.Inactive { HasVotes: true }, UnloggedFencing.IsEmpty: true }
+                ? [] : OfNoQuorum(view);
         }
 
         return resource.Code switch
@@ -45,7 +46,8 @@ internal static class WhyNext
     // This node has no quorum. Suggest confirm-off for each unreachable node, with a warning that the node must really
     // be powered off.
     private static IEnumerable<string> OfNoQuorum(ReplicaView view) => view.Cib.Configuration.Nodes
-        .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name))
+        .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name)
+            && !view.Hosts.Contains(node.Name))
         .Select(node => $"ha node confirm-off {node.Name}     only if it is switched off and stays so");
 
     /// <summary>Returns the nodes on which the resource could run if they were not drained.</summary>

@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Alerts;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -152,13 +153,23 @@ internal static class WhyView
 
     private static WhyReply OfNode(ReplicaView view, Plan plan, NodePlan node, IReadOnlyList<EventReply> events)
     {
-        var fencing = view.Cib.Status.Fencing.LastOrDefault(record => record.Target == node.Name);
+        var fencing = HealthRules.FailedFencing(view, plan).FirstOrDefault(record => record.Target == node.Name)
+            ?? HealthRules.FencingOf(view).LastOrDefault(record => record.Target == node.Name);
+        if (!view.IsActive && node.Name != view.Self && !view.LinkMembers.Contains(node.Name) && node.IsOnline)
+        {
+            node = view.Hosts.Contains(node.Name)
+                ? node with { Code = Cause.NodePending, Reason = "its host is up, but its daemon does not respond" }
+                : node with { IsUnclean = true, Code = Cause.NodeUnclean, Reason = $"it is unreachable from {view.Self}" };
+        }
+
         var causes = new List<CauseReply>();
         if (node.Code.Length > 0)
         {
             causes.Add(new CauseReply(node.Code, node.Name, node.Reason, ""));
         }
 
+        causes.AddRange(view.PeerProblems.Where(problem => problem.Node == node.Name)
+            .Select(problem => new CauseReply(OutageEvents.CodeOf(problem.Kind), node.Name, problem.Text, "")));
         if (fencing is { State: not FencingState.Succeeded })
         {
             causes.Add(new CauseReply(

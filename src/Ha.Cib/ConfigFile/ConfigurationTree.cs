@@ -67,7 +67,9 @@ public static class ConfigurationTree
             .Sets("params", $"{id}-params", resource.Parameters)
             .Sets("meta", $"{id}-meta", resource.Meta)
             .Sets("utilization", $"{id}-utilization", resource.Utilization)
-            .Objects("op", operations, operation => KeyOf(id, operation), operation => OperationOf(id, operation));
+            .Objects(
+                "op", operations.Where(operation => !DefaultMonitors.IsDefault(operation)),
+                operation => KeyOf(id, operation), operation => OperationOf(id, operation));
 
     private static string KeyOf(string id, OperationDefinition operation) =>
         operation.Id.StartsWith($"{id}-", StringComparison.Ordinal) ? operation.Id[(id.Length + 1)..]

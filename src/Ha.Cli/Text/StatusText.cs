@@ -79,7 +79,7 @@ internal static class StatusText
     private static void AppendResource(StringBuilder text, ResourceReply resource, string indent)
     {
         var isCollective = resource.Members.Count > 0;
-        var name = $"{indent}{(isCollective ? "▾" : SymbolOf(resource.State))} {resource.Id}";
+        var name = $"{indent}{(isCollective ? "▾" : SymbolOf(resource))} {resource.Id}";
         var on = resource.On.Count == 0 ? "-" : string.Join(",", resource.On.Select(node =>
             resource.PromotedOn.Contains(node) ? $"{node}^" : node));
         var since = isCollective ? "" : FormatAge(resource.SinceSeconds);
@@ -109,6 +109,9 @@ internal static class StatusText
         < 172_800 => $"{seconds / 3600} h",
         _ => $"{seconds / 86_400} d",
     };
+
+    private static string SymbolOf(ResourceReply resource) =>
+        resource is { Down: true, State: not "starting" } ? "✘" : resource.Stale ? "?" : SymbolOf(resource.State);
 
     private static string SymbolOf(string state) => state switch
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Ha.Actors.Replication;
+using Ha.Api.Alerts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;

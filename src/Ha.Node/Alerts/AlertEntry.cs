@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Api.Alerts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -20,7 +21,24 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
     private readonly MailReceiver _mail = new();
 
     /// <inheritdoc/>
-    public async Task<DeliveryResult> Send(AlertNotification notification, CancellationToken cancel)
+    public async Task<DeliveryResult> Send(AlertNotification notification, CancellationToken cancel) =>
+        await Guarded(() => SendByPath(notification, cancel), cancel);
+
+    /// <summary>Runs a delivery and returns any exception as a retryable failure. Mail and HTTP libraries throw many
+    /// types, and none of them may end the delivery of later alerts.</summary>
+    public static async Task<DeliveryResult> Guarded(Func<Task<DeliveryResult>> send, CancellationToken cancel)
+    {
+        try
+        {
+            return await send();
+        }
+        catch (Exception e) when (!cancel.IsCancellationRequested)
+        {
+            return new DeliveryResult($"{e.GetType().Name}: {e.Message.Split('\n')[0]}", IsFinal: false);
+        }
+    }
+
+    private async Task<DeliveryResult> SendByPath(AlertNotification notification, CancellationToken cancel)
     {
         var alert = notification.Alert;
         // The recipient can also refer to a secret.
@@ -88,6 +106,7 @@ internal static class AlertText
         string Detail(string name) => happened.Details.GetValueOrDefault(name) ?? "";
         var text = PlainText.Line(happened.Kind switch
         {
+            "node" when Detail(OutageEvents.TextDetail) is { Length: > 0 } full => full,
             "node" => $"{happened.Node} is {(Detail("desc") == "member" ? "a member" : Detail("desc"))}",
             "fencing" => $"fencing: {Detail("desc")}",
             "resource" => $"{Detail("task")} of {Detail("rsc")} on {happened.Node}: {Detail("desc")}",

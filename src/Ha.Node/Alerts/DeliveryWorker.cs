@@ -1,3 +1,4 @@
+using Ha.Api.Alerts;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
@@ -63,40 +64,57 @@ internal sealed class DeliveryWorker
         }
     }
 
+    /// <summary>The pause before the first retry.</summary>
+    public static TimeSpan FirstDelay => s_firstDelay;
+
+    /// <summary>Returns the pause before the next retry.</summary>
+    public static TimeSpan NextDelay(TimeSpan delay) => delay * 2 < s_maxDelay ? delay * 2 : s_maxDelay;
+
+    // Ends only when the worker is closed, because another node takes over delivery or the recipient was removed.
     private async Task RunLoop()
     {
-        try
+        while (!_closed.IsCancellationRequested && !_ports.End.IsCancellationRequested)
         {
-            while (true)
+            try
             {
-                await _term.WaitUntilMaySend(_closed.Token);
-                var page = await _ports.Backlog.ReadAfter(Handled, _closed.Token);
-                if (!page.IsComplete)
+                await DeliverBatch();
+            }
+            catch (Exception e)
+            {
+                if (!_closed.IsCancellationRequested && !_ports.End.IsCancellationRequested)
                 {
-                    RecordLoss("this node's history lacks events that may not have been told; see: ha events");
+                    Log($"delivery failed and will be retried: {e.Message}");
+                    await Task.Delay(s_firstDelay, _ports.Time, _closed.Token)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
-
-                foreach (var entry in page.Entries)
-                {
-                    await Deliver(entry);
-                    AdvanceTo(entry.Number);
-                    _term.OnProgress();
-                }
-
-                AdvanceTo(page.Through);
-                _term.OnProgress();
             }
         }
-        catch (OperationCanceledException)
+    }
+
+    private async Task DeliverBatch()
+    {
+        await _term.WaitUntilMaySend(_closed.Token);
+        var page = await _ports.Backlog.ReadAfter(Handled, _closed.Token);
+        if (!page.IsComplete)
         {
-            // The worker was closed, because another node takes over delivery or the recipient was removed.
+            RecordLoss("this node's history lacks events that may not have been told; see: ha events");
         }
+
+        foreach (var entry in page.Entries)
+        {
+            await Deliver(entry);
+            AdvanceTo(entry.Number);
+            _term.OnProgress();
+        }
+
+        AdvanceTo(page.Through);
+        _term.OnProgress();
     }
 
     private async Task Deliver(AlertEntry entry)
     {
         var began = _ports.Time.GetTimestamp();
-        for (var delay = s_firstDelay; ; delay = delay * 2 < s_maxDelay ? delay * 2 : s_maxDelay)
+        for (var delay = s_firstDelay; ; delay = NextDelay(delay))
         {
             await _term.WaitUntilMaySend(_closed.Token);
             var alert = _alert;
@@ -105,8 +123,9 @@ internal sealed class DeliveryWorker
                 return;
             }
 
-            var answer = await _ports.Receiver.Send(
-                AlertNotification.Of(alert, _recipient, entry, _term.Cib), _ports.End);
+            var answer = await AlertReceivers.Guarded(
+                () => _ports.Receiver.Send(AlertNotification.Of(alert, _recipient, entry, _term.Cib), _ports.End),
+                _ports.End);
             _isUnresponsive = answer is { IsFinal: false, Error.Length: > 0 };
             if (answer.Error.Length == 0)
             {

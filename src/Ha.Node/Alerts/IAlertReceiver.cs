@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Api;
+using Ha.Api.Alerts;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
@@ -25,9 +26,12 @@ internal sealed record AlertNotification(
     {
         var (number, happened, at, stamp) = entry;
         var id = string.Create(CultureInfo.InvariantCulture, $"{number}-{stamp}-{alert.Id}");
+        // The status keeps the name as the ID of a node that joined before it was configured.
+        var nodeId = cib.Configuration.Nodes.FirstOrDefault(node => node.Name == happened.Node)?.Id
+            ?? cib.Status.Find(happened.Node)?.Id ?? "";
         return new(
             alert, recipient, id, happened, at, cib.Configuration.ClusterName,
-            VariablesOf(alert, happened, recipient, cib.Status.Find(happened.Node)?.Id ?? "", number, at)
+            VariablesOf(alert, happened, recipient, nodeId, number, at)
                 .SetItem(Prefix + "id", id));
     }
 

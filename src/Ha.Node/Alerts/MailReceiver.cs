@@ -56,11 +56,13 @@ internal sealed class MailReceiver : IAlertReceiver
             return new DeliveryResult($"{host} says: {e.Message}", IsFinal: (int)e.StatusCode >= 500);
         }
         catch (Exception e) when (e is IOException or SocketException or ProtocolException or AuthenticationException
-            or SslHandshakeException or NotSupportedException)
+            or SslHandshakeException or NotSupportedException or ServiceNotAuthenticatedException)
         {
             return new DeliveryResult($"{host}:{port}: {e.Message.Split('\n')[0]}", IsFinal: false);
         }
 
+        // The server has accepted the mail, so the result of QUIT does not matter.
+        await client.DisconnectAsync(quit: true, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return DeliveryResult.Delivered;
     }
 
@@ -92,7 +94,12 @@ internal sealed class MailReceiver : IAlertReceiver
         {
             Date = notification.At,
             // A repeated delivery has the same Message-ID, so many mailboxes show it only once.
-            MessageId = $"{string.Join('.', notification.Id.Split('-', 3))}@ha",
+            MessageId = MessageIdOf(notification.Id),
         };
     }
+
+    /// <summary>Returns a valid Message-ID (RFC 5322, section 3.6.4). An alert's name may contain any character, so it
+    /// is percent-encoded.</summary>
+    internal static string MessageIdOf(string id) => string.Join('.', id.Split('-', 3)
+        .Select(part => Uri.EscapeDataString(part).Replace(".", "%2E", StringComparison.Ordinal))) + "@ha";
 }

@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json;
 using Ha.Api.Replies;
 
@@ -32,6 +33,15 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = content };
         request.Headers.Add("Idempotency-Key", notification.Id);
+
+        // HttpClient ignores credentials in the URL. An Authorization header in the alert's settings takes precedence.
+        if (address.UserInfo.Length > 0 && !string.Equals(
+            notification.Alert.Parameters.GetValueOrDefault("header"), "Authorization", StringComparison.OrdinalIgnoreCase))
+        {
+            var pair = address.UserInfo.Contains(':', StringComparison.Ordinal) ? address.UserInfo : $"{address.UserInfo}:";
+            request.Headers.Authorization = new AuthenticationHeaderValue(
+                "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(pair))));
+        }
 
         // Do not reuse connections: simple servers close them silently after each response, which would fail the next
         // request.

@@ -55,7 +55,7 @@ internal static class AccessRoles
     public static AccessRole RequiredFor(CibChange change) => change switch
     {
         CibChange.RequestMove or CibChange.Cleanup or CibChange.ConfirmOff => AccessRole.Operator,
-        CibChange.SetMeta { Name: "target-role" } => AccessRole.Operator,
+        CibChange.SetMeta { Name: "target-role" or RestartRequests.Attribute } => AccessRole.Operator,
         CibChange.SetAttribute { Name: "standby", IsPermanent: true } => AccessRole.Operator,
         _ => AccessRole.Admin,
     };

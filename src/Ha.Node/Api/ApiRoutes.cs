@@ -109,9 +109,10 @@ internal sealed class ApiRoutes
             return;
         }
 
-        await WaitUntil(() => after is null || StatusView.TokenOf(_node.View) != after, context.RequestAborted);
+        await WaitUntil(() => after is null || StatusView.TokenOf(_node.View, _node.Local) != after,
+            context.RequestAborted);
         var view = _node.View;
-        var status = StatusView.Of(view, _plans.Of(view, Now()), Now());
+        var status = StatusView.Of(view, _plans.Of(view, Now()), Now(), _node.Local);
         await ApiServer.Write(
             context, withUsage ? StatusView.WithUsage(status, view.Self, _node.UsageOf) : status,
             ReplyJson.Default.StatusReply);
@@ -178,6 +179,7 @@ internal sealed class ApiRoutes
 
     private bool IsSettled(ReplicaView view, long index) =>
         view.CommitIndex >= index && view.Cib.Status.Moves.IsEmpty
+        && !RestartRequests.Of(view.Cib.Configuration).Any()
         && !view.Cib.Status.Nodes.SelectMany(state => state.History).SelectMany(history => history.Entries)
             .Any(entry => entry.Status == OperationStatus.Pending)
         && _plans.Of(view, Now()).IsSettled;
@@ -191,6 +193,7 @@ internal sealed class ApiRoutes
         Coordinator = view.Epoch is EpochState.Active one ? one.Coordinator : "",
         Reason = view.Epoch is EpochState.Inactive inactive ? inactive.Reason : "",
         Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, view.Cib.Configuration), view.Cib),
+        Fencing = view.UnloggedFencing.IsEmpty ? null : FenceView.History(HealthRules.FencingOf(view), null).Records,
     };
 
     // Subscribes to the next change before testing the condition, so that a change between the two steps is not missed.

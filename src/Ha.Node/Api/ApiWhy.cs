@@ -29,8 +29,13 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
         if (at is null)
         {
             var view = node.View;
+            var (plan, local) = (plans.Of(view, now()), node.Local);
+            plan = plan with
+            {
+                Resources = plan.Resources.Select(one => HealthRules.WithLocalResults(view, one, local)).ToValueList(),
+            };
             await Write(
-                context, view, plans.Of(view, now()), new Question(name, on, isPromoted, now()),
+                context, view, plan, new Question(name, on, isPromoted, now()),
                 node.EventsAfter(0), null);
             return;
         }

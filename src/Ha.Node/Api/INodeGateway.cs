@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.History;
 using Ha.InformationBase.Model;
 using Ha.Resources.Linux.Cgroups;
@@ -11,6 +12,9 @@ internal interface INodeGateway
 {
     /// <summary>The latest committed state.</summary>
     ReplicaView View { get; }
+
+    /// <summary>What this daemon has observed outside the log.</summary>
+    LocalFacts Local => LocalFacts.None;
 
     /// <summary>Completes at the next committed change or epoch change.</summary>
     Task NextChange(CancellationToken cancel);

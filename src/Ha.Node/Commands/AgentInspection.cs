@@ -15,8 +15,8 @@ internal static class AgentInspection
 {
     private const int MaxConcurrentQueries = 4;
 
-    /// <summary>Returns the parsed file with the diagnostics from this host added. If any of them is an error, the
-    /// result contains no configuration.</summary>
+    /// <summary>Returns the parsed file with the diagnostics from this host and the agents' default monitors
+    /// added. If any diagnostic is an error, the result contains no configuration.</summary>
     /// <param name="read">The parsed file; returned unchanged if it already has errors.</param>
     /// <param name="settings">Provides the agent directories.</param>
     /// <param name="cancel">Cancels the agent queries.</param>
@@ -39,7 +39,9 @@ internal static class AgentInspection
         found.AddRange(MissingAlerts(configuration, settings.Name));
         found.AddRange(HostWatchdog.Check(configuration, settings));
         var isWrong = found.Any(item => item.Severity == Severity.Error);
-        return new ClusterFile(isWrong ? null : configuration, [.. read.Diagnostics, .. found]);
+        var monitored = DefaultMonitors.AddTo(
+            configuration, agent => (known.GetValueOrDefault(agent) as AgentDescription.Known)?.Metadata);
+        return new ClusterFile(isWrong ? null : monitored, [.. read.Diagnostics, .. found]);
     }
 
     // Runs the built-in agents' checks of this host, such as database prerequisites. They are skipped if the user is
@@ -83,11 +85,16 @@ internal static class AgentInspection
     }
 
     // Alert programs must exist on every node, because any node can become the coordinator that runs them.
-    private static IReadOnlyList<Diagnostic> MissingAlerts(Configuration configuration, string self)
+    internal static IReadOnlyList<Diagnostic> MissingAlerts(Configuration configuration, string self)
     {
         var diagnostics = new DiagnosticList();
         foreach (var alert in configuration.Nodes.Any(node => node.Name == self) ? configuration.Alerts : [])
         {
+            if (alert.Path.StartsWith(Alert.BuiltInPrefix, StringComparison.Ordinal))
+            {
+                continue;
+            }
+
             var isSilent = !StatWithTimeout.Try(alert.Path, () => File.Exists(alert.Path), out var isThere);
             if (!isThere)
             {

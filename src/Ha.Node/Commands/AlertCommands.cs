@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ha.Api;
+using Ha.Api.Alerts;
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.InformationBase.Model;

@@ -66,7 +66,10 @@ internal static class FenceCommands
         var command = new Command("history", "Who was fenced when, by which device, and why") { node };
         command.SetAction((parsed, cancel) => WithCib(parsed, node, null, cancel, (call, found, only) =>
         {
-            call.Print(FenceView.History(found.Cib, only), ReplyJson.Default.FenceHistoryReply, FenceText.History);
+            var history = found.History is { } records
+                ? new FenceHistoryReply { Records = [.. records.Where(record => only is null || record.Node == only)] }
+                : FenceView.History(found.Cib, only);
+            call.Print(history, ReplyJson.Default.FenceHistoryReply, FenceText.History);
             return Task.FromResult(ExitCode.Ok);
         }));
         return command;
@@ -144,12 +147,14 @@ internal static class FenceCommands
         var status = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel);
         var online = status.Value?.Nodes.Where(node => node.State is "online" or "drained" or "maintenance")
             .Select(node => node.Name).ToList() ?? [];
-        return (new FenceCommandInput(cib, state.Node, online), ExitCode.Ok);
+        return (new FenceCommandInput(cib, state.Node, online, state.Fencing), ExitCode.Ok);
     }
 
     /// <summary>The input of a fence command.</summary>
     /// <param name="Cib">The configuration and the fencing history.</param>
     /// <param name="Self">This host's node name.</param>
     /// <param name="Online">The nodes known to be powered on.</param>
-    private sealed record FenceCommandInput(Cib Cib, string Self, IReadOnlyList<string> Online);
+    /// <param name="History">The fencing history, if the daemon has attempts that are not in the CIB.</param>
+    private sealed record FenceCommandInput(
+        Cib Cib, string Self, IReadOnlyList<string> Online, IReadOnlyList<FenceRecordReply>? History = null);
 }

@@ -59,6 +59,12 @@ internal sealed class EventLog
             {
                 var happened = _times.Of(committed.Change, at, clockOffset);
                 _last = Math.Max(_last, (committed.Index * NumbersPerChange) - 1);
+                if (LocalRecord.Of(committed.Change) is { } local)
+                {
+                    AddOnce(local.ToEvent(((CibChange.SetAttribute)committed.Change).Node, 0), local.At);
+                    continue;
+                }
+
                 var items = EventsOf(committed)
                     .Concat(_members.Of(committed.Change).Select(news => New("member", news.Text) with { Node = news.Node }));
                 foreach (var item in items.Take((int)NumbersPerChange))
@@ -123,6 +129,15 @@ internal sealed class EventLog
         }
     }
 
+    // A node commits a local event again if the outcome of its first attempt was unknown.
+    private void AddOnce(EventReply item, DateTimeOffset at)
+    {
+        if (!_events.Any(known => known.At == item.At && known.Text == item.Text))
+        {
+            Add(item, at);
+        }
+    }
+
     private void Add(EventReply item, DateTimeOffset at)
     {
         _events.Enqueue(item with { Number = ++_last, At = ReplyTime.Of(at) });
@@ -143,6 +158,10 @@ internal sealed class EventLog
         CibChange.SetAttribute { Value: { } text } set
             when AgentAttributes.ResourceOfFailover(set.Name, BuiltInAgents.Catalog.Types) is { } resource =>
             [New("op", $"{resource} on {set.Node} {text}") with { Node = set.Node, Resource = resource }],
+        CibChange.SetMeta { Name: RestartRequests.Attribute, Value: null } => [],
+        CibChange.SetMeta { Name: RestartRequests.Attribute } set =>
+            [New("config", $"{committed.Principal} requested a restart of {set.ResourceId}{ReasonSuffix(set.Reason)}")
+                with { Resource = set.ResourceId }],
         CibChange.SetMeta set =>
             [New("config", $"{committed.Principal} set {set.Name} of {set.ResourceId} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")
                 with { Resource = set.ResourceId }],

@@ -10,7 +10,6 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.Api;
-using Ha.Api.Replies;
 using Ha.History;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
@@ -35,7 +34,7 @@ namespace Ha.Node.Hosting;
 /// <summary>The daemon's composition root. It connects the actors to the real log store, cluster engine, agents and
 /// watchdog, and exposes their state to the API, alerts, metrics and history. <see cref="NodeActor"/> creates the
 /// actors themselves.</summary>
-internal sealed class NodeHost : INodeGateway, IAsyncDisposable
+internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 {
     private static readonly TimeSpan s_statusTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_coldTimeout = TimeSpan.FromSeconds(10);
@@ -103,8 +102,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         var secrets = settings.OpenSecrets();
         _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
         _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text));
-        _alerts = new AlertDispatcher(CreateAlertReplay(), _receivers, TimeProvider.System, Warn, SaveAlertCursor);
-        _metrics = MetricsCollector.Of(settings, _incarnation, this, _plans, () => _alerts.Counts);
+        (_alerts, _localEvents, _stateTimes) = CreateReporting();
+        _metrics = MetricsCollector.Of(settings, _incarnation, this, _plans, AlertTotals);
         _systemd = new SystemdAgent(settings.RunDirectory)
         {
             IsUnmanaged = resource => MaintenanceRules.IsUnmanaged(View.Cib, resource, settings.Name),
@@ -241,9 +240,6 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         .FirstOrDefault(usage => usage is not null);
 
     /// <inheritdoc/>
-    public IReadOnlyList<EventReply> EventsAfter(long after) => _history.Events.After(after);
-
-    /// <inheritdoc/>
     public Task<HistoryAnswer> QueryHistory(string stream, HistoryQuery query, CancellationToken cancel) =>
         _history.Read(stream, query, cancel);
 
@@ -264,6 +260,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
 
         _history.Dispose();
         _alerts.Dispose();
+        _localEvents.Dispose();
+        _stateTimes.Save(View.Cib.Configuration);
         _receivers.Dispose();
         _link.Stop();
         _builtIn.Dispose();
@@ -385,6 +383,8 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             _history.OnCommitted,
             batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
             batch => _metrics?.OnCommitted(batch.View, batch.Changes),
+            batch => _stateTimes.OnCommitted(batch.Before, batch.View, batch.Changes),
+            _ => _localEvents.OnStateChanged(),
             _ => warmUp.OnStateChanged(),
         ];
     }
@@ -396,8 +396,14 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
             _history.OnDirectMessage(direct);
         }
 
+        if (happened is ReplicaEvent.Observed observed)
+        {
+            OnObserved(observed.Event);
+        }
+
         if (happened is ReplicaEvent.LogReplayed past)
         {
+            _stateTimes.OnCommitted(past.Before, past.View, past.Changes);
             _history.Events.ReplayMembership(past.Changes, past.Before.Status);
             _alerts.OnCommitted(past.Before, past.View, past.Changes, _system.Scheduler.Now);
         }
@@ -421,11 +427,7 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         }
 
         SignalChange();
-        if (NodeBuild.PendingAnnouncement(View, _version) is { } change
-            && !Interlocked.Exchange(ref _isPublishingVersion, true))
-        {
-            _ = PublishVersion(change);
-        }
+        AnnounceBuild();
     }
 
     private void SignalChange() => Interlocked.Exchange(
@@ -436,12 +438,6 @@ internal sealed class NodeHost : INodeGateway, IAsyncDisposable
         Log(news.IsError ? LogLevel.WarningLevel : LogLevel.InfoLevel, news.Text);
         _history.Events.Add(PastEvent.HistoryKind, $"{_settings.Name}: {news.Text}", _system.Scheduler.Now);
         SignalChange();
-    }
-
-    private async Task PublishVersion(CibChange change)
-    {
-        await Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None);
-        Volatile.Write(ref _isPublishingVersion, false);
     }
 
     private Task SaveAlertCursor(string text) => !View.IsActive ? Task.CompletedTask : Propose(

@@ -113,6 +113,28 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
 
             AddResources(snapshot, now);
 
+            AddFencing(snapshot, cib);
+            foreach (var (result, count) in _transitions)
+            {
+                snapshot.Add(ClusterMetrics.Transitions, count, ("result", result));
+            }
+        }
+    }
+
+    /// <summary>Counts a fencing result that will not be in the log.</summary>
+    public void OnUnloggedFencing(FencingRecord record)
+    {
+        lock (_gate)
+        {
+            Add(_fencings, (record.Target, record.State == FencingState.Succeeded ? "ok" : "failed"));
+        }
+    }
+
+    /// <summary>Adds only the fencing counters, which are valid without an epoch too.</summary>
+    public void AddFencing(MetricsSnapshot snapshot, Cib cib)
+    {
+        lock (_gate)
+        {
             foreach (var node in cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member))
             {
                 foreach (var result in (string[])["ok", "failed"])
@@ -120,11 +142,6 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
                     snapshot.Add(
                         ClusterMetrics.Fencing, _fencings.GetValueOrDefault((node.Name, result)), ("target", node.Name), ("result", result));
                 }
-            }
-
-            foreach (var (result, count) in _transitions)
-            {
-                snapshot.Add(ClusterMetrics.Transitions, count, ("result", result));
             }
         }
     }

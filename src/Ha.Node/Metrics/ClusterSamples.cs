@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Actors.Replication;
+using Ha.Api.Alerts;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
@@ -20,8 +21,8 @@ internal static class ClusterSamples
         Cause.ContainerMissing, Cause.Move, Cause.CloneMax, Cause.CloneNodeMax, Cause.BelowZero,
     ];
 
-    /// <summary>Adds the cluster's state metrics. Without an active epoch only quorum and health are reported, because
-    /// other values may be stale.</summary>
+    /// <summary>Adds the cluster's state metrics. Without an active epoch only quorum, health, failed fencing and
+    /// peer problems are reported, because other values may be stale.</summary>
     public static void AddTo(MetricsSnapshot snapshot, ReplicaView view, Plan plan, StatusReply status)
     {
         snapshot.Add(ClusterMetrics.Quorate, status.Quorate);
@@ -32,6 +33,19 @@ internal static class ClusterSamples
             "DOWN" => 2,
             _ => 3,
         });
+        var failing = HealthRules.FailedFencing(view, plan).Select(record => record.Target).ToList();
+        foreach (var node in status.Nodes)
+        {
+            snapshot.Add(ClusterMetrics.FencingFailing, failing.Contains(node.Name), ("target", node.Name));
+        }
+
+        foreach (var problem in view.PeerProblems)
+        {
+            snapshot.Add(
+                ClusterMetrics.PeerProblem, 1, ("node", view.Self), ("peer", problem.Node),
+                ("kind", OutageEvents.CodeOf(problem.Kind)), ("address", problem.Address));
+        }
+
         if (!view.IsActive)
         {
             return;

@@ -54,7 +54,7 @@ internal static class ExporterSamples
     public static MetricsSnapshot Of(ReplicaView view, Plan plan, DateTimeOffset? changedAt)
     {
         var (snapshot, cib) = (new MetricsSnapshot(), view.Cib);
-        snapshot.Add(s_quorate, view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true });
+        snapshot.Add(s_quorate, Ha.Api.Views.HealthRules.IsQuorate(view));
         if (!view.IsActive)
         {
             return snapshot;

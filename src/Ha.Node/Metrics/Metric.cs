@@ -56,6 +56,13 @@ internal static class ClusterMetrics
     public static readonly Metric SchedulerDuration = new("ha.scheduler.duration", "How long the last plan took", "s");
     public static readonly Metric FencingEnabled = new("ha.fencing.enabled", "1 where nodes may be fenced");
     public static readonly Metric Fencing = new("ha.fencing", "Fencing of a node that is over", IsCounter: true);
+
+    public static readonly Metric FencingFailing = new(
+        "ha.fencing.failing", "1 for a node whose last fencing failed and that has not returned");
+
+    public static readonly Metric PeerProblem = new(
+        "ha.peer.problem", "1 for each problem between this node and a peer, such as a broken redundant link");
+
     public static readonly Metric Revision = new("ha.config.revision", "Number of the configuration");
 
     public static readonly Metric ConfigurationChanged = new(
@@ -94,7 +101,7 @@ internal static class ClusterMetrics
         ResourceNotRunning, FailCount, Failures, Operations, TimeoutRatio, Moves, Unavailable, Transitions,
         TransitionRunning, SchedulerDuration, FencingEnabled, Fencing, Revision, ConfigurationChanged, Paused,
         RouterState, RouterPriority, RouterTransitions, AdvertsSent, AdvertsReceived, AdvertErrors, Alerts,
-        AlertsWaiting, Build, Memory, Processor, Pauses,
+        AlertsWaiting, Build, Memory, Processor, Pauses, FencingFailing, PeerProblem,
     ];
 
     /// <summary>Histogram of operation durations by operation and result, recorded as each operation

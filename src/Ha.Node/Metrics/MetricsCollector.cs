@@ -72,6 +72,15 @@ internal sealed class MetricsCollector : IAsyncDisposable
     public void OnCommitted(ReplicaView view, ValueList<CommittedChange> changes) =>
         _tally.OnCommitted(view, changes, _time.GetUtcNow());
 
+    /// <summary>Updates the counters from an event outside the log.</summary>
+    public void OnObserved(LocalEvent observed)
+    {
+        if (observed is LocalEvent.FencingEnded ended)
+        {
+            _tally.OnUnloggedFencing(ended.Record);
+        }
+    }
+
     /// <summary>Returns the metrics in Prometheus text format.</summary>
     /// <param name="format">Empty for ha's own metric names, or <see cref="ExporterFormat"/>.</param>
     /// <param name="cancel">Cancels the request.</param>
@@ -147,9 +156,13 @@ internal sealed class MetricsCollector : IAsyncDisposable
         var snapshot = new MetricsSnapshot();
         var (view, now) = (_node.View, _time.GetUtcNow());
         var plan = _plans.Of(view, Seconds);
-        ClusterSamples.AddTo(snapshot, view, plan, StatusView.Of(view, plan, Seconds));
+        ClusterSamples.AddTo(snapshot, view, plan, StatusView.Of(view, plan, Seconds, _node.Local));
         snapshot.Add(ClusterMetrics.SchedulerDuration, _plans.LastDuration.TotalSeconds);
-        if (view.IsActive)
+        if (!view.IsActive)
+        {
+            _tally.AddFencing(snapshot, view.Cib);
+        }
+        else
         {
             _tally.AddTo(snapshot, view.Cib, plan.IsSettled, now);
             if (await ConfiguredAt(cancel) is { } at)

@@ -36,7 +36,7 @@ internal static class LiveInput
         nodes.Sort((one, other) => string.CompareOrdinal(one.Name, other.Name));
         return cib with
         {
-            Configuration = cib.Configuration with
+            Configuration = RestartRequests.WithStops(DefaultMonitors.AddTo(cib.Configuration)) with
             {
                 Constraints = ConstraintsOf(cib),
                 Properties = WatchdogPromise.ConfiguredTimeout(cib.Configuration) is null

@@ -199,7 +199,7 @@ public static class RehearsalAdvice
             {
                 yield return new Advice(
                     "no-monitor", resource.Id, $"{resource.Id} has no recurring monitor: when it dies, nobody notices",
-                    "add op { monitor { interval = 10s } }");
+                    "remove enabled = false from its monitor");
             }
             else if (interval > s_longInterval)
             {

@@ -191,7 +191,8 @@ public sealed record RehearsalSubject
             ?? configuration.OperationDefaults.SelectMany(set => set.Values)
                 .Where(pair => pair.Name == "timeout").Select(pair => ParseDuration(pair.Value)).FirstOrDefault()
             ?? s_operationTimeout;
-        var monitors = primitive.Operations
+        var monitored = DefaultMonitors.AddTo(configuration with { Resources = [primitive] }).Resources[0];
+        var monitors = ((Primitive)monitored).Operations
             .Where(operation => operation.Name == "monitor" && operation.Interval > TimeSpan.Zero
                 && !BooleanText.IsFalse(operation.Attributes.GetValueOrDefault("enabled")))
             .Select(operation => operation.Interval).ToList();

@@ -71,6 +71,24 @@ public sealed class HistoryServerTests : IDisposable
         Assert.Contains(_news, text => text.Contains("kept as n1/events.old-1", StringComparison.Ordinal));
     }
 
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_journal_table_with_a_short_message_column_is_widened_and_keeps_its_rows()
+    {
+        using var server = new TestServer("mariadb", Path.Combine(_folder, "server"));
+        using var store = Keep(server, "n1");
+        Happen(1);
+        store.NotifyNewItems();
+        await Until(store, "1", isKept: true);
+        server.Ask("ha", ["ALTER TABLE journal MODIFY message VARBINARY(255) NOT NULL, DROP INDEX journal_by_stream"]);
+        lock (_events)
+        {
+            _events.Add(new PastEvent { Number = 2, At = s_begin, Text = new string('x', 100_000) });
+        }
+
+        store.NotifyNewItems();
+        await Until(store, "1 2", isKept: true);
+    }
+
     private int Told()
     {
         lock (_news)
@@ -211,7 +229,7 @@ public sealed class HistoryServerTests : IDisposable
             }
         }
 
-        private void Ask(string database, string[] statements)
+        public void Ask(string database, string[] statements)
         {
             foreach (var statement in statements)
             {

@@ -392,6 +392,19 @@ public sealed class CommandTests : IAsyncLifetime
             string.Join(", ", _node.Proposed.Select(one => ((CibChange.SetMeta)one.Change).Value ?? "its default")));
     }
 
+    [Fact]
+    public async Task A_restart_is_one_change_once_all_nodes_support_it()
+    {
+        foreach (var node in (string[])["n1", "n2"])
+        {
+            var support = Ha.Api.NodeBuild.PendingRestartSupport(_node.View with { Self = node })!;
+            _node.Become(CibChanges.Apply(_node.View.Cib, support).Cib);
+        }
+
+        Assert.Equal(ExitCode.Ok, (await CommandLine.Run(_node, "restart", "a", "--no-wait")).Item1);
+        Assert.Equal(new CibChange.SetMeta("a", RestartRequests.Attribute, "true", ""), Assert.Single(_node.Proposed).Change);
+    }
+
     private string[] ArgumentsOf(string path) =>
     [
         .. Find(path).Arguments

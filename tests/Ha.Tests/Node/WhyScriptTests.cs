@@ -89,7 +89,7 @@ public sealed class WhyScriptTests
             epoch = command switch
             {
                 "minority" => new EpochState.Inactive("no quorum", IsQuorate: false, TimeSpan.Zero),
-                "forming" => new EpochState.Inactive("an epoch is forming", IsQuorate: true, TimeSpan.Zero),
+                "forming" => new EpochState.Inactive("an epoch is forming", IsQuorate: true, TimeSpan.Zero) { HasVotes = true },
                 _ => epoch,
             };
             if (command is not ("minority" or "forming"))

@@ -107,24 +107,36 @@ internal static class ChangeRun
         var shouldWait = mustWait
             || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait));
         return await Report(
-            call, reply, shouldWait ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null, cancel);
+            call, reply, shouldWait ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null,
+            idle => OutcomeView.Failures(change, cib, idle, now), cancel);
     }
 
     // Prints the outcome and, if requested, waits until the cluster is idle. In JSON mode, one object is printed at the
     // end. In text mode, the commit is reported before the wait begins.
     private static async Task<int> Report(
-        Invocation call, ChangeReply reply, TimeSpan? wait, CancellationToken cancel)
+        Invocation call, ChangeReply reply, TimeSpan? wait,
+        Func<Cib, IReadOnlyList<FailedResourceReply>> failuresIn, CancellationToken cancel)
     {
         if (!call.Json && !call.Quiet)
         {
             call.Out.WriteLine($"ok: {PlainText.Line(reply.Text)}");
         }
 
-        var error = wait is { } limit ? await WaitUntilIdle(call, reply.Index, limit, cancel) : null;
+        var (idle, error) = wait is { } limit ? await WaitUntilIdle(call, reply.Index, limit, cancel) : (null, null);
+        reply = reply with { Settled = wait is null ? null : error is null };
+        if (idle is not null && failuresIn(idle) is [var first, ..] failures)
+        {
+            reply = reply with { Failed = failures };
+            error = new ErrorReply
+            {
+                Code = ExitCode.NotAchieved,
+                Text = $"The change was committed, but {string.Join("; ", failures.Select(one => one.Text))}. For details, run: ha why {first.Resource}",
+            };
+        }
+
         if (call.Json)
         {
-            call.Print(
-                reply with { Settled = wait is null ? null : error is null }, ReplyJson.Default.ChangeReply, _ => "");
+            call.Print(reply, ReplyJson.Default.ChangeReply, _ => "");
             return error?.Code ?? ExitCode.Ok;
         }
 
@@ -155,8 +167,8 @@ internal static class ChangeRun
         return origin is { File.Length: > 0 } ? $"{id} ({origin})" : id;
     }
 
-    // Returns null once the cluster is idle, or an error such as a timeout.
-    private static async Task<ErrorReply?> WaitUntilIdle(
+    // Returns the CIB once the cluster is idle, or an error such as a timeout.
+    private static async Task<(Cib? Idle, ErrorReply? Error)> WaitUntilIdle(
         Invocation call, long index, TimeSpan wait, CancellationToken cancel)
     {
         using var client = call.ConnectForWait();
@@ -170,12 +182,12 @@ internal static class ChangeRun
                 var answer = await client.Get(path, ReplyJson.Default.CibReply, limit.Token);
                 if (answer.Value is not null)
                 {
-                    return null;
+                    return (CibCodec.TryDecode(answer.Value.Cib, out Cib? idle, out _) ? idle : null, null);
                 }
 
                 if (answer.Error!.Code != ExitCode.TimedOut)
                 {
-                    return answer.Error;
+                    return (null, answer.Error);
                 }
             }
             catch (OperationCanceledException)
@@ -184,10 +196,10 @@ internal static class ChangeRun
             }
         }
 
-        return new ErrorReply
+        return (null, new ErrorReply
         {
             Code = ExitCode.TimedOut,
             Text = $"still in progress after {wait.TotalSeconds:0.###} s; it goes on: ha status, ha events -f",
-        };
+        });
     }
 }

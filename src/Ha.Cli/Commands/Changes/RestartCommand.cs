@@ -4,8 +4,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
 
-/// <summary>The <c>ha restart</c> command: sets target-role to Stopped, waits for the stop, and then restores the
-/// previous target-role.</summary>
+/// <summary>The <c>ha restart</c> command: commits one request, which the cluster completes by itself.</summary>
+/// <remarks>Older releases ignore that request. While a member runs one, the command sets target-role to Stopped, waits
+/// for the stop, and then restores the previous target-role.</remarks>
 internal static class RestartCommand
 {
     private const string Role = "target-role";
@@ -13,9 +14,9 @@ internal static class RestartCommand
 
     public static Command Make()
     {
-        var name = Arguments.Name("resource", "What to stop and start again");
+        var name = Arguments.Name("resource", "The resource to restart");
         var flags = new ChangeFlags();
-        var command = new Command("restart", "Stop a resource, and let it run again") { name };
+        var command = new Command("restart", "Stop a resource and start it again") { name };
         flags.AddTo(command);
         command.SetAction((parsed, cancel) => Restart(parsed, flags, parsed.GetRequiredValue(name), cancel));
         return command;
@@ -24,9 +25,30 @@ internal static class RestartCommand
     private static async Task<int> Restart(
         ParseResult parsed, ChangeFlags flags, string resource, CancellationToken cancel)
     {
+        var call = CommandRoot.InvocationOf(parsed);
+        using var client = call.ConnectForChange();
+        var (_, current, error) = await client.ReadCib(cancel);
+        if (current is null)
+        {
+            return call.Fail(error!);
+        }
+
+        return !NodeBuild.CanCompleteRestarts(current)
+            ? await RestartInTwoSteps(parsed, flags, resource, cancel)
+            : await ChangeRun.Submit(
+                parsed, flags, cancel, named: [resource],
+                cib => NameLookup.UnknownResource(cib, resource) ?? ReadTargetRole(cib, resource, out _),
+                (reason, _) => new CibChange.SetMeta(resource, RestartRequests.Attribute, "true", reason),
+                mustWait: !parsed.GetValue(flags.NoWait));
+    }
+
+    private static async Task<int> RestartInTwoSteps(
+        ParseResult parsed, ChangeFlags flags, string resource, CancellationToken cancel)
+    {
         string? before = null;
         var isSent = false;
         var call = CommandRoot.InvocationOf(parsed);
+        call.Note($"Not all nodes are upgraded, so this command must run to its end. If it is interrupted, run: ha start {resource}");
         await using var first = new StringWriter();
         var code = await ChangeRun.Submit(
             parsed, flags, cancel, named: [resource],
@@ -37,7 +59,8 @@ internal static class RestartCommand
                 return new CibChange.SetMeta(resource, Role, Stopped, reason);
             },
             call with { Out = first }, mustWait: true);
-        if (!isSent || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.ConnectionLost))
+        if (!isSent || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.ConnectionLost
+            or ExitCode.NotAchieved))
         {
             // Print the stop's output only if the restart ends here. Otherwise the start's result is printed instead.
             await call.Out.WriteAsync(first.ToString());
@@ -62,6 +85,6 @@ internal static class RestartCommand
             .ToList();
         before = roles.FirstOrDefault(role => role.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).Value;
         return (before ?? roles.FirstOrDefault().Value) == Stopped
-            ? $"{resource} is not to run: ha start {resource} lets it" : null;
+            ? $"{resource} is disabled. To enable it, run: ha start {resource}" : null;
     }
 }

@@ -80,6 +80,7 @@ async function begin() {
 function tell(text) {
   const since = heardAt > 0 ? `. What you see is from ${clock(heardAt)}` : '';
   news.classList.toggle('shown', text !== '');
+  main.classList.toggle('stale', text !== '');
   fill(news, text !== '' && [icon('alert'), `${text}${since}.`]);
 }
 

@@ -113,7 +113,7 @@ export class Picture {
     const since = resource.sinceSeconds === undefined || resource.sinceSeconds === null ? '' : span(resource.sinceSeconds);
     const key = JSON.stringify([
       resource.state, resource.on, resource.promotedOn, resource.cause, since, depth, isClosed, resource.members.length,
-      places.size,
+      places.size, resource.stale, resource.down,
     ]);
     const known = this.#rows.get(id);
     if (known?.key === key) {
@@ -171,7 +171,7 @@ export class Picture {
       track.lastChild.remove();
     }
     on.forEach((node, index) => {
-      const isPromoted = resource.promotedOn?.includes(node);
+      const isPromoted = !resource.stale && resource.promotedOn?.includes(node);
       const chip = track.children[index] ?? track.appendChild(h('i', {}));
       chip.className = `chip${isPromoted ? ' promoted' : ''}`;
       chip.style.setProperty('--at', places.get(node));

@@ -55,18 +55,18 @@ function leaves(resources) {
 }
 
 function sentence(status) {
-  const down = leaves(status.resources).filter(resource => resource.cause && resource.on.length === 0);
+  const down = leaves(status.resources).filter(resource => resource.down || (resource.cause && resource.on.length === 0));
   switch (status.state) {
     case 'HEALTHY':
       return status.resources.length === 0 ? 'The nodes are there, and nothing is configured yet.' : 'Everything runs as wanted.';
     case 'DEGRADED':
-      return `${down.length > 0 ? 'It works' : 'Everything runs'}, and ${count(status.attention.length, 'thing')} `
+      return `${down.length > 0 || leaves(status.resources).some(resource => resource.stale || resource.cause) ? 'It works' : 'Everything runs'}, and ${count(status.attention.length, 'thing')} `
         + `${status.attention.length === 1 ? 'needs' : 'need'} a look.`;
     case 'DOWN':
       return down.length === 0 ? 'Something that should run does not.'
         : `${list(down.map(resource => resource.id))} should run, and ${down.length === 1 ? 'does' : 'do'} not.`;
     default:
-      return `${status.node} is without the others: this is what it knew last.`;
+      return `${status.node} cannot confirm the state of the cluster. What is shown may be out of date.`;
   }
 }
 

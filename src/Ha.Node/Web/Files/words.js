@@ -27,6 +27,7 @@ const ofNodes = {
   pending: { icon: 'up', tone: 'move' },
   stopping: { icon: 'down', tone: 'move' },
   offline: { icon: 'cross', tone: 'bad' },
+  unseen: { icon: 'cross', tone: 'bad' },
   unclean: { icon: 'bolt', tone: 'bad' },
 };
 
@@ -43,6 +44,12 @@ const unknown = { icon: 'what', tone: 'warn' };
 
 /** How a resource looks. One that should run and does not is bad, whatever its state is called. */
 export function ofResource(resource) {
+  if (resource.down && resource.state !== 'starting' && resource.state !== 'partial') {
+    return { icon: resource.state === 'blocked' ? 'barred' : 'cross', tone: 'bad' };
+  }
+  if (resource.stale && resource.state !== 'failed' && resource.state !== 'blocked') {
+    return { icon: 'what', tone: 'soft' };
+  }
   const known = ofResources[resource.state] ?? unknown;
   return resource.state === 'stopped' && resource.cause ? { icon: 'cross', tone: 'bad' } : known;
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
+using Ha.Api.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 using Ha.Resources.Secrets;
@@ -44,6 +45,35 @@ public sealed class AlertReceiverTests : IDisposable
         Assert.DoesNotContain("\nBcc:", mail, StringComparison.Ordinal);
         Assert.Contains("\nMessage-Id: <5001.1000000000.ops@ha>\n", mail, StringComparison.Ordinal);
         Assert.Contains("ha why vip", mail, StringComparison.Ordinal);
+        Assert.True(server.HasQuit);
+    }
+
+    [Fact]
+    public async Task A_mail_server_that_requires_authentication_is_retried()
+    {
+        using var server = new MailServer(refusal: "530 authentication required");
+        var answer = await Tell(Alert.Mail, "ops@example.com", ("server", $"127.0.0.1:{server.Port}"));
+        Assert.Contains("authentication required", answer.Error, StringComparison.Ordinal);
+        Assert.False(answer.IsFinal);
+    }
+
+    [Fact]
+    public async Task Credentials_in_a_webhook_url_are_sent_as_basic_authentication()
+    {
+        using var web = new TcpListener(IPAddress.Loopback, 0);
+        web.Start();
+        var sending = Tell(Alert.Webhook, $"http://user:p%40ss@{web.LocalEndpoint}/");
+        using var client = await web.AcceptTcpClientAsync();
+        using var reader = new StreamReader(client.GetStream());
+        var headers = new List<string>();
+        while (await reader.ReadLineAsync() is { Length: > 0 } line)
+        {
+            headers.Add(line);
+        }
+
+        await client.GetStream().WriteAsync("HTTP/1.1 204 No Content\r\n\r\n"u8.ToArray());
+        Assert.Equal(DeliveryResult.Delivered, await sending);
+        Assert.Contains($"Authorization: Basic {Convert.ToBase64String("user:p@ss"u8)}", headers);
     }
 
     [Fact]

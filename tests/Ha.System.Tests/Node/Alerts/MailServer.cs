@@ -31,6 +31,8 @@ internal sealed class MailServer : IDisposable
     /// <summary>The mails, and before each how it came.</summary>
     public List<string> Mails { get; } = [];
 
+    public bool HasQuit { get; private set; }
+
     public void Dispose()
     {
         _listener.Dispose();
@@ -90,6 +92,10 @@ internal sealed class MailServer : IDisposable
                         break;
                     case "RCPT" when _refusal.Length > 0:
                         await Say(stream, _refusal);
+                        break;
+                    case "QUIT":
+                        HasQuit = true;
+                        await Say(stream, "221 bye");
                         break;
                     case "DATA":
                         await Say(stream, "354 go on");

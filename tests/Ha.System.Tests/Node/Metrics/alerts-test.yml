@@ -81,6 +81,7 @@ tests:
           - { labels: '{alertname="HaNoQuorum"}', value: 1 }
           - { labels: '{alertname="HaNoSpareNode"}', value: 1 }
           - { labels: '{alertname="HaNodeGone"}', value: 1 }
+          - { labels: '{alertname="HaNodeOutside"}', value: 1 }
           - { labels: '{alertname="HaNodeUnclean"}', value: 1 }
           - { labels: '{alertname="HaResourceDown"}', value: 1 }
           - { labels: '{alertname="HaSlowStop"}', value: 1 }

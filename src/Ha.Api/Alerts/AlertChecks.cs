@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
 
-namespace Ha.Node.Alerts;
+namespace Ha.Api.Alerts;
 
 /// <summary>A cluster event that can trigger an alert.</summary>
 /// <param name="Kind">Pacemaker's alert kind: node, fencing, resource or attribute.</param>
@@ -54,16 +54,16 @@ internal static class AlertChecks
         var kind => alert.Events.IsEmpty || alert.Events.Contains(kind + "s"),
     };
 
-    private static AlertEvent OfNode(string node, string state) => new("node", node, Map(("desc", state)));
+    internal static AlertEvent OfNode(string node, string state) => new("node", node, Map(("desc", state)));
 
-    private static AlertEvent OfFencing(FencingRecord record, bool isDone, string error) => new(
+    internal static AlertEvent OfFencing(FencingRecord record, bool isDone, string error) => new(
         "fencing", record.Target, Map(
             ("task", record.Action),
             ("rc", isDone ? "0" : "1"),
             ("desc", $"Operation {record.Action} of {record.Target} by {record.Executor} for {record.Origin}: "
                 + (isDone ? "OK" : $"failed: {error}"))));
 
-    private static AlertEvent OfResult(CibChange.RecordResult result)
+    internal static AlertEvent OfResult(CibChange.RecordResult result)
     {
         var entry = result.Entry;
         return new AlertEvent("resource", result.Node, Map(
@@ -83,12 +83,14 @@ internal static class AlertChecks
             })));
     }
 
-    // A monitor that returns the expected result does not trigger an alert.
+    // A monitor that returns the expected result does not trigger an alert. Neither does a successful probe: every
+    // daemon restart probes the running resources, although the scheduler expects "not running".
     private static bool IsExpectedMonitor(CibChange.RecordResult result) => result is
     {
         Failure: null,
         Entry: { Operation: OperationName.Monitor, Status: OperationStatus.Done } entry,
-    } && entry.ExitCode == entry.ExpectedExitCode;
+    } && (entry.ExitCode == entry.ExpectedExitCode
+        || entry is { Interval.Ticks: 0, ExitCode: 0 or OcfExit.NotRunning or OcfExit.RunningPromoted });
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 

@@ -1,0 +1,72 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api.Alerts;
+
+/// <summary>The event and the alert for something that a node observed outside the log.</summary>
+/// <param name="Kind">The event's kind in <c>ha events</c>.</param>
+/// <param name="Node">The node that the event concerns.</param>
+/// <param name="Resource">The resource that it concerns; empty for none.</param>
+/// <param name="Text">The event's description.</param>
+/// <param name="Alert">The alert that this node sends; null if another node sends it.</param>
+internal sealed record OutageEvent(string Kind, string Node, string Resource, string Text, AlertEvent? Alert);
+
+/// <summary>Derives events and alerts from a node's own observations. Pure functions.</summary>
+internal static class OutageEvents
+{
+    /// <summary>The alert variable that holds a full description of a node event, without the CRM_alert_ prefix.
+    /// Pacemaker's <c>desc</c> is only a state, such as "lost".</summary>
+    public const string TextDetail = "text";
+
+    /// <summary>Returns the event for an observation of the node whose state is <paramref name="view"/>.</summary>
+    public static OutageEvent Of(LocalEvent observed, ReplicaView view) => observed switch
+    {
+        LocalEvent.QuorumLost lost => OfNode(view.Self, "quorum-lost", $"{view.Self} lost quorum. {lost.Reason}"),
+        LocalEvent.QuorumRegained => OfNode(view.Self, "quorum-regained", $"{view.Self} has quorum again"),
+
+        // All nodes of a partition observe the same loss, so only the first of them sends the alert.
+        LocalEvent.NodeLost lost => new OutageEvent(
+            "member", lost.Node, "", $"{lost.Node} was lost",
+            view.LinkMembers.IsEmpty || view.LinkMembers[0] == view.Self
+                ? AlertChecks.OfNode(lost.Node, "lost") : null),
+        LocalEvent.FencingEnded { Record: var record } => new OutageEvent(
+            "fence", record.Target, "",
+            record.State == FencingState.Succeeded
+                ? $"fencing of {record.Target} done by {record.Device}"
+                : $"fencing of {record.Target} failed: {record.Error}",
+            AlertChecks.OfFencing(record, record.State == FencingState.Succeeded, record.Error)),
+        LocalEvent.OperationEnded { Result: var result } => OfResult(result),
+        LocalEvent.PeerProblemChanged { IsOver: false, Problem: var problem } =>
+            OfNode(problem.Node, CodeOf(problem.Kind), problem.Text),
+        LocalEvent.PeerProblemChanged { Problem: var problem } => OfNode(
+            problem.Node, $"{CodeOf(problem.Kind)}-resolved",
+            $"the problem {CodeOf(problem.Kind)} of {$"{problem.Node} {problem.Address}".TrimEnd()} is resolved"),
+        _ => throw new ArgumentOutOfRangeException(nameof(observed)),
+    };
+
+    /// <summary>Returns the code of a peer problem in <c>ha why</c>, alerts and metrics.</summary>
+    public static string CodeOf(PeerProblemKind kind) => kind switch
+    {
+        PeerProblemKind.LinkDown => "link-down",
+        PeerProblemKind.LeftOut => "left-out",
+        PeerProblemKind.LogUnwritable => "log-unwritable",
+        PeerProblemKind.PortClosed => "port-closed",
+        _ => "peer-problem",
+    };
+
+    private static OutageEvent OfNode(string node, string state, string text)
+    {
+        var alert = AlertChecks.OfNode(node, state);
+        return new OutageEvent("member", node, "", text, alert with { Details = alert.Details.SetItem(TextDetail, text) });
+    }
+
+    private static OutageEvent OfResult(CibChange.RecordResult result)
+    {
+        var alert = AlertChecks.OfResult(result);
+        var outcome = result.Failure is null ? "ok" : $"failed: {alert.Details["desc"]}";
+        return new OutageEvent(
+            "op", result.Node, result.ResourceId,
+            $"{result.Entry.Operation} {result.ResourceId} on {result.Node} {outcome}, without quorum", alert);
+    }
+}

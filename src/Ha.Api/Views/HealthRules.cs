@@ -1,0 +1,74 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+
+namespace Ha.Api.Views;
+
+/// <summary>Decides which parts of the committed state can still be trusted, and which services are down.</summary>
+internal static class HealthRules
+{
+    /// <summary>True if the node is in an epoch, or has the votes for one and no failed fencing prevents it.</summary>
+    public static bool IsQuorate(ReplicaView view) => view.IsActive
+        || (view.Epoch is EpochState.Inactive { HasVotes: true } && !UnloggedFailures(view).Any());
+
+    /// <summary>Returns the fencing records of the CIB, followed by those that could not be committed.</summary>
+    public static IEnumerable<FencingRecord> FencingOf(ReplicaView view) => view.Cib.Status.Fencing
+        .Where(logged => logged.State != FencingState.Pending || view.UnloggedFencing.All(one => one.Id != logged.Id))
+        .Concat(view.UnloggedFencing.Where(one =>
+            !view.Cib.Status.Fencing.Any(logged => logged.Id == one.Id && logged.State != FencingState.Pending)));
+
+    /// <summary>Returns the last failed fencing of each node that has neither returned nor been fenced since.</summary>
+    public static IEnumerable<FencingRecord> FailedFencing(ReplicaView view, Plan plan) => UnloggedFailures(view)
+        .Concat(LastFailures(view.Cib.Status.Fencing).Where(record =>
+            !plan.Nodes.Any(node => node is { IsOnline: true, IsUnclean: false } && node.Name == record.Target)))
+        .DistinctBy(record => record.Target);
+
+    /// <summary>Returns the plan's entry, corrected by what this node did without quorum.</summary>
+    public static ResourcePlan WithLocalResults(ReplicaView view, ResourcePlan resource, LocalFacts local) =>
+        view.IsActive || local.ResultOf(resource.Id) is not { } result ? resource
+        : result.Failure is not null ? resource with { FailedOn = [view.Self], InFlight = "" }
+        : resource with
+        {
+            ActiveOn = local.HasStopped(resource.Id) ? Without(resource.ActiveOn, view.Self) : resource.ActiveOn,
+            PromotedOn = Without(resource.PromotedOn, view.Self),
+            FailedOn = Without(resource.FailedOn, view.Self),
+            InFlight = "",
+        };
+
+    /// <summary>True if the resource was last known to be active on a node that cannot confirm this.</summary>
+    public static bool IsUnconfirmed(ReplicaView view, Plan plan, ResourcePlan resource, LocalFacts local) =>
+        resource.ActiveOn.Any(name => view.IsActive ? IsLost(plan, name) : name != view.Self || !local.WasActive);
+
+    /// <summary>True if the resource should run and is not serving clients.</summary>
+    /// <remarks>Without an epoch, that is a resource that this node had to stop, or one that cannot fail over because
+    /// fencing failed. Another partition may have taken it over, but this node cannot confirm that.</remarks>
+    public static bool IsDown(ReplicaView view, Plan plan, ResourcePlan resource, LocalFacts local)
+    {
+        var serving = resource.PromotedOn.IsEmpty ? resource.ActiveOn : resource.PromotedOn;
+        if (view.IsActive)
+        {
+            return resource.IsWanted && (serving.All(name => IsLost(plan, name))
+                || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
+        }
+
+        return resource.IsWanted && (serving.IsEmpty
+            ? local.HasStopped(resource.Id)
+            : serving.All(name => UnloggedFailures(view).Any(record => record.Target == name)
+                || (name == view.Self && local.ResultOf(resource.Id)?.Failure is not null)));
+    }
+
+    private static bool IsLost(Plan plan, string name) =>
+        plan.Nodes.Any(node => node.Name == name && node is { IsUnclean: true });
+
+    /// <summary>Returns the failed fencing that keeps this node from forming an epoch.</summary>
+    public static IEnumerable<FencingRecord> UnloggedFailures(ReplicaView view) => view.IsActive
+        ? [] : LastFailures(view.UnloggedFencing).Where(record => !view.LinkMembers.Contains(record.Target));
+
+    private static IEnumerable<FencingRecord> LastFailures(ValueList<FencingRecord> records) => records
+        .Where(record => record.State != FencingState.Pending)
+        .GroupBy(record => record.Target, (_, all) => all.Last(), StringComparer.Ordinal)
+        .Where(record => record.State == FencingState.Failed);
+
+    private static ValueList<string> Without(ValueList<string> nodes, string node) =>
+        nodes.Where(name => name != node).ToValueList();
+}

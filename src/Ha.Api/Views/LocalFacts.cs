@@ -1,0 +1,27 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Api.Views;
+
+/// <summary>What the responding daemon has observed in addition to the committed state.</summary>
+internal sealed record LocalFacts
+{
+    public static LocalFacts None { get; } = new();
+
+    /// <summary>True if this daemon has been in an epoch, and so has probed the resources on its host.</summary>
+    public bool WasActive { get; init; }
+
+    /// <summary>The last result of each resource on this node since the node left its epoch.</summary>
+    public ValueList<CibChange.RecordResult> Results { get; init; }
+
+    /// <summary>Returns when a resource (first argument) last changed its state on a node, in Unix seconds. Unlike the
+    /// CIB, this is not reset by the probes after a daemon restart. Null if unknown.</summary>
+    public Func<string, string, long?> ChangedAt { get; init; } = static (_, _) => null;
+
+    /// <summary>Returns the last local result of a primitive or one of its instances, or null.</summary>
+    public CibChange.RecordResult? ResultOf(string resource) =>
+        Results.LastOrDefault(result => InstanceId.ResourceOf(result.ResourceId) == resource);
+
+    /// <summary>True if this node has stopped the resource on its own.</summary>
+    public bool HasStopped(string resource) =>
+        ResultOf(resource) is { Failure: null, Entry.Operation: OperationName.Stop };
+}

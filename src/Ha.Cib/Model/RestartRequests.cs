@@ -1,0 +1,49 @@
+namespace Ha.InformationBase.Model;
+
+/// <summary>The requests of <c>ha restart</c>. A request is a runtime meta attribute. The scheduler stops the resource
+/// while it is set, and the coordinator removes it once the resource has stopped.</summary>
+public static class RestartRequests
+{
+    /// <summary>The name of the meta attribute.</summary>
+    public const string Attribute = "restart-requested";
+
+    private const string TargetRole = "target-role";
+
+    /// <summary>Returns the resources whose restart is requested.</summary>
+    public static IEnumerable<Resource> Of(Configuration configuration) =>
+        configuration.Resources.SelectMany(ResourceTree.Of).Where(IsRequested);
+
+    /// <summary>Returns the configuration with target-role Stopped for each resource that is to restart.</summary>
+    public static Configuration WithStops(Configuration configuration) => !Of(configuration).Any()
+        ? configuration
+        : configuration with { Resources = configuration.Resources.Select(one => WithStop(one, false)).ToValueList() };
+
+    // Only a runtime override counts, because the coordinator cannot remove an attribute of the file.
+    private static bool IsRequested(Resource resource) => resource.Meta.Any(set =>
+        set.Id == CibChange.LivePrefix + resource.Id && set.Values.Any(pair => pair.Name == Attribute));
+
+    private static Resource WithStop(Resource resource, bool isParentStopped)
+    {
+        var isStopped = isParentStopped || IsRequested(resource);
+        var changed = !isStopped ? resource : resource with
+        {
+            Attributes = resource.Attributes.Remove(TargetRole),
+            Meta = resource.Meta
+                .Select(set => set with { Values = set.Values.Where(pair => pair.Name != TargetRole).ToValueList() })
+                .Append(new AttributeSet
+                {
+                    Id = Attribute, Score = Score.Infinity, Values = [new NameValue(TargetRole, "Stopped")],
+                })
+                .ToValueList(),
+        };
+        return changed switch
+        {
+            Group group => group with
+            {
+                Members = group.Members.Select(member => (Primitive)WithStop(member, isStopped)).ToValueList(),
+            },
+            Clone clone => clone with { Child = WithStop(clone.Child, isStopped) },
+            _ => changed,
+        };
+    }
+}

@@ -1,0 +1,48 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Ha.Node.Events;
+
+/// <summary>A small JSON file in the state directory. Errors are logged and not thrown, because the daemon must keep
+/// sending alerts when its disk is full.</summary>
+internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<string> warn) where T : class, new()
+{
+    private readonly Lock _gate = new();
+
+    /// <summary>Returns the content, or an empty value if the file is missing or unreadable.</summary>
+    public T Load()
+    {
+        try
+        {
+            return (File.Exists(path) ? JsonSerializer.Deserialize(File.ReadAllBytes(path), type) : null) ?? new T();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            warn($"{path} cannot be read and is ignored: {e.Message}");
+            return new T();
+        }
+    }
+
+    /// <summary>Replaces the file atomically. The content is fetched under the file's lock, so the last write always
+    /// has the latest content.</summary>
+    public void Save(Func<T> content)
+    {
+        lock (_gate)
+        {
+            try
+            {
+                using (var file = new FileStream($"{path}.new", FileMode.Create))
+                {
+                    JsonSerializer.Serialize(file, content(), type);
+                    file.Flush(flushToDisk: true);
+                }
+
+                File.Move($"{path}.new", path, overwrite: true);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                warn($"{path} cannot be written: {e.Message}");
+            }
+        }
+    }
+}

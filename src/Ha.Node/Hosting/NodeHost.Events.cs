@@ -1,0 +1,66 @@
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Node.Alerts;
+using Ha.Node.Events;
+
+namespace Ha.Node.Hosting;
+
+/// <summary>Connects what the node observes outside the log to its status, events, alerts and metrics, and
+/// announces its build to the other nodes.</summary>
+internal sealed partial class NodeHost
+{
+    private readonly LocalEventLog _localEvents;
+    private readonly StateTimes _stateTimes;
+
+    /// <inheritdoc/>
+    public LocalFacts Local => _localEvents.Facts with { ChangedAt = _stateTimes.ChangedAt };
+
+    /// <inheritdoc/>
+    public IReadOnlyList<EventReply> EventsAfter(long after) => _localEvents.After(after) is { Count: > 0 } local
+        ? [.. _history.Events.After(after).Concat(local).OrderBy(item => item.Number)]
+        : _history.Events.After(after);
+
+    private (AlertDispatcher, LocalEventLog, StateTimes) CreateReporting() => (
+        new AlertDispatcher(CreateAlertReplay(), _receivers, TimeProvider.System, Warn, SaveAlertCursor),
+        new LocalEventLog(
+            _settings.StateDirectory, () => View, _receivers,
+            change => Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None), TimeProvider.System,
+            Warn),
+        new StateTimes(_settings.StateDirectory, Warn));
+
+    private IReadOnlyList<AlertCounts> AlertTotals() =>
+    [
+        .. _alerts.Counts.Concat(_localEvents.Counts).GroupBy(counts => counts.Alert)
+            .Select(all => all.Aggregate((one, other) => one.Plus(other))),
+    ];
+
+    private void OnObserved(LocalEvent observed)
+    {
+        _localEvents.Add(observed);
+        _metrics?.OnObserved(observed);
+        SignalChange();
+    }
+
+    private void AnnounceBuild()
+    {
+        if ((NodeBuild.PendingAnnouncement(View, _version) ?? NodeBuild.PendingRestartSupport(View)) is { } change
+            && !Interlocked.Exchange(ref _isPublishingVersion, true))
+        {
+            _ = PublishVersion(change);
+        }
+    }
+
+    private async Task PublishVersion(CibChange change)
+    {
+        var outcome = await Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None);
+        Volatile.Write(ref _isPublishingVersion, false);
+        if (outcome is ChangeOutcome.Ok && NodeBuild.PendingAnnouncement(View, _version) is null
+            && NodeBuild.PendingRestartSupport(View) != change)
+        {
+            AnnounceBuild();
+        }
+    }
+}
