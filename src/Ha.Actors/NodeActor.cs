@@ -2,6 +2,7 @@ using Akka.Actor;
 using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
+using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Resources.Agents;
@@ -21,6 +22,9 @@ public sealed record NodePorts(
 
     /// <summary>Called when an actor fails. The daemon must then exit immediately; fencing makes that safe.</summary>
     public required Action<string> Fail { get; init; }
+
+    /// <summary>The engine's node list, if it follows the committed member list; null for corosync.</summary>
+    public IEngineMembers? Members { get; init; } = Link as IEngineMembers;
 
     /// <summary>The watchdog that resets the host, or null if there is none.</summary>
     public NodeWatchdog? Watchdog { get; init; }
@@ -59,6 +63,11 @@ public sealed class NodeActor : UntypedActor
         if (ports.Watchdog is { } watchdog)
         {
             Context.ActorOf(Props.Create(() => new WatchdogActor(replica, actorPorts, watchdog)), "watchdog");
+        }
+
+        if (ports.Members is { } members)
+        {
+            Context.ActorOf(Props.Create(() => new MembershipActor(replica, members, incarnation)), "membership");
         }
 
         (_replica, _executor) = (replica, executor);

@@ -17,7 +17,8 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
     /// <param name="path">The file's path, or "-" for standard input, which supports neither drop-ins nor
     /// includes.</param>
     /// <param name="allow">The environment variables that the file may use.</param>
-    public static ClusterFileInput Read(string path, string[]? allow, AgentCatalog agents)
+    /// <param name="cluster">The running cluster, whose nodes complete the file; null if there is none.</param>
+    public static ClusterFileInput Read(string path, string[]? allow, AgentCatalog agents, ClusterNodes? cluster = null)
     {
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
         {
@@ -33,7 +34,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
             {
                 using var input = Console.OpenStandardInput();
                 var bytes = ReadBounded(input, "the standard input", HoconDocument.MaxBytes);
-                return Of([("stdin", bytes)], new NoHoconFiles(), environment, agents);
+                return Of([("stdin", bytes)], new NoHoconFiles(), environment, agents, cluster);
             }
 
             var full = Path.GetFullPath(path);
@@ -48,7 +49,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
                 .Select(item => ($"{DropInDirectory}/{Path.GetFileName(item)}", DropIn(item))));
 
             var files = new DirectoryHoconFiles(directory);
-            var read = Of(parts, files, environment, agents);
+            var read = Of(parts, files, environment, agents, cluster);
             var open = parts.Select(part => part.Item1).Where(name => IsWorldWritable(Path.Combine(directory, name)))
                 .Concat(files.WorldWritable);
             IReadOnlyList<Diagnostic> all = [.. read.File!.Diagnostics, .. open.Select(WorldWritableWarning)];
@@ -85,8 +86,8 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
 
     private static ClusterFileInput Of(
         IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles files, HoconEnvironment environment,
-        AgentCatalog agents) =>
-        new(ClusterFileReader.Read(parts, files, environment, agents.Validation), BomText.Of(parts[0].Bytes), "");
+        AgentCatalog agents, ClusterNodes? cluster) => new(
+        ClusterFileReader.Read(parts, files, environment, agents.Validation, cluster), BomText.Of(parts[0].Bytes), "");
 
     private static ClusterFileInput Unreadable(string error) => new(null, "", error);
 

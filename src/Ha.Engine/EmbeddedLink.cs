@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Engine.Membership;
 using Ha.Engine.Transport;
@@ -13,7 +14,7 @@ namespace Ha.Engine;
 /// thread processes all network, local and timer inputs in order.</summary>
 /// <param name="self">The name of this node, which must be in the node list.</param>
 /// <param name="files">The storage for the node list and the cluster key.</param>
-public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink, IDisposable
+public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink, IEngineMembers, IDisposable
 {
     // The input queue length at which local sends are refused with TryAgain. Network input is always queued, because
     // pushing back on TCP would only lose it later.
@@ -33,6 +34,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private volatile bool _isConnected;
     private volatile bool _canSend;
     private volatile IReadOnlyCollection<IPAddress> _addresses = [];
+    private volatile MemberList? _members;
+    private MemberList? _committed;
     private NodeList _list = new();
     private TlsMesh? _mesh;
     private ClusterMembership? _membership;
@@ -48,6 +51,9 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
     /// <summary>The addresses of all nodes in the node list.</summary>
     public IReadOnlyCollection<IPAddress> RingAddresses => _addresses;
+
+    /// <inheritdoc/>
+    public MemberList? Members => _members;
 
     private TimeSpan Now => TimeProvider.System.GetElapsedTime(_startedAt);
 
@@ -87,6 +93,13 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         return _canSend && Add(new ViewInput.Multicast(message), MaxQueuedInputs)
             ? SendOutcome.Sent : SendOutcome.TryAgain;
+    }
+
+    /// <inheritdoc/>
+    public void Adopt(MemberList committed)
+    {
+        Volatile.Write(ref _committed, committed);
+        Add(new ViewInput.TimePassed(), int.MaxValue);
     }
 
     private bool Add(ViewInput input, int maxQueued)
@@ -153,6 +166,11 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         // Use a random process ID, so that peers treat each start of the engine as a new member.
         var member = new LinkMember(own.Id, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)));
         SetNodeList(list);
+        if (LocalAddresses.Missing(own) is { Length: > 0 } missing)
+        {
+            OnWarning(missing);
+        }
+
         _mesh = new TlsMesh(MeshOf(member, key), new MeshEventHandler(this));
         try
         {
@@ -178,7 +196,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private string ProcessInputs(LinkMember member, ClusterKey key)
     {
         var state = ViewMachine.Start(member, _list.LinkNodes, Now);
-        _onEvent(new LinkEvent.Connected(member, self, _list.LinkNodes, _list.Nodes.Count == 2));
+        _onEvent(new LinkEvent.Connected(member, self, _list.LinkNodes, ViewMachine.IsTwoNode(_list.LinkNodes)));
         _isConnected = true;
         SendNodeList(_list.Nodes);
         state = Step(state, new ViewInput.TimePassed());
@@ -199,6 +217,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             }
 
             _taken.Clear();
+            AdoptCommitted();
             if (!ReferenceEquals(known, _list))
             {
                 SendNodeList(known.Nodes);
@@ -316,24 +335,55 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         {
             SetNodeList(list);
         }
+        else if (list.Revision < _list.Revision)
+        {
+            OnWarning($"nodes.conf was replaced by the older revision {list.Revision}. Restoring revision {_list.Revision}");
+            SaveNodeList(_list);
+        }
         else if (list != _list)
         {
             OnWarning("the file of the nodes was changed without a higher revision: the nodes stay as they were");
         }
     }
 
+    // The committed list also replaces a different list of the same revision, which an edit by hand can produce.
+    private void AdoptCommitted()
+    {
+        if (Interlocked.Exchange(ref _committed, null) is not { } committed || committed.Revision < _list.Revision
+            || _list.With(committed) is var list && list == _list)
+        {
+            return;
+        }
+
+        if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
+        {
+            OnWarning($"The committed member list is invalid ({error}). Correct nodes.conf and give it revision {list.Revision + 1}");
+            return;
+        }
+
+        SaveNodeList(list);
+    }
+
+    private void SaveNodeList(NodeList list)
+    {
+        var error = files.WriteNodes(list);
+        if (error.Length > 0)
+        {
+            OnWarning($"the new list of nodes cannot be kept: {error}");
+        }
+
+        _stamp = files.Stamp;
+        SetNodeList(list);
+    }
+
     private ViewState OnNodeList(ViewState state, NodeList list)
     {
         if (list.Revision > _list.Revision)
         {
-            var error = files.WriteNodes(list);
-            if (error.Length > 0)
-            {
-                OnWarning($"the new list of nodes cannot be kept: {error}");
-            }
-
-            _stamp = files.Stamp;
-            SetNodeList(list);
+            // This node was removed, and another was added under its name. It must not take over that node's ID.
+            var isReplaced = list.Nodes.Any(node => node.Name == self && node.Id != state.Self.NodeId);
+            SaveNodeList(
+                isReplaced ? _list with { Nodes = _list.Nodes.Where(node => node.Name != self).ToValueList() } : list);
         }
 
         return state;
@@ -342,6 +392,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private void SetNodeList(NodeList list)
     {
         _list = list;
+        _members = list.ToMembers();
         _addresses = [.. list.Nodes.SelectMany(node => node.Addresses)];
     }
 

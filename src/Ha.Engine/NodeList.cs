@@ -6,8 +6,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Engine;
 
-/// <summary>The node list of the embedded engine, with the settings that must be the same on all nodes. A node with a
-/// newer revision sends it to its peers.</summary>
+/// <summary>The node list of the embedded engine, with the settings that must be the same on all nodes. The nodes are a
+/// copy of the committed <see cref="MemberList"/>. A node with a newer revision sends it to its peers.</summary>
 public sealed record NodeList
 {
     /// <summary>The default TCP port of the engine.</summary>
@@ -36,6 +36,22 @@ public sealed record NodeList
 
     /// <summary>The nodes of the cluster.</summary>
     public ValueList<EngineNode> Nodes { get; init; } = [];
+
+    /// <summary>Returns the nodes in the form that the log stores.</summary>
+    public MemberList ToMembers() => new(Revision, LastId, Nodes.Select(node => new ClusterMember(
+        node.Id, node.Name, node.Votes,
+        node.Addresses.Select(address => address.ToString()).ToValueList())).ToValueList());
+
+    /// <summary>Returns this list's settings with the nodes and the revision of a committed list.</summary>
+    public NodeList With(MemberList members) => this with
+    {
+        Revision = members.Revision,
+        LastId = members.LastId,
+        Nodes = members.Members.Select(member => new EngineNode(
+            member.Id, member.Name, member.Votes,
+            member.Addresses.Select(text => IPAddress.TryParse(text, out var address) ? address : IPAddress.Any)
+                .ToValueList())).ToValueList(),
+    };
 
     internal ViewConfig Timeouts => new(Heartbeat, LostAfter);
 

@@ -36,6 +36,32 @@ public static class NodeListChecks
         };
     }
 
+    /// <summary>Like <see cref="FirstError"/>, but also rejects addresses that cannot reach each other. Existing lists
+    /// are not held to this, so that an upgrade never stops an engine.</summary>
+    public static string FirstErrorOfNew(NodeList list)
+    {
+        if (FirstError(list) is { Length: > 0 } error)
+        {
+            return error;
+        }
+
+        for (var network = 0; network < NodeList.MaxNetworks; network++)
+        {
+            var addresses = list.Nodes.SelectMany(node => node.Addresses.Skip(network).Take(1)).ToList();
+            if (addresses.Find(other => other.AddressFamily != addresses[0].AddressFamily) is { } family)
+            {
+                return $"{addresses[0]} cannot reach {family}. Use either IPv4 or IPv6 for all nodes of a network";
+            }
+
+            if (addresses.Find(other => IPAddress.IsLoopback(other) != IPAddress.IsLoopback(addresses[0])) is { } other)
+            {
+                return $"{addresses[0]} cannot reach {other}, because one of them is a loopback address. Use each host's network address";
+            }
+        }
+
+        return "";
+    }
+
     private static string? FirstDuplicate(IEnumerable<string> texts) =>
         texts.GroupBy(text => text, StringComparer.Ordinal)
         .FirstOrDefault(group => group.Skip(1).Any())?.Key;

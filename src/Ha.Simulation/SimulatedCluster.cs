@@ -230,6 +230,7 @@ public sealed partial class SimulatedCluster : IDisposable
             Random = Streams.Of($"devices {incarnation}"),
             Fail = reason => Violate($"{name} ends: {reason}"),
             End = running.End,
+            Members = (Network as EmbeddedNetwork)?.Lists?.PortOf(host.Number),
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,
         };
         host.Node = running.System.ActorOf(Props.Create(() => new NodeActor(ports)), name);

@@ -11,11 +11,12 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
 {
     private const int Seeds = 2000;
 
-    /// <summary>All but the two that need a special scenario, and have their own tests below.</summary>
+    /// <summary>All but those that need a special scenario, and have their own tests below.</summary>
     public static TheoryData<PlantedBug> BugsOfOrdinarySeeds =>
     [
         .. Enum.GetValues<PlantedBug>()
-            .Except([PlantedBug.None, PlantedBug.LeavesAfterFailedStop, PlantedBug.WatchdogNotAwaited]),
+            .Except([PlantedBug.None, PlantedBug.LeavesAfterFailedStop, PlantedBug.WatchdogNotAwaited])
+            .Except([PlantedBug.VoteBeforeJoin, PlantedBug.MemberListForks, PlantedBug.LearnerEndsTwoNode]),
     ];
 
     [Theory]
@@ -53,6 +54,21 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
             using var run = new SeedRun(seed, null, Scenario.WithWatchdogs);
             run.Cluster.WatchdogTimeout = TimeSpan.FromSeconds(5);
             return run.NodeCount >= 3 && run.Run().Problem is ['S', '1' or '5', ':', ..];
+        });
+    }
+
+    [Theory, Trait("Tier", "full/sim")]
+    [InlineData(PlantedBug.VoteBeforeJoin)]
+    [InlineData(PlantedBug.MemberListForks)]
+    [InlineData(PlantedBug.LearnerEndsTwoNode)]
+    public void A_planted_membership_bug_is_found(PlantedBug bug)
+    {
+        PlantedBugs.Active = bug;
+        Assert.Contains(Enumerable.Range(0, 100), seed =>
+        {
+            using var run = new MembershipRun(seed).Run();
+            output.WriteLine($"seed {seed}: {run.Problem}");
+            return run.Problem.Length > 0;
         });
     }
 

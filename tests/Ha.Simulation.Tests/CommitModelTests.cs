@@ -36,12 +36,22 @@ public sealed partial class CommitModelTests(ITestOutputHelper output) : IDispos
     public void A_wrong_protocol_has_an_error(string variant) =>
         Assert.True(Check(variant).Errors > 0, $"{variant}: no error found");
 
+    [Fact]
+    public void Changing_one_vote_at_a_time_loses_no_committed_change() =>
+        Assert.Equal(0, Check("", "members.pml").Errors);
+
+    [Theory]
+    [InlineData("-DTWOATONCE")]
+    [InlineData("-DSTALEVOTES")]
+    public void A_wrong_membership_change_has_an_error(string variant) =>
+        Assert.True(Check(variant, "members.pml").Errors > 0, $"{variant}: no error found");
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private (long Errors, long States) Check(string variant)
+    private (long Errors, long States) Check(string variant, string model = "commit.pml")
     {
-        File.Copy(Path.Combine(Root(), "tests", "Ha.Simulation.Tests", "commit.pml"), Path.Combine(_folder, "commit.pml"));
-        Run("spin", $"-a {variant} commit.pml");
+        File.Copy(Path.Combine(Root(), "tests", "Ha.Simulation.Tests", model), Path.Combine(_folder, model));
+        Run("spin", $"-a {variant} {model}");
         Run("gcc", "-O2 -DSAFETY -DVECTORSZ=2048 -DCOLLAPSE -o pan pan.c");
         var said = Run(Path.Combine(_folder, "pan"), "-E -m100000 -w24");
         return (Number(Errors().Match(said)), Number(States().Match(said)));

@@ -408,6 +408,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             .Order(StringComparer.Ordinal).ToValueList())
     {
         Clock = state.Clock,
+        EngineNodes = state.Nodes,
         Hosts = state.Quorum?.Nodes.Select(state.NameOf).ToValueList() ?? [],
     };
 

@@ -55,6 +55,9 @@ public sealed record ReplicaView(
     /// responding.</summary>
     public ValueList<string> Hosts { get; init; } = [];
 
+    /// <summary>The engine's node list; empty until the engine has connected.</summary>
+    public ValueList<LinkNode> EngineNodes { get; init; } = [];
+
     /// <summary>The current problems between this node and its peers, sorted by node.</summary>
     public ValueList<PeerProblem> PeerProblems { get; init; } = [];
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Ha.Actors.Messaging;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
@@ -85,8 +86,27 @@ internal static class VoteChecks
     /// majority without one of these nodes, so every later epoch includes this epoch's commits.</summary>
     public static bool MayForm(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis)
     {
+        state = WithProvenVotes(state);
         var own = Votes(state, nodes);
         return own >= Quorum(state) || (IsAtLeastHalf(state, own) && Missing(state, nodes, fenceBasis).IsEmpty);
+    }
+
+    // A node may hold several changes of votes without knowing that any is committed. A change names the revision that
+    // it was computed from, which proves that the previous one is committed. Counting with older votes would be unsafe,
+    // because majorities overlap only across one change.
+    private static ReplicaState WithProvenVotes(ReplicaState state)
+    {
+        var (latest, proven) = (state.Log.Cib, state.Log.Cib);
+        foreach (var entry in state.Log.Entries.Skip((int)(state.Log.CommitIndex - state.Log.SnapshotIndex)))
+        {
+            if (entry.TryRead(out var change, out _) && change is CibChange.SetConfiguration set
+                && CibChanges.Apply(latest, set) is { IsRefused: false } applied)
+            {
+                (proven, latest) = (set.ExpectedRevision is null ? proven : latest, applied.Cib);
+            }
+        }
+
+        return proven.Revision == state.Log.Cib.Revision ? state : state with { Log = state.Log with { Cib = proven } };
     }
 
     /// <summary>Returns true if there is a fence basis and the members can form an epoch with it. A formation is then

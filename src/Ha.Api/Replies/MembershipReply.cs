@@ -17,3 +17,17 @@ internal sealed record MembershipReply
 /// <param name="Node">The invited node.</param>
 /// <param name="Token">The token to pass to <c>ha cluster join</c> on that node.</param>
 internal sealed record InvitationReply(string Node, string Token);
+
+/// <summary>The unused join tokens that a node has issued. Schema ha/join-tokens/1.</summary>
+internal sealed record JoinTokensReply
+{
+    public string Schema { get; init; } = "ha/join-tokens/1";
+
+    /// <summary>The tokens, without their secrets.</summary>
+    public required IReadOnlyList<JoinTokenReply> Tokens { get; init; }
+}
+
+/// <summary>An unused join token.</summary>
+/// <param name="Node">The node that may join with it.</param>
+/// <param name="Expires">The time at which it expires.</param>
+internal sealed record JoinTokenReply(string Node, string Expires);

@@ -392,6 +392,7 @@ internal sealed record CompletionReply
 [JsonSerializable(typeof(CompletionReply))]
 [JsonSerializable(typeof(SecretsReply))]
 [JsonSerializable(typeof(MembershipReply))]
+[JsonSerializable(typeof(JoinTokensReply))]
 [JsonSerializable(typeof(BackupReply))]
 [JsonSerializable(typeof(FailoverReply))]
 [JsonSerializable(typeof(FenceTargetsReply))]

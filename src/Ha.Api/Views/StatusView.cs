@@ -12,7 +12,10 @@ namespace Ha.Api.Views;
 /// responding node has observed outside the log.</summary>
 internal static class StatusView
 {
-    public static StatusReply Of(ReplicaView view, Plan plan, long now, LocalFacts? local = null)
+    public static StatusReply Of(ReplicaView view, Plan plan, long now, LocalFacts? local = null) =>
+        MemberStatusView.With(OfPlan(view, plan, now, local), view);
+
+    private static StatusReply OfPlan(ReplicaView view, Plan plan, long now, LocalFacts? local)
     {
         local ??= LocalFacts.None;
         var cib = view.Cib;

@@ -22,9 +22,10 @@ public static class ClusterFileReader
     /// <param name="files">The source of included files.</param>
     /// <param name="environment">The environment variables that substitutions may use.</param>
     /// <param name="agents">Additional agent-specific checks; null for none.</param>
+    /// <param name="cluster">The running cluster, whose nodes complete the file; null to read the file alone.</param>
     public static ClusterFile Read(
         IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles? files = null,
-            HoconEnvironment? environment = null, AgentValidation? agents = null)
+            HoconEnvironment? environment = null, AgentValidation? agents = null, ClusterNodes? cluster = null)
     {
         var document = HoconDocument.ParseAll(
             [.. parts.Select(part => (part.File, NormalizeLineEndings(part.Bytes)))], files, environment);
@@ -48,6 +49,11 @@ public static class ClusterFileReader
         }
 
         var configuration = ReadRoot(new FileScope(root, "", context), context, agents?.Sections ?? []);
+        cluster?.Check(configuration, context.Diagnostics);
+
+        // After an error the file's own nodes are kept, so that each reference to a wrong name is not reported too.
+        configuration = cluster is null || context.Diagnostics.Items.Any(item => item.Code == "HA2047")
+            ? configuration : cluster.Complete(configuration);
         ConfigurationChecks.Check(configuration, context);
         SupportChecks.Check(configuration, context.Diagnostics);
         foreach (var check in (ConfigurationCheck[])[FencingChecks.Check, AddressChecks.Check, .. agents?.Checks ?? []])
@@ -159,7 +165,7 @@ public static class ClusterFileReader
         var node = new Node
         {
             Name = name,
-            Id = body.Required("id", "write the node's number in corosync.conf, such as id = 1"),
+            Id = body.Text("id") ?? name,
             Addresses = body.Texts("addresses"),
             Votes = body.Integer("votes") ?? 1,
             Attributes = body.Sets("attributes", $"nodes-{name}", null),

@@ -44,7 +44,10 @@ internal static class ConfigurationChecks
             [NameKind.Device] = ("fencing device", NamesOf(devices)),
             [NameKind.Template] = ("template", NamesOf(configuration.Templates.Select(template => template.Id))),
         };
-        foreach (var reference in context.References)
+
+        // A file without nodes gets them from the cluster, so node names can be checked only there.
+        foreach (var reference in context.References.Where(
+            one => one.Kind != NameKind.Node || !configuration.Nodes.IsEmpty))
         {
             var (word, names) = known[reference.Kind];
             if (!names.Contains(reference.Name))
@@ -87,10 +90,10 @@ internal static class ConfigurationChecks
                 "write one address for each link of corosync, the same number for each node");
         }
 
-        if (configuration.Nodes.Count != 2
+        if (configuration.Nodes.Count is not (0 or 2)
             && HoconUnits.Boolean(configuration.Quorum.GetValueOrDefault("two-node") ?? "no") == true)
         {
-            var at = configuration.Nodes.IsEmpty ? new Position("", 1, 1) : PlaceOf(configuration.Nodes[^1].Origin);
+            var at = PlaceOf(configuration.Nodes[^1].Origin);
             diagnostics.Error(
                 "HA2039", at, $"quorum.two-node is set, and there are {configuration.Nodes.Count} nodes",
                     "remove two-node");

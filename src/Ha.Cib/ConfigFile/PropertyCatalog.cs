@@ -73,7 +73,7 @@ public static class PropertyCatalog
         new("fencing-watchdog-timeout", ValueKind.Duration, "0",
             "So long after it was lost a node counts as dead, since its own watchdog has restarted it; -1 is twice the watchdog's time, 0 never",
             ["-1"], "stonith-watchdog-timeout"),
-        new("startup-fencing", ValueKind.Boolean, "true", "Fence nodes that were never seen"),
+        new("startup-fencing", ValueKind.Boolean, "true", "Fence nodes that have never joined; with the embedded engine, only if set explicitly"),
         new("concurrent-fencing", ValueKind.Boolean, "true", "Fence several nodes at once"),
         new("priority-fencing-delay", ValueKind.Duration, "0", "Head start of the node whose resources have the higher priorities, where two fence each other"),
         new("symmetric-cluster", ValueKind.Boolean, "true", "Resources may run anywhere unless forbidden"),

@@ -20,7 +20,7 @@ public static class SchemaCatalog
         new("", "The whole file; other names must begin with _: those are templates",
     [
         Object("cluster", "Name and options of the cluster"),
-        Object("nodes", "The hosts, by name"),
+        Object("nodes", "Attributes of the cluster's nodes, by name; optional"),
         Object("quorum", "Quorum settings of corosync"),
         Object("totem", "Membership settings of corosync"),
         Object("rsc-defaults", "Defaults of meta attributes"),
@@ -52,8 +52,8 @@ public static class SchemaCatalog
     /// <summary>The schema of a node.</summary>
     public static SchemaSection Node { get; } = new("nodes.NAME", "A host, by its name",
     [
-        Text("id", "Its number in corosync.conf; must be there"),
-        List("addresses", "One address for each link of corosync"),
+        Text("id", "The node's ID (default: its ID in the engine)"),
+        List("addresses", "One address for each network (default: those in nodes.conf)"),
         new("votes", ValueKind.Integer, "1", "Votes in the quorum, 0 to 255"),
         Object("attributes", "Attributes that rules can test"),
         Object("attributes-sets", "The same with rules, by id"),

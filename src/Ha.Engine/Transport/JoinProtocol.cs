@@ -58,7 +58,7 @@ public static class JoinProtocol
             }
             catch (Exception e) when (e is IOException or InvalidDataException)
             {
-                return $"{endpoint} does not take the token: it is good once and for an hour; there, run ha node add {token.Node} for a new one";
+                return $"{endpoint} rejected the token, because it is used, revoked or older than an hour. For a new one, run ha node add {token.Node} there";
             }
         }
 
@@ -66,14 +66,12 @@ public static class JoinProtocol
     }
 
     /// <summary>Sends the join data to a joining host.</summary>
-    /// <returns>True if the host confirmed that it has saved the data.</returns>
-    internal static async Task<bool> SendJoinData(SslStream stream, JoinData data, CancellationToken cancel)
+    /// <remarks>Waits for the host's confirmation, so that the connection stays open until it has the data.</remarks>
+    internal static async Task SendJoinData(SslStream stream, JoinData data, CancellationToken cancel)
     {
         var writer = new WireWriter().Text(data.Key).Bytes(EngineCodec.Encode(new EngineMessage.Nodes(data.Nodes)));
         await stream.WriteAsync(Frames.Of(1, writer.Written), cancel);
-        var answer = new byte[1];
-        await stream.ReadExactlyAsync(answer, cancel);
-        return answer[0] == Ack;
+        await stream.ReadExactlyAsync(new byte[1], cancel);
     }
 
     private static async Task<string> JoinThrough(

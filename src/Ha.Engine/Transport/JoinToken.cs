@@ -74,6 +74,7 @@ public interface IInvitations
     /// <summary>Returns the data for a joining host, or null if it cannot be read.</summary>
     JoinData? ReadJoinData();
 
-    /// <summary>Invalidates a join token after the host has saved the join data.</summary>
-    void MarkUsed(byte[] publicKey);
+    /// <summary>Invalidates a join token before the join data is sent to the host at <paramref name="from"/>.</summary>
+    /// <returns>False if the token is no longer valid. Of several concurrent callers, at most one gets true.</returns>
+    bool TryUse(byte[] publicKey, IPAddress from);
 }

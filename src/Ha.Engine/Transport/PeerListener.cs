@@ -121,7 +121,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
                 if (await Handshake.Secure(
                     stream, settings.Key, settings.Invitations.IsInvited, limit.Token) is { } guest)
                 {
-                    await ServeJoin(stream, guest, limit.Token);
+                    await ServeJoin(stream, guest, from, limit.Token);
                     return;
                 }
 
@@ -156,12 +156,13 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         }
     }
 
-    private async Task ServeJoin(SslStream stream, byte[] joinerKey, CancellationToken cancel)
+    // The token is used up before the key is sent. Otherwise several hosts could fetch the key at the same time, or one
+    // could keep the token valid by never confirming.
+    private async Task ServeJoin(SslStream stream, byte[] joinerKey, IPAddress from, CancellationToken cancel)
     {
-        if (settings.Invitations.ReadJoinData() is { } data
-            && await JoinProtocol.SendJoinData(stream, data, cancel))
+        if (settings.Invitations.ReadJoinData() is { } data && settings.Invitations.TryUse(joinerKey, from))
         {
-            settings.Invitations.MarkUsed(joinerKey);
+            await JoinProtocol.SendJoinData(stream, data, cancel);
         }
     }
 

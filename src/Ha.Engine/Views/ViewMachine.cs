@@ -66,6 +66,11 @@ public static class ViewMachine
         return (next, [.. effects]);
     }
 
+    /// <summary>Returns true if the two-node rule applies. Learners do not count, so adding one to a pair does not end
+    /// its failover.</summary>
+    public static bool IsTwoNode(ValueList<LinkNode> nodes) =>
+        nodes.Count == 2 || nodes.Count(node => node.Votes > 0) == 2;
+
     /// <summary>Returns the time of the next timeout, which is no later than the next heartbeat.</summary>
     public static TimeSpan DueAt(ViewConfig config, ViewState state)
     {
@@ -145,7 +150,7 @@ public static class ViewMachine
     private static ViewState OnNodes(
         ViewConfig config, ViewState state, ValueList<LinkNode> nodes, TimeSpan now, List<ViewEffect> effects)
     {
-        effects.Add(new ViewEffect.Publish(new LinkEvent.NodesRead(nodes, nodes.Count == 2)));
+        effects.Add(new ViewEffect.Publish(new LinkEvent.NodesRead(nodes, IsTwoNode(nodes))));
         bool IsKnown(uint number) => nodes.Any(node => node.NodeId == number);
         var next = state with
         {
@@ -198,7 +203,8 @@ public static class ViewMachine
         state = state with
         {
             Mutual = mutual,
-            HasSeenAll = state.HasSeenAll || mutual.Count == state.Nodes.Count,
+            HasSeenAll = state.HasSeenAll
+                || state.Nodes.All(node => node.Votes == 0 || mutual.Any(member => member.NodeId == node.NodeId)),
             DisagreesSince = isAgreed ? null : state.DisagreesSince ?? now,
             EvaluatedAt = now,
         };
@@ -270,7 +276,8 @@ public static class ViewMachine
     {
         Must.Hold(view.Members.Contains(state.Self));
         var votes = LeaderChecks.VotesOf(state, view.Hosts);
-        var isQuorate = votes * 2 > state.Nodes.Sum(node => node.Votes) || (state.Nodes.Count == 2 && state.HasSeenAll);
+        var isQuorate = votes * 2 > state.Nodes.Sum(node => node.Votes)
+            || (IsTwoNode(state.Nodes) && state.HasSeenAll && votes > 0);
         effects.Add(new ViewEffect.Publish(new LinkEvent.QuorumChanged(view.Ring, isQuorate, view.Hosts)));
         effects.Add(new ViewEffect.Publish(new LinkEvent.MembersChanged(view.Members, [], [])));
         effects.Add(new ViewEffect.Publish(new LinkEvent.RingChanged(view.Ring, view.Hosts)));

@@ -98,7 +98,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        var file = ClusterFileReader.Read([("cluster.conf", body)], agents: BuiltInAgents.Catalog.Validation);
+        var file = ClusterFileReader.Read(
+            [("cluster.conf", body)], agents: BuiltInAgents.Catalog.Validation, cluster: NodeCompletion.NodesOf(node.View));
         if (file.Configuration is not { } configuration)
         {
             await ApiServer.Write(
@@ -164,7 +165,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         for (var tries = 1; ; tries++)
         {
             var stampError = ChangeStamping.Stamp(node.View.Cib, change, principal, now(), out var stamped);
-            var whole = WithCibadminEdits(stamped);
+            var (whole, nodeError) = NodeCompletion.Of(node.View, WithCibadminEdits(stamped));
+            stampError ??= nodeError;
             var nextChange = node.NextChange(cancel);
             var outcome = stampError is not null
                 ? new ChangeOutcome.Fail(stampError)
@@ -178,7 +180,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
                 nextChange = node.NextChange(cancel);
             }
 
-            // Merging the cibadmin constraints made the change conditional on a revision, and that revision is
+            // Adding the nodes or the cibadmin constraints made the change conditional on a revision, which is now
             // outdated. The caller set no such condition and must not get a conflict, so retry.
             if (outcome is ChangeOutcome.Fail && tries < AgentTools.MaxAttempts
                 && change is CibChange.SetConfiguration { ExpectedRevision: null }

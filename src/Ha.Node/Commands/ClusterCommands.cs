@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Text;
 using Ha.Api;
 using Ha.Api.Replies;
@@ -25,7 +24,7 @@ internal static class ClusterCommands
 
     public static void AddTo(RootCommand root) => root.Add(new Command("cluster", "Make a cluster, or join one")
     {
-        Make(), Join(),
+        Make(), Join(), RecoverCommand.Create(),
     });
 
     /// <summary>Creates the --config option, the path of node.conf.</summary>
@@ -44,16 +43,45 @@ internal static class ClusterCommands
         }
 
         var addresses = cut < 0 ? [] : text[(cut + 1)..].Split(',');
-        var read = addresses.Select(address => IPAddress.TryParse(address, out var ip) ? ip : null).ToList();
+        var read = addresses.Select(ParseAddress).ToList();
         return read.Count == 0 || read.Contains(null)
             ? (null, $"'{UserText.Printable(text)}' is no node; write NAME=ADDRESS, such as n1=10.0.0.11, with an address for each "
                 + "network: n1=10.0.0.11,10.1.0.11")
             : (new EngineNode(0, name, 1, read.OfType<IPAddress>().ToValueList()), "");
     }
 
+    /// <summary>Reads node.conf and nodes.conf of a host that is in a cluster on the embedded engine.</summary>
+    /// <returns>Both, or the exit code after an error has been printed.</returns>
+    public static (int Code, NodeSettings? Settings, NodeList? List) ReadCluster(Invocation call, string? config)
+    {
+        var (code, settings) = RunCommand.ReadSettings(call, config);
+        if (settings is null)
+        {
+            return (code, null, null);
+        }
+
+        if (!settings.IsEmbedded)
+        {
+            return (call.Fail(
+                ExitCode.Refused, "this cluster runs on corosync: change the nodelist of corosync.conf on all hosts, then: corosync-cfgtool -R"),
+                null, null);
+        }
+
+        var list = EngineFiles.Of(settings).ReadNodes(out var error);
+        return list is null ? (call.Fail(ExitCode.Failed, error), null, null)
+            : list.Nodes.Any(node => node.Name == settings.Name) ? (ExitCode.Ok, settings, list)
+            : (call.Fail(ExitCode.Failed, $"this host, '{settings.Name}', is no node of its own cluster"), null, null);
+    }
+
+    // IPAddress.TryParse also accepts octal and short forms of IPv4, and drops a port after a bracketed IPv6 address.
+    private static IPAddress? ParseAddress(string text) => IPAddress.TryParse(text, out var address)
+        && (address.ToString() == text || (text.Contains(':', StringComparison.Ordinal) && text[0] != '['))
+            ? address : null;
+
     /// <summary>Creates invitations for nodes and prints the join command to run on each.</summary>
     public static int Invite(
-        Invocation call, NodeSettings settings, NodeList list, EngineNode here, IEnumerable<EngineNode> invitees)
+        Invocation call, NodeSettings settings, NodeList list, EngineNode here, IEnumerable<EngineNode> invitees,
+        int serial = 0)
     {
         using var key = EngineFiles.Of(settings).ReadKey(out var error);
         if (key is null)
@@ -64,7 +92,7 @@ internal static class ClusterCommands
         var invited = new List<InvitationReply>();
         foreach (var guest in invitees)
         {
-            (var token, error) = EngineFiles.InvitationsOf(settings).Invite(list, guest, here, key);
+            (var token, error) = EngineFiles.InvitationsOf(settings).Invite(list, guest, here, key, serial);
             if (token is null)
             {
                 return call.Fail(ExitCode.Failed, $"{guest.Name} cannot be invited: {error}");
@@ -153,18 +181,33 @@ internal static class ClusterCommands
     private static async Task<int> Make(
         Invocation call, NodeSettings settings, string config, NodeList list, CancellationToken cancel)
     {
-        if (NodeListChecks.FirstError(list) is { Length: > 0 } listError)
+        if (NodeListChecks.FirstErrorOfNew(list) is { Length: > 0 } listError)
         {
             return call.Fail(ExitCode.Usage, listError);
         }
 
-        var own = OwnAddresses();
+        var own = LocalAddresses.All();
         if (list.Nodes.FirstOrDefault(node => node.Addresses.Any(own.Contains)) is not { } here)
         {
             return call.Fail(ExitCode.Usage, "none of these addresses is this host's: run it on one of the nodes");
         }
 
         var error = Refusal(settings);
+
+        // A log that is kept from an earlier cluster must not override the new list, so the new list continues it.
+        if (error.Length == 0 && MemberList.Of(await StoredLog.ReadConfiguration(settings, cancel)) is { } earlier)
+        {
+            list = list with
+            {
+                Revision = earlier.Revision + 1,
+                LastId = earlier.LastId + list.LastId,
+                Nodes = list.Nodes.Select(
+                    node => node with { Id = earlier.Find(node.Name)?.Id ?? earlier.LastId + node.Id })
+                    .ToValueList(),
+            };
+            here = list.Nodes.First(node => node.Name == here.Name);
+        }
+
         error = error.Length > 0 ? error : SaveFiles(
             settings, config, here.Name, list, ClusterKey.Write(ClusterKey.Generate()));
         if (error.Length > 0)
@@ -200,10 +243,12 @@ internal static class ClusterCommands
             var error = Refusal(settings);
             var path = parsed.GetValue(config) ?? NodeFile.DefaultPath;
             var joined = new NodeList();
+            var stored = error.Length > 0 ? Configuration.Empty : await StoredLog.ReadConfiguration(settings, cancel);
             string SaveJoinData(JoinData data)
             {
                 joined = data.Nodes;
-                return SaveFiles(settings, path, token.Node, data.Nodes, data.Key);
+                return PrepareHost(call, settings, stored, data.Nodes, token.Node) is { Length: > 0 } refusal
+                    ? refusal : SaveFiles(settings, path, token.Node, data.Nodes, data.Key);
             }
 
             error = error.Length > 0 ? error : await JoinProtocol.Join(token, SaveJoinData, cancel);
@@ -216,6 +261,34 @@ internal static class ClusterCommands
             return PrintMembership(call, joined, []);
         });
         return command;
+    }
+
+    // Checks that this is the invited host, and moves aside the log of a node that the host was earlier.
+    private static string PrepareHost(
+        Invocation call, NodeSettings settings, Configuration stored, NodeList list, string name)
+    {
+        if (list.Nodes.FirstOrDefault(node => node.Name == name) is not { } own)
+        {
+            return $"{name} has been removed from the cluster. Add it again with ha node add {name}=ADDRESS";
+        }
+
+        if (!own.Addresses.Any(address => IPAddress.IsLoopback(address) || LocalAddresses.All().Contains(address)))
+        {
+            return $"The token is for {name} at {string.Join(", ", own.Addresses)}, but this host does not have that address. "
+                + $"The token is now used up. Run ha node add {name} in the cluster, and use the new token on the right host";
+        }
+
+        var isOwnLog = MemberList.Of(stored) is { } members
+            ? members.Find(name)?.Id == own.Id
+            : stored.Nodes.IsEmpty || stored.Nodes.Any(node => node.Name == name);
+        if (isOwnLog)
+        {
+            return "";
+        }
+
+        var (directory, error) = StoredLog.SaveCopy(settings, "before-join", isMoved: true);
+        call.Note(error.Length > 0 ? "The log of an earlier node cannot be moved aside." : $"Moved the log of an earlier node to {directory}. If ha is running here, restart it.");
+        return error;
     }
 
     private static string Refusal(NodeSettings settings) => settings switch
@@ -258,8 +331,4 @@ internal static class ClusterCommands
             return e.Message;
         }
     }
-
-    private static HashSet<IPAddress> OwnAddresses() =>
-        [.. NetworkInterface.GetAllNetworkInterfaces().SelectMany(nic => nic.GetIPProperties().UnicastAddresses)
-            .Select(address => address.Address)];
 }

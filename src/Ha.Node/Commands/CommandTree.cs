@@ -37,7 +37,9 @@ internal static class CommandTree
         QueryCommands.AddTo(root);
         ChangeCommands.AddTo(root);
         ClusterCommands.AddTo(root);
-        NodeCommands.AddTo(root, MembershipCommands.Add(), MembershipCommands.Remove());
+        NodeCommands.AddTo(
+            root, MembershipCommands.Add(), MembershipCommands.Remove(), MembershipCommands.Tokens(),
+            MembershipCommands.Revoke());
         FenceCommands.AddTo(root);
         AlertCommands.AddTo(root);
         FileCommands.AddTo(root);

@@ -65,7 +65,7 @@ internal static class FileCommands
             }
 
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = ClusterFileInput.Read(path, parsed.GetValue(allow), call.Root.Agents);
+            var input = await Read(call, path, parsed.GetValue(allow), cancel);
             if (input.File is not { } read)
             {
                 return call.Fail(ExitCode.BadData, input.Error);
@@ -93,6 +93,14 @@ internal static class FileCommands
         }
 
         var (settings, diagnostics) = NodeFile.Read(Path.GetFileName(path), bytes, new NodeSettings());
+        if (settings is { IsEmbedded: true } && Hosting.EngineFiles.Of(settings).ReadNodes(out _)?.Nodes
+            .FirstOrDefault(node => node.Name == settings.Name) is { } own
+            && Engine.LocalAddresses.Missing(own) is { Length: > 0 } missing)
+        {
+            var at = new Hocon.Position(settings.NodesFile, 1, 1);
+            diagnostics = [.. diagnostics, new Hocon.Diagnostic(Hocon.Severity.Warning, "HA3103", at, missing, "")];
+        }
+
         DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "; next: systemctl restart ha");
         return settings is null ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
@@ -106,7 +114,7 @@ internal static class FileCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = ClusterFileInput.Read(path, parsed.GetValue(allow), call.Root.Agents);
+            var input = await Read(call, path, parsed.GetValue(allow), cancel);
             var (code, read) = await Load(call, path, input, agents: false, cancel);
             if (read?.Configuration is not { } configuration)
             {
@@ -155,7 +163,7 @@ internal static class FileCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = ClusterFileInput.Read(path, parsed.GetValue(allow), call.Root.Agents);
+            var input = await Read(call, path, parsed.GetValue(allow), cancel);
             var (code, read) = await Load(call, path, input, !parsed.GetValue(noAgents), cancel);
             if (read?.Configuration is not { } configuration)
             {
@@ -194,6 +202,16 @@ internal static class FileCommands
             return parsed.GetValue(exitCode) && !lines.IsEmpty ? ExitCode.Differs : ExitCode.Ok;
         });
         return command;
+    }
+
+    // Reads the file with the nodes of this host's cluster, or alone if no daemon answers.
+    private static async Task<ClusterFileInput> Read(
+        Invocation call, string path, string[]? allow, CancellationToken cancel)
+    {
+        using var client = call.Connect();
+        var cib = File.Exists(call.Socket) ? (await client.ReadCib(cancel)).Cib : null;
+        return ClusterFileInput.Read(
+            path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration));
     }
 
     private static async Task<(int Code, ClusterFile? File)> Load(

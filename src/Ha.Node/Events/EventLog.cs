@@ -165,6 +165,8 @@ internal sealed class EventLog
         CibChange.SetMeta set =>
             [New("config", $"{committed.Principal} set {set.Name} of {set.ResourceId} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")
                 with { Resource = set.ResourceId }],
+        CibChange.SetProperty { Name: MemberList.Option } set =>
+            set.Reason.Length == 0 ? [] : [New("config", $"{committed.Principal} {set.Reason}")],
         CibChange.SetProperty set =>
             [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")],
         CibChange.SetTicket set =>

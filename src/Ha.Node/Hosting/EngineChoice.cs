@@ -1,6 +1,8 @@
 using Akka.Event;
 using Ha.Actors.Messaging;
 using Ha.Engine;
+using Ha.InformationBase.Model;
+using Ha.Node.Api;
 using Ha.Node.Settings;
 
 namespace Ha.Node.Hosting;
@@ -10,12 +12,33 @@ internal static class EngineChoice
 {
     private const string Group = "ha";
 
+    private static readonly TimeSpan s_eventDeadline = TimeSpan.FromSeconds(10);
+
     /// <summary>Creates the link to the configured engine.</summary>
-    public static IClusterLink LinkOf(NodeSettings settings, Action<LogLevel, string> log) => settings.IsEmbedded
-        ? new EmbeddedLink(settings.Name, EngineFiles.Of(settings))
+    public static IClusterLink LinkOf(
+        NodeSettings settings, INodeGateway node, Action<LogLevel, string> log) => settings.IsEmbedded
+        ? new EmbeddedLink(settings.Name, FilesOf(settings, node, log))
         {
             OnWarning = text => log(LogLevel.WarningLevel, text),
             OnView = text => log(LogLevel.InfoLevel, text),
         }
         : new CorosyncLink(Group, settings.Name, settings.AllowPlaintextRing);
+
+    private static EngineFiles FilesOf(NodeSettings settings, INodeGateway node, Action<LogLevel, string> log) =>
+        new(settings.NodesFile, settings.KeyFile, EngineFiles.InvitationsOf(settings))
+        {
+            Committed = () => MemberList.Of(node.View.Cib.Configuration),
+            OnTokenUsed = (name, from) =>
+            {
+                var text = $"sent the cluster key to {from}, which used the join token of node {name}";
+                log(LogLevel.InfoLevel, text);
+
+                // Committing the unchanged list records the event on every node.
+                if (node.View is { IsActive: true, Cib.Configuration: var seen } && MemberList.Of(seen) is { } list)
+                {
+                    _ = node.Propose(
+                        list.Replacing(seen, text), settings.Name, s_eventDeadline, CancellationToken.None);
+                }
+            },
+        };
 }

@@ -1,7 +1,9 @@
+using System.Net;
 using Ha.Cli;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 using Ha.Node.Settings;
 
 namespace Ha.Node.Hosting;
@@ -14,6 +16,12 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
 {
     private const string NoCluster =
         "this host is in no cluster yet: make one (ha cluster make NAME=ADDRESS ...), or join one (ha cluster join TOKEN)";
+
+    /// <summary>Returns the committed member list, which decides whether a join token is still valid.</summary>
+    public Func<MemberList?> Committed { get; init; } = static () => null;
+
+    /// <summary>Called with the node's name and the host's address when a join token is used.</summary>
+    public Action<string, IPAddress> OnTokenUsed { get; init; } = static (_, _) => { };
 
     /// <inheritdoc/>
     public long Stamp => File.GetLastWriteTimeUtc(nodes).Ticks;
@@ -69,15 +77,27 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
     public string WriteNodes(NodeList list) => PrivateFile.Write(nodes, NodesFile.Write(list));
 
     /// <inheritdoc/>
-    public bool IsInvited(byte[] publicKey) => invitations.IsInvited(publicKey);
+    public bool IsInvited(byte[] publicKey) => invitations.Find(publicKey)?.IsValidIn(Committed()) is true;
 
     /// <inheritdoc/>
     public JoinData? ReadJoinData() =>
         ReadNodes(out _) is { } list && ClusterFileInput.ReadBytes(key).Bytes is { } text
-            ? new JoinData(list, System.Text.Encoding.UTF8.GetString(text)) : null;
+            ? new JoinData(
+                Committed() is { } members && members.Revision >= list.Revision ? list.With(members) : list,
+                System.Text.Encoding.UTF8.GetString(text))
+            : null;
 
     /// <inheritdoc/>
-    public void MarkUsed(byte[] publicKey) => invitations.Accepted(publicKey);
+    public bool TryUse(byte[] publicKey, IPAddress from)
+    {
+        if (invitations.Take(publicKey) is not { } invitation || !invitation.IsValidIn(Committed()))
+        {
+            return false;
+        }
+
+        OnTokenUsed(ReadJoinData()?.Nodes.Nodes.FirstOrDefault(node => node.Id == invitation.NodeId)?.Name ?? "unknown", from);
+        return true;
+    }
 
     public static EngineFiles Of(NodeSettings settings) =>
         new(settings.NodesFile, settings.KeyFile, InvitationsOf(settings));

@@ -96,7 +96,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _watchdog = watchdog?.Feeder;
         _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db"));
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
-        _link = EngineChoice.LinkOf(settings, Log);
+        _link = EngineChoice.LinkOf(settings, this, Log);
         View = new ReplicaView(
             settings.Name, Cib.Empty, new EpochState.Inactive("the node is starting", false, TimeSpan.Zero), 0, []);
         var secrets = settings.OpenSecrets();

@@ -58,16 +58,20 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <inheritdoc/>
     public EngineFaults Faults { get; set; }
 
+    /// <summary>The node list of each host; null if all hosts are permanent members.</summary>
+    public SimulatedNodeLists? Lists { get; set; }
+
     private ViewConfig Config => new(Faults.DetectionTime / HeartbeatsUntilLost, Faults.DetectionTime);
 
     /// <inheritdoc/>
     public void StartEngine(uint node)
     {
-        if (HostOf(node) is { State: null, Link: { IsOpen: true } link } host)
+        var nodes = Lists?.NodesOf(node) ?? _nodes;
+        if (HostOf(node) is { State: null, Link: { IsOpen: true } link } host && nodes.Any(one => one.NodeId == node))
         {
             var self = new LinkMember(node, ++_process);
-            host.State = ViewMachine.Start(self, _nodes, _now());
-            link.Deliver(new LinkEvent.Connected(self, link.Name, _nodes, _nodes.Count == 2));
+            host.State = ViewMachine.Start(self, nodes, _now());
+            link.Deliver(new LinkEvent.Connected(self, link.Name, nodes, ViewMachine.IsTwoNode(nodes)));
             Step(host, new ViewInput.TimePassed());
             _membership.Start(self);
         }
@@ -202,6 +206,17 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         return SendOutcome.Sent;
     }
 
+    internal void OnNodesChanged(uint node)
+    {
+        if (Lists!.NodesOf(node) is var nodes && nodes.Any(one => one.NodeId == node))
+        {
+            Step(HostOf(node), new ViewInput.NodesChanged(nodes));
+            return;
+        }
+
+        EndEngine(node, "this node was removed from the cluster");
+    }
+
     private EmbeddedHost HostOf(uint node) => _hosts[(int)node - 1];
 
     // If the host still has power, its kernel closes the dead daemon's connections, so the peers notice immediately.
@@ -312,6 +327,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
 
         Transmit(from, to, () =>
         {
+            Lists?.Exchange(from.Node, to.Node);
             if (to.Skipped.TryGetValue(from.Node, out var skipped) && skipped > 0)
             {
                 to.Skipped[from.Node] = skipped - 1;

@@ -28,17 +28,18 @@ public sealed class JoinTests : IDisposable
 
         _nodes.Wait(() => _nodes.Files[1].Invited.Count == 0, "the invitation is over");
         gift = null;
-        Assert.Contains("good once", await JoinProtocol.Join(token, Keep, CancellationToken.None), StringComparison.Ordinal);
+        Assert.Contains("rejected the token", await JoinProtocol.Join(token, Keep, CancellationToken.None), StringComparison.Ordinal);
         Assert.Null(gift);
     }
 
     [Fact]
-    public async Task A_host_that_cannot_keep_what_came_may_come_again()
+    public async Task A_token_is_used_up_even_if_the_host_does_not_confirm()
     {
         Start();
         var token = TokenOf(_nodes.Secret);
         Assert.Equal("the disk is full", await JoinProtocol.Join(token, _ => "the disk is full", CancellationToken.None));
-        Assert.Equal("", await JoinProtocol.Join(token, _ => "", CancellationToken.None));
+        var error = await JoinProtocol.Join(token, _ => "", CancellationToken.None);
+        Assert.Contains("rejected the token", error, StringComparison.Ordinal);
     }
 
     [Fact]

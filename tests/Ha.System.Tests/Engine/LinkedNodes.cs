@@ -142,11 +142,11 @@ internal sealed class MemoryFiles(NodeList list, byte[] secret) : IEngineFiles
 
     public JoinData? ReadJoinData() => new(List, ClusterKey.Write(secret));
 
-    public void MarkUsed(byte[] publicKey)
+    public bool TryUse(byte[] publicKey, System.Net.IPAddress from)
     {
         lock (Invited)
         {
-            Invited.Remove(Convert.ToBase64String(publicKey));
+            return Invited.Remove(Convert.ToBase64String(publicKey));
         }
     }
 }

@@ -25,7 +25,7 @@ public sealed class ClusterCommandTests : IDisposable
     [Fact]
     public async Task Make_writes_what_this_host_needs_and_prints_what_to_type_on_the_others()
     {
-        var (code, output, error) = await Make("a=127.0.0.1", "b=10.0.0.12,10.1.0.12");
+        var (code, output, error) = await Make("a=127.0.0.1", "b=127.0.0.12,127.1.0.12");
         Assert.True(code == ExitCode.Ok, error);
 
         var token = JoinToken.Read(output.Trim().Split("ha cluster join ")[1])!;
@@ -50,10 +50,14 @@ public sealed class ClusterCommandTests : IDisposable
     [InlineData("a", "write NAME=ADDRESS")]
     [InlineData("a=10.0.0.300", "write NAME=ADDRESS")]
     [InlineData("a$=127.0.0.1", "cannot be a name")]
+    [InlineData("a=127.0.0.012", "write NAME=ADDRESS")]
+    [InlineData("a=[::1]:5491", "write NAME=ADDRESS")]
+    [InlineData("a=127.0.0.1 b=10.0.0.12", "loopback address")]
+    [InlineData("a=127.0.0.1 b=fd00::12", "either IPv4 or IPv6")]
     [InlineData("a=203.0.113.9", "run it on one of the nodes")]
     public async Task A_mistake_writes_nothing(string node, string message)
     {
-        var (code, _, error) = await Make(node);
+        var (code, _, error) = await Make(node.Split(' '));
         Assert.Equal(ExitCode.Usage, code);
         Assert.Contains(message, error, StringComparison.Ordinal);
         Assert.False(File.Exists(Path.Combine(_folder, "nodes.conf")) || File.Exists(Path.Combine(_folder, "cluster.key")));

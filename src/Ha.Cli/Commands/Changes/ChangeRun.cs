@@ -5,6 +5,7 @@ using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
 using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
@@ -53,7 +54,7 @@ internal static class ChangeRun
             return call.Fail(ExitCode.NoSuchObject, nameError);
         }
 
-        var change = make(parsed.GetValue(flags.Reason) ?? "", now);
+        var change = ClusterNodes.Complete(cib.Configuration, make(parsed.GetValue(flags.Reason) ?? "", now));
         return await Send(call, client, parsed, flags, state, cib, change, named, now, cancel, mustWait);
     }
 

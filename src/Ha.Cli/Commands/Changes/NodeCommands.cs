@@ -8,7 +8,7 @@ namespace Ha.Cli.Commands.Changes;
 /// <summary>The <c>ha node</c> commands: drain, undrain, maintenance, fence, confirm-off, add and remove.</summary>
 internal static class NodeCommands
 {
-    public static void AddTo(RootCommand root, Command add, Command remove)
+    public static void AddTo(RootCommand root, params Command[] membership)
     {
         var command = new Command("node", "Take nodes out of work and back")
         {
@@ -17,9 +17,8 @@ internal static class NodeCommands
             Maintenance(),
             Fence(),
             ConfirmOff(),
-            add,
-            remove,
         };
+        Array.ForEach(membership, command.Add);
         root.Add(command);
     }
 

@@ -5,6 +5,7 @@ using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Config;
@@ -119,7 +120,8 @@ internal static class HistoryCommands
             var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"back to revision {wanted}";
             // Make the change conditional on the current revision, so that the rollback cannot silently undo a
             // concurrent change.
-            var change = new CibChange.SetConfiguration(old.Configuration, old.SourceText, cib.Revision, reason);
+            var restored = ClusterNodes.Of(cib.Configuration)?.Complete(old.Configuration) ?? old.Configuration;
+            var change = new CibChange.SetConfiguration(restored, old.SourceText, cib.Revision, reason);
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
             var preview = PreviewView.Of(cib, change, now);
             if (!parsed.GetValue(flags.DryRun) || preview.Refusal.Length > 0)
@@ -128,7 +130,7 @@ internal static class HistoryCommands
             }
 
             call.Print(
-                preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, old.Configuration)] },
+                preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, restored)] },
                 ReplyJson.Default.PlanReply,
                 reply => $"rev {cib.Revision} → {reply.Revision}, as {wanted} was\n{PreviewText.Of(reply)}");
             return ExitCode.Ok;

@@ -161,6 +161,15 @@ public enum PlantedBug
 
     /// <summary>A lost node counts as dead before its watchdog has had its time.</summary>
     WatchdogNotAwaited,
+
+    /// <summary>A new node gets its vote before it has joined.</summary>
+    VoteBeforeJoin,
+
+    /// <summary>A change of the member list overwrites a concurrent one.</summary>
+    MemberListForks,
+
+    /// <summary>A learner counts as a third node, which ends the two-node rule.</summary>
+    LearnerEndsTwoNode,
 }
 
 /// <summary>The planted bug that is active.</summary>

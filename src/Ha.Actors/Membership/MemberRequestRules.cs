@@ -1,0 +1,78 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Membership;
+
+/// <summary>The decision on an administrator's request to change the members.</summary>
+/// <param name="Change">The change to commit; null if the request is refused.</param>
+/// <param name="Refusal">Why the request is refused and what to do; empty if it is accepted.</param>
+public sealed record MemberDecision(CibChange? Change, string Refusal);
+
+/// <summary>Decides the requests of <c>ha node add</c> and <c>ha node remove</c>. An accepted request only records what
+/// is wanted; <see cref="MembershipRules"/> then changes the votes.</summary>
+public static class MemberRequestRules
+{
+    /// <summary>The start of the reason of a configuration change that removes a node.</summary>
+    public const string RemovalPrefix = "removing node ";
+
+    /// <summary>Adds a node as a learner with a new ID. This never changes the quorum.</summary>
+    public static MemberDecision Add(
+        Cib cib, MemberList list, string name, ValueList<string> addresses, int votes, string reason)
+    {
+        if (list.Find(name) is not null)
+        {
+            return Refuse($"{name} is already a node of this cluster. For a new join token, run ha node add {name}");
+        }
+
+        var learner = new ClusterMember(list.LastId + 1, name, 0, addresses) { WantedVotes = votes };
+        return Accept(
+            cib, list.With(list.Members.Add(learner)), $"added node {name} ({string.Join(", ", addresses)}) as a learner", reason);
+    }
+
+    /// <summary>Changes the votes of a member, unless the present nodes would lose their majority.</summary>
+    public static MemberDecision SetVotes(
+        Cib cib, MemberList list, ClusterMember member, int votes, ValueList<string> present, string reason) =>
+        member.IsLearner || MembershipRules.KeepsMajority(cib, list, member.Name, votes, present)
+            ? Accept(
+                cib, list.With(member with { WantedVotes = votes }), $"set the votes of node {member.Name} to {votes}", reason)
+            : Refuse($"The online nodes would lose quorum if {member.Name} had {votes} votes. Start the offline nodes first.");
+
+    /// <summary>Invalidates all join tokens of a member.</summary>
+    public static MemberDecision RevokeTokens(
+        Cib cib, MemberList list, ClusterMember member, string description, string reason) =>
+        Accept(cib, list.With(member with { TokenSerial = member.TokenSerial + 1 }), description, reason);
+
+    /// <summary>Removes a node that is known to run nothing. Such a node is absent, so the present nodes keep their
+    /// majority.</summary>
+    public static MemberDecision Remove(Cib cib, MemberList list, string name, ValueList<string> present, string reason)
+    {
+        if (present.Contains(name))
+        {
+            return Refuse($"{name} is online. Run systemctl disable --now ha on {name}, then ha node remove {name} on another node.");
+        }
+
+        if (!MembershipRules.IsDown(cib, name))
+        {
+            return Refuse($"{name} did not shut down cleanly and has not been fenced, so its resources may still be running. "
+                + $"If you have verified that it is powered off, run ha node confirm-off {name} first.");
+        }
+
+        if (list.Find(name) is { } member)
+        {
+            return Accept(
+                cib, list.With(member with { IsLeaving = true, WantedVotes = null }), $"requested the removal of node {name}", reason);
+        }
+
+        // Only the configuration has this node. Each call takes away one of its votes.
+        var votes = cib.Configuration.Nodes.FirstOrDefault(node => node.Name == name)?.Votes ?? 0;
+        return new MemberDecision(
+            MembershipRules.SetVotes(cib, name, votes > 1 ? votes - 1 : null, WithReason(RemovalPrefix + name, reason)), "");
+    }
+
+    private static MemberDecision Accept(Cib cib, MemberList next, string description, string reason) =>
+        new(next.Replacing(cib.Configuration, WithReason(description, reason)), "");
+
+    private static string WithReason(string description, string reason) =>
+        reason.Length == 0 ? description : $"{description}: {reason}";
+
+    private static MemberDecision Refuse(string why) => new(null, why);
+}

@@ -1,0 +1,123 @@
+using Akka.Actor;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Membership;
+
+/// <summary>The node list of an engine that takes its members from the log.</summary>
+public interface IEngineMembers
+{
+    /// <summary>The list that the engine uses; null while the engine is not running.</summary>
+    MemberList? Members { get; }
+
+    /// <summary>Makes the engine store and use a committed list, unless it has a later revision. Never
+    /// blocks.</summary>
+    void Adopt(MemberList committed);
+}
+
+/// <summary>Passes the committed member list to this node's engine, and proposes the changes of
+/// <see cref="MembershipRules"/>.</summary>
+/// <remarks>
+/// <para>The coordinator proposes at once. Other members propose a change that is still due after a delay, because the
+/// coordinator may run an older release. Every change is conditional, so it takes effect only once.</para>
+/// <para>A change is restricted to the epoch in which it was decided, because it depends on who is present.</para>
+/// <para>Only a member of an active epoch passes its list on. The log of any other node may be out of date or belong to
+/// an earlier cluster.</para>
+/// </remarks>
+public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, string incarnation)
+    : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(10);
+
+    private ReplicaView? _view;
+    private bool _isProposing;
+    private bool _isWaiting;
+    private long _requests;
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <inheritdoc/>
+    protected override void PreStart() => replica.Tell(new ReplicaMessage.Subscribe());
+
+    /// <inheritdoc/>
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ReplicaEvent.StateChanged changed:
+                // Operation results are most of the log and cannot affect the members.
+                var isRelevant = changed.Changes.IsEmpty || changed.Changes.Any(committed =>
+                    committed.Change is not (CibChange.RecordIntent or CibChange.RecordResult));
+                _view = changed.View;
+                if (isRelevant)
+                {
+                    Reconcile(isDue: false);
+                }
+
+                break;
+            case ChangeAnswer answer:
+                _isProposing = false;
+                if (answer.Outcome is ChangeOutcome.Ok)
+                {
+                    Reconcile(isDue: false);
+                }
+                else
+                {
+                    Wait();
+                }
+
+                break;
+            case DelayElapsed:
+                _isWaiting = false;
+                Reconcile(isDue: true);
+                break;
+            case ReplicaEvent.NeedsFencing:
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private void Reconcile(bool isDue)
+    {
+        if (_view is not { Epoch: EpochState.Active epoch } view || engine.Members is not { } used)
+        {
+            return;
+        }
+
+        if (MemberList.Of(view.Cib.Configuration) is { } list
+            && (list.Revision > used.Revision || (list.Revision == used.Revision && !list.HasSameNodes(used))))
+        {
+            engine.Adopt(list);
+        }
+
+        if (_isProposing || _isWaiting || MembershipRules.Next(view.Cib, used, epoch.Members) is not { } change)
+        {
+            return;
+        }
+
+        if (!isDue && !view.IsCoordinator)
+        {
+            Wait();
+            return;
+        }
+
+        _isProposing = true;
+        replica.Tell(new ReplicaMessage.Propose($"{incarnation}-m{_requests++}", view.Self, change, s_deadline)
+        {
+            OnlyInEpoch = epoch.Number,
+        });
+    }
+
+    private void Wait()
+    {
+        _isWaiting = true;
+        Timers.After("delay", new DelayElapsed(), s_delay);
+    }
+
+    private sealed record DelayElapsed;
+}

@@ -1,0 +1,69 @@
+using System.Text;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Membership;
+
+/// <summary>Turns a survivor's log into the log of a new cluster of one node, like etcd's force-new-cluster.</summary>
+/// <remarks>The new log has a new cluster ID, so it never forms an epoch with a log of the old cluster. The other nodes
+/// are removed and their IDs are not used again, so the engine rejects their connections.</remarks>
+public static class RecoveryRules
+{
+    // The survivor may have missed changes of nodes.conf. Its new list must still outrank the list of any former node
+    // that returns, so that the node adopts it and stops.
+    private const int RevisionLead = 1000;
+
+    /// <summary>Returns the recovered log, which consists of a snapshot, and its member list.</summary>
+    /// <param name="log">The survivor's log. Its uncommitted entries are kept, because they may have been
+    /// acknowledged.</param>
+    /// <param name="engine">The survivor's nodes.conf.</param>
+    /// <param name="self">The survivor, which must be in <paramref name="engine"/>.</param>
+    /// <param name="clusterId">A new random cluster ID.</param>
+    /// <param name="person">The administrator who confirmed that the other nodes are off.</param>
+    /// <param name="now">The time in Unix seconds.</param>
+    public static (ReplicaLog Log, MemberList Members) Recover(
+        ReplicaLog log, MemberList engine, string self, string clusterId, string person, long now)
+    {
+        var cib = log.CommitTo(log.LastIndex, out _).Cib;
+        var committed = MemberList.Of(cib.Configuration) ?? engine;
+        var own = engine.Find(self)!;
+        var members = new MemberList(
+            Math.Max(engine.Revision, committed.Revision) + RevisionLead, Math.Max(engine.LastId, committed.LastId),
+            [new ClusterMember(own.Id, self, 1, own.Addresses)]);
+        foreach (var lost in cib.Status.Nodes.Where(state => state.Name != self && !state.IsRemote).ToList())
+        {
+            var absent = cib.Status.Nodes.Select(state => state == lost ? state with { IsMember = false } : state);
+            cib = CibChanges.Apply(
+                cib with { Status = cib.Status with { Nodes = absent.ToValueList() } },
+                new CibChange.ConfirmOff(lost.Name, person, "removed by ha cluster recover", now)).Cib;
+        }
+
+        cib = CibChanges.Apply(cib, members.Replacing(cib.Configuration, "")).Cib;
+        var node = cib.Configuration.Nodes.FirstOrDefault(one => one.Name == self)
+            ?? new Node { Name = self, Id = self, Addresses = own.Addresses };
+        cib = cib.Revision == 0 ? cib : cib with
+        {
+            Revision = cib.Revision + 1,
+            Configuration = cib.Configuration with { Nodes = [node with { Votes = 1 }] },
+        };
+        var (index, epoch) = (log.LastIndex + 1, log.Meta.Promised + 1);
+        var recovered = new ReplicaLog
+        {
+            Meta = new LogMeta(clusterId, epoch, epoch, index, []),
+            SnapshotIndex = index,
+            SnapshotHash = ReplicaLog.HashOf(log.LastHash, index, epoch, "recover", person, Encoding.UTF8.GetBytes(clusterId)),
+            SnapshotCib = cib,
+            CommitIndex = index,
+            Cib = cib,
+        };
+        return (recovered, members);
+    }
+
+    /// <summary>Writes a recovered log over the old one in one transaction.</summary>
+    public static Task Install(ILogStore store, ReplicaLog recovered, CancellationToken cancel) => store.Adopt(
+        recovered.SnapshotIndex,
+        new LogSnapshot(
+            recovered.SnapshotIndex, recovered.Meta.LogEpoch, recovered.SnapshotHash, SnapshotCodec.Encode(recovered)),
+        [], recovered.Meta, cancel);
+}

@@ -1,0 +1,76 @@
+using Ha.Actors.Membership;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api.Views;
+
+/// <summary>Adds what the scheduler does not know to a status: learners, members that have not joined yet, and
+/// configured nodes that are not members.</summary>
+internal static class MemberStatusView
+{
+    public static StatusReply With(StatusReply status, ReplicaView view)
+    {
+        var cib = view.Cib;
+        var attention = new List<AttentionReply>();
+        var nodes = status.Nodes.ToList();
+        var list = MemberList.Of(cib.Configuration);
+        foreach (var member in list?.Members ?? [])
+        {
+            var hasJoined = cib.Status.Find(member.Name) is { Expected: not null };
+            var note = member.IsLeaving ? "being removed"
+                : member.IsLearner ? "learner, no vote until it has joined"
+                : hasJoined ? "" : "has never joined";
+            var at = nodes.FindIndex(node => node.Name == member.Name);
+            if (at < 0)
+            {
+                var state = view.LinkMembers.Contains(member.Name) ? "pending" : "offline";
+                nodes.Add(
+                    new NodeReply { Name = member.Name, State = state, Coordinator = false, Tasks = 0, Note = note });
+            }
+            else if (note.Length > 0 && nodes[at].State == "offline")
+            {
+                nodes[at] = nodes[at] with { Note = note };
+            }
+
+            if (!view.LinkMembers.Contains(member.Name) && !member.IsLeaving && (member.IsLearner || !hasJoined))
+            {
+                attention.Add(new AttentionReply(
+                    $"{member.Name} has not joined the cluster yet. Run ha cluster join on it, or remove it with ha node remove {member.Name}",
+                    $"ha node add {member.Name}"));
+            }
+        }
+
+        attention.AddRange(Unlisted(view, list));
+        return attention.Count == 0 && nodes.SequenceEqual(status.Nodes) ? status : status with
+        {
+            State = status.State == "HEALTHY" && attention.Count > 0 ? "DEGRADED" : status.State,
+            Attention = [.. status.Attention, .. attention],
+            Nodes = nodes,
+            NodesTotal = nodes.Count,
+        };
+    }
+
+    private static IEnumerable<AttentionReply> Unlisted(ReplicaView view, MemberList? list)
+    {
+        var configuration = view.Cib.Configuration;
+        if (list is not null)
+        {
+            return MembershipRules.Unlisted(configuration, list).Select(node => new AttentionReply(
+                $"{node.Name} is in the configuration but not in nodes.conf, so it can never join. Remove it, or add it with ha node add {node.Name}=ADDRESS",
+                $"ha node remove {node.Name}"));
+        }
+
+        // No member list is committed while the configured votes belong to nodes that do not exist.
+        var unknown = configuration.Nodes
+            .Where(node => node.Kind == NodeKind.Member && view.EngineNodes.All(known => known.Name != node.Name))
+            .Select(node => node.Name).ToList();
+        return view.IsActive || view.EngineNodes.IsEmpty || unknown.Count == 0 ? [] :
+        [
+            new AttentionReply(
+                $"The configuration gives votes to {string.Join(", ", unknown)}, but the engine's nodes are "
+                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If no quorum is possible, recover the cluster from one node",
+                "ha cluster recover --help"),
+        ];
+    }
+}

@@ -1,0 +1,25 @@
+using System.Net;
+using System.Net.NetworkInformation;
+
+namespace Ha.Engine;
+
+/// <summary>Compares a node's addresses with those of this host.</summary>
+public static class LocalAddresses
+{
+    /// <summary>Returns the addresses of this host's network interfaces.</summary>
+    public static HashSet<IPAddress> All() =>
+        [.. NetworkInterface.GetAllNetworkInterfaces().SelectMany(nic => nic.GetIPProperties().UnicastAddresses)
+            .Select(address => address.Address)];
+
+    /// <summary>Returns a message that names the node's addresses that this host lacks; empty if it has them
+    /// all.</summary>
+    public static string Missing(EngineNode node)
+    {
+        var own = All();
+        var missing = node.Addresses.Where(address => !own.Contains(address) && !IPAddress.IsLoopback(address))
+            .ToList();
+        return missing.Count == 0 ? ""
+            : $"This host does not have {string.Join(", ", missing)}, where the other nodes expect {node.Name}. "
+                + "Configure the address on this host, or correct it in nodes.conf";
+    }
+}

@@ -1,0 +1,198 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using Ha.Actors.Membership;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Cli;
+using Ha.Engine;
+using Ha.InformationBase.Model;
+using Ha.Node.Hosting;
+using Ha.Node.Settings;
+
+namespace Ha.Node.Commands;
+
+/// <summary>The <c>ha cluster recover</c> command, which makes this node a cluster of its own after quorum is
+/// permanently lost.</summary>
+internal static class RecoverCommand
+{
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(3);
+
+    public static Command Create()
+    {
+        var nodes = new Argument<string[]>("node")
+        {
+            Description = "All other nodes. They are removed, and must be powered off or have ha and all resources stopped",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());
+        var command = new Command("recover", "Continue with this node alone after quorum is permanently lost; stop ha here first")
+        {
+            nodes, config, dryRun, yes,
+        };
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            var (code, settings, list) = ClusterCommands.ReadCluster(call, parsed.GetValue(config));
+            if (settings is null || list is null)
+            {
+                return code;
+            }
+
+            var named = parsed.GetValue(nodes) ?? [];
+            if (await Refusal(call, settings, list, named, cancel) is { Length: > 0 } refusal)
+            {
+                return call.Fail(ExitCode.Refused, refusal);
+            }
+
+            var effect = $"{settings.Name} becomes the only node and starts all resources without fencing. "
+                + "Changes that it has not received are lost. If another node still runs a resource, data can be corrupted.";
+            if (parsed.GetValue(dryRun))
+            {
+                call.Note($"Dry run. {effect}");
+                return ClusterCommands.PrintMembership(call, list, []);
+            }
+
+            return parsed.GetValue(yes) || IsConfirmed(call, effect)
+                ? await Recover(call, settings, list, cancel)
+                : call.Fail(ExitCode.Refused, $"Nothing was changed. {effect} To confirm, add --yes.");
+        });
+        return command;
+    }
+
+    private static bool IsConfirmed(Invocation call, string effect)
+    {
+        if (call.Interactive)
+        {
+            call.Error.Write($"{effect} Type yes to continue: ");
+        }
+
+        return call.Interactive && Console.ReadLine()?.Trim() == "yes";
+    }
+
+    private static async Task<string> Refusal(
+        Invocation call, NodeSettings settings, NodeList list, string[] named, CancellationToken cancel)
+    {
+        var others = list.Nodes.Where(node => node.Name != settings.Name).ToList();
+        if (!others.Select(node => node.Name).ToHashSet(StringComparer.Ordinal).SetEquals(named))
+        {
+            return "Recovery removes all other nodes, so you must name exactly those. "
+                + $"Run ha cluster recover {string.Join(' ', others.Select(node => node.Name))}";
+        }
+
+        if (await IsListening(new UnixDomainSocketEndPoint(call.IsSocketGiven ? call.Socket : settings.Socket), cancel))
+        {
+            return "ha is running on this node. Run systemctl stop ha first.";
+        }
+
+        var answers = await Task.WhenAll(list.Nodes.SelectMany(node => node.Addresses.Select(async address =>
+            await IsListening(new IPEndPoint(address, list.Port), cancel) ? node.Name : null)));
+        var running = answers.OfType<string>().Distinct(StringComparer.Ordinal).ToList();
+        return running.Count == 0 ? ""
+            : $"ha is still running on {string.Join(", ", running)}. Recovery could cause split brain. Stop ha there first.";
+    }
+
+    private static async Task<bool> IsListening(EndPoint endpoint, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(s_connectTimeout);
+        try
+        {
+            using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+            await socket.ConnectAsync(endpoint, limit.Token);
+            return true;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return false;
+        }
+    }
+
+    // The log is written before nodes.conf. After a crash in between, the node has no quorum and the command can be run
+    // again.
+    private static async Task<int> Recover(
+        Invocation call, NodeSettings settings, NodeList list, CancellationToken cancel)
+    {
+        var (copy, error) = StoredLog.SaveCopy(settings, "before-recovery", isMoved: false);
+        if (error.Length > 0)
+        {
+            return call.Fail(ExitCode.Failed, $"Nothing was changed, because the log cannot be copied: {error}");
+        }
+
+        using var store = new SqliteLogStore(StoredLog.PathOf(settings));
+        var (log, damage) = ReplicaLog.Read(await store.Open(cancel));
+        if (damage.Length > 0 || log.Meta.LogEpoch == 0)
+        {
+            return call.Fail(
+                ExitCode.Refused, $"This node has no usable log{(damage.Length > 0 ? $" ({damage})" : "")}. "
+                    + "Recover from another node, or create a new cluster and run ha restore.");
+        }
+
+        var (recovered, members) = RecoveryRules.Recover(
+            log, list.ToMembers(), settings.Name, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)),
+            Environment.UserName, TimeProvider.System.GetUtcNow().ToUnixTimeSeconds());
+        await RecoveryRules.Install(store, recovered, cancel);
+        error = EngineFiles.Of(settings).WriteNodes(list.With(members));
+        if (error.Length > 0)
+        {
+            return call.Fail(ExitCode.Failed, $"{settings.NodesFile} cannot be written ({error}). Fix that and run the command again.");
+        }
+
+        call.Note($"{settings.Name} is now the only node. The old log and nodes.conf are saved in {copy}. "
+            + "Run systemctl start ha, then add nodes with ha node add NAME=ADDRESS.");
+        return ClusterCommands.PrintMembership(call, list.With(members), []);
+    }
+}
+
+/// <summary>Accesses this node's log while the daemon is stopped or is in no cluster.</summary>
+internal static class StoredLog
+{
+    public static string PathOf(NodeSettings settings) => Path.Combine(settings.StateDirectory, "log.db");
+
+    /// <summary>Returns the configuration at the end of the log; empty if there is no readable log.</summary>
+    public static async Task<Configuration> ReadConfiguration(NodeSettings settings, CancellationToken cancel)
+    {
+        if (!File.Exists(PathOf(settings)))
+        {
+            return Configuration.Empty;
+        }
+
+        using var store = new SqliteLogStore(PathOf(settings));
+        var (log, _) = ReplicaLog.Read(await store.Open(cancel));
+        return log.CommitTo(log.LastIndex, out _).Cib.Configuration;
+    }
+
+    /// <summary>Copies or moves the log, with a copy of nodes.conf, to a new directory beside it.</summary>
+    /// <returns>The directory, or an error.</returns>
+    public static (string Directory, string Error) SaveCopy(NodeSettings settings, string prefix, bool isMoved)
+    {
+        var directory = Path.Combine(
+            settings.StateDirectory, FormattableString.Invariant($"{prefix}-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss.fff'Z'}"));
+        try
+        {
+            Directory.CreateDirectory(
+                directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            string[] logs = [PathOf(settings), PathOf(settings) + "-wal", PathOf(settings) + "-shm"];
+            foreach (var path in logs.Append(settings.NodesFile).Where(File.Exists))
+            {
+                var target = Path.Combine(directory, Path.GetFileName(path));
+                File.Copy(path, target);
+                using var copy = new FileStream(target, FileMode.Open, FileAccess.ReadWrite);
+                copy.Flush(flushToDisk: true);
+            }
+
+            foreach (var path in isMoved ? logs : [])
+            {
+                File.Delete(path);
+            }
+
+            return (directory, "");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return (directory, e.Message);
+        }
+    }
+}

@@ -1,0 +1,21 @@
+namespace Ha.Simulation.Tests;
+
+/// <summary>Nodes are added, removed and replaced while hosts fail.</summary>
+[Collection("one world at a time")]
+public sealed class MembershipSeedTests
+{
+    [Fact]
+    public void Membership_changes_keep_the_cluster_safe_and_available() => Run(0, 6);
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void Membership_changes_keep_the_cluster_safe_and_available_for_many_seeds() => Run(6, 100);
+
+    private static void Run(int first, int count)
+    {
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            using var run = new MembershipRun(seed).Run();
+            Assert.True(run.Problem.Length == 0, run.Problem.Length == 0 ? "" : $"seed {seed}: {run.Explain()}");
+        }
+    }
+}
