@@ -24,6 +24,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private static readonly TimeSpan s_fileInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
+    private readonly LinkProblems _linkProblems = new();
     private readonly ManualResetEventSlim _woken = new(false, spinCount: 0);
     private readonly long _startedAt = TimeProvider.System.GetTimestamp();
     private Queue<ViewInput> _inputs = new();
@@ -54,6 +55,9 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
     /// <inheritdoc/>
     public MemberList? Members => _members;
+
+    /// <inheritdoc/>
+    public TimeSpan DetectionTime => _list.LostAfter;
 
     private TimeSpan Now => TimeProvider.System.GetElapsedTime(_startedAt);
 
@@ -311,7 +315,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             + (others.Count == 0 ? "" : $"; no program answers on {NamesOf(others)}, whose host is up");
     }
 
-    // Reloads the node list if an administrator or a command has changed its file.
+    // Checks the connections, and reloads the node list if an administrator or a command has changed its file.
     private void PollNodeList()
     {
         if (Now - _polledAt < s_fileInterval)
@@ -320,6 +324,11 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
 
         _polledAt = Now;
+        if (_linkProblems.Update(_list.Nodes.Select(node => (node.Name, _mesh!.LinksOf(node.Id))), _list.Port, Now))
+        {
+            _onEvent(new LinkEvent.ProblemsChanged(_linkProblems.Current));
+        }
+
         var stamp = files.Stamp;
         if (stamp == _stamp)
         {

@@ -118,6 +118,10 @@ public sealed partial class SimulatedCluster : IDisposable
     /// <summary>The timeout of the hosts' watchdogs; null if the hosts have none.</summary>
     public TimeSpan? WatchdogTimeout { get; set; }
 
+    /// <summary>True if every daemon delays its exit while its own fencing is pending, as in production. Otherwise most
+    /// restart at once, which races with the fencing.</summary>
+    public bool WaitsForOwnFencing { get; init; }
+
     /// <summary>Hosts whose power supply has failed. Attempts to boot them have no effect.</summary>
     public HashSet<string> WithoutPowerSupply { get; } = new(StringComparer.Ordinal);
 
@@ -390,7 +394,7 @@ public sealed partial class SimulatedCluster : IDisposable
     {
         if (host.Incarnation == incarnation && host.Daemon is not null)
         {
-            if (host.Watchdog is not null && host.View!.Cib.Status.Fencing.Any(record =>
+            if ((host.Watchdog is not null || WaitsForOwnFencing) && host.View!.Cib.Status.Fencing.Any(record =>
                 record.Target == host.Name && record is { State: FencingState.Pending, Action: not "on" }))
             {
                 Scheduler.After(TimeSpan.FromSeconds(1), () => RestartSoon(host, incarnation));

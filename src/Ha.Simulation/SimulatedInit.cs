@@ -34,7 +34,7 @@ public sealed partial class SimulatedCluster
             }
 
             Record(name, $"program ends{(ending.IsClean ? "" : " with something left behind")}: {ending.Text}");
-            if (host.View is { } view && LeaveMachine.Remaining(view.Cib, name).Count == 0)
+            if (ending.MayDisarm || (host.View is { } view && LeaveMachine.Remaining(view.Cib, name).Count == 0))
             {
                 host.Watchdog?.Disarm();
             }

@@ -25,6 +25,20 @@ internal static class Program
             return 0;
         }
 
+        if (arguments is ["incident", var incident])
+        {
+            using var run = new AvailabilityRun(int.Parse(incident, null)).Run();
+            Console.WriteLine(run.Explain());
+            return 0;
+        }
+
+        if (arguments is ["incidents", var start, var seeds])
+        {
+            var problems = AvailabilityTests.Problems(int.Parse(start, null), int.Parse(seeds, null));
+            Console.WriteLine(string.Join('\n', problems.Append($"{problems.Count} problems")));
+            return problems.Count == 0 ? 0 : 1;
+        }
+
         if (arguments is ["watchdogs", var dog, var dogs])
         {
             return WatchdogSeedTests.Print(int.Parse(dog, null), int.Parse(dogs, null));

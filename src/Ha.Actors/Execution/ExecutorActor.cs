@@ -37,8 +37,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private const string LeavingReason = "the node is stopping";
 
-    /// <summary>How long this node keeps its resources running without an epoch while the engine reports quorum or is
-    /// disconnected. Waiting is safe, because other nodes fence this one before they start its resources.</summary>
+    /// <summary>How long this node keeps its resources running while its engine is disconnected, or while too few of the
+    /// reachable hosts run a daemon. Waiting is safe, because other nodes fence this one before they start its
+    /// resources.</summary>
     private static readonly TimeSpan s_formationLimit = TimeSpan.FromSeconds(15);
 
     /// <summary>The limit that replaces <see cref="s_formationLimit"/> if fencing is disabled, because other nodes then
@@ -390,6 +391,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _localCib = CibChanges.Apply(_localCib, change).Cib;
         }
 
+        ReportIfUnlogged(intent, change);
         if (intent.Entry.Interval > TimeSpan.Zero)
         {
             OnRecurringResult(intent, change);

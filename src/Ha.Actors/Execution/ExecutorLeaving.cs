@@ -1,6 +1,7 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
+using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
@@ -38,7 +39,7 @@ public sealed partial class ExecutorActor
                 Propose(new CibChange.LeaveNode(_self, Now));
                 break;
             case LeaveStep.End end:
-                Context.System.EventStream.Publish(new NodeEnding(end.IsClean, end.Text));
+                Context.System.EventStream.Publish(new NodeEnding(end.IsClean, end.Text) { MayDisarm = end.MayDisarm });
                 break;
         }
 
@@ -113,9 +114,28 @@ public sealed partial class ExecutorActor
             return false;
         }
 
-        return inactive.IsQuorate
-            ? _wasActive && Context.Now - inactive.Since
-                > (LocalStopRules.MayOthersTakeOver(view.Cib, view.Hosts) ? s_unsafeFormationLimit : s_formationLimit)
-            : _wasActive || Context.Now > s_startGrace;
+        if (!inactive.IsQuorate)
+        {
+            return _wasActive || Context.Now > EngineTiming.Scale(s_startGrace, view.DetectionTime);
+        }
+
+        // With half of the votes or more, the next epoch waits only for fencing or for a slow member, which can take any
+        // time. Stopping would gain nothing: no other node starts these resources before it has fenced this one.
+        var waited = Context.Now - inactive.Since;
+        return _wasActive && (LocalStopRules.MayOthersTakeOver(view.Cib, view.Hosts) ? waited > s_unsafeFormationLimit
+            : !inactive.HasVotes && waited > EngineTiming.Scale(s_formationLimit, view.DetectionTime));
+    }
+
+    // Reports a local stop, or a monitor's new failure, that cannot be committed because there is no epoch.
+    private void ReportIfUnlogged(OperationIntent intent, CibChange.RecordResult change)
+    {
+        var isNews = intent.Entry.Interval == TimeSpan.Zero
+            ? _localCib is not null && intent.Entry.Operation is OperationName.Stop or OperationName.Demote
+            : change.Failure is not null && _recurring.FindByIntent(intent) is { } recurring
+                && !ResultRules.IsSame(recurring.Last, change.Entry);
+        if (isNews && _view is { IsActive: false })
+        {
+            _ports.Watcher.Tell(new ReplicaEvent.Observed(new LocalEvent.OperationEnded(change)));
+        }
     }
 }

@@ -39,7 +39,12 @@ public sealed record EverythingStopped(string Reason, ValueList<string> Remainin
 /// <summary>Published when the shutdown has finished and the daemon may exit.</summary>
 /// <param name="IsClean">True if the shutdown completed as requested.</param>
 /// <param name="Text">A message about resources that are left running; empty if there are none.</param>
-public sealed record NodeEnding(bool IsClean, string Text);
+public sealed record NodeEnding(bool IsClean, string Text)
+{
+    /// <summary>True if the watchdog may be disarmed although resources keep running; see
+    /// <see cref="LeaveStep.End.MayDisarm"/>.</summary>
+    public bool MayDisarm { get; init; }
+}
 
 /// <summary>An operation result that is not committed yet.</summary>
 internal sealed record PendingResult(OperationIntent Intent, CibChange.RecordResult Change);

@@ -45,7 +45,12 @@ public abstract record LeaveStep
     /// <summary>Exit the daemon.</summary>
     /// <param name="IsClean">True if the shutdown completed as requested.</param>
     /// <param name="Text">A message about resources that are left running; empty if there are none.</param>
-    public sealed record End(bool IsClean, string Text) : LeaveStep;
+    public sealed record End(bool IsClean, string Text) : LeaveStep
+    {
+        /// <summary>True if only unmanaged resources are left and no other node relies on this host's watchdog. The
+        /// administrator wants them to keep running, so the watchdog must not reset the host.</summary>
+        public bool MayDisarm { get; init; }
+    }
 }
 
 /// <summary>Chooses the steps of a clean shutdown. Pure functions.</summary>
@@ -97,7 +102,7 @@ public static class LeaveMachine
         // Only unmanaged resources are left. They keep running, and the next incarnation of the daemon takes them over.
         if (managed.Count == 0 && remaining.Count > 0)
         {
-            return new LeaveStep.End(IsClean: true, $"hands are off {Names(remaining)}: it goes on here");
+            return EndWithUnmanaged(view, Names(remaining), isTimeOver: inputs.Now - request.At >= request.Timeout);
         }
 
         if (inputs.Now - Latest(request.At, inputs.BusyAt) >= request.Timeout)
@@ -123,6 +128,20 @@ public static class LeaveMachine
             _ when managed.Count > 0 || HasMoreToDo(view.Cib, view.Self, inputs.Seconds) => new LeaveStep.Wait(),
             _ => new LeaveStep.ProposeLeave(),
         };
+    }
+
+    // In maintenance mode, the node withdraws its watchdog promise within a second. Wait for that, because a watchdog
+    // that other nodes rely on must stay armed.
+    private static LeaveStep EndWithUnmanaged(ReplicaView view, string names, bool isTimeOver)
+    {
+        var text = $"These resources are unmanaged and keep running here: {names}.";
+        return WatchdogPromise.Of(view.Cib.Status.Find(view.Self)) is null
+            ? new LeaveStep.End(IsClean: true, text) { MayDisarm = true }
+            : view.IsActive && !isTimeOver && MaintenanceRules.IsNodeInMaintenance(view.Cib, view.Self)
+            ? new LeaveStep.Wait()
+            : new LeaveStep.End(
+                IsClean: true,
+                $"{text} Other nodes rely on this host's watchdog, so it resets the host unless ha is started again. Run ha pause first to avoid that.");
     }
 
     /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>

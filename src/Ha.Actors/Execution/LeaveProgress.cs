@@ -33,7 +33,7 @@ internal sealed class LeaveProgress(LeaveRequest request)
             return null;
         }
 
-        if (inputs.IsBusy || IsSomethingUnderWay(inputs.View.Cib))
+        if (inputs.IsBusy || (inputs.View.IsActive && IsSomethingUnderWay(inputs.View.Cib)))
         {
             _busyAt = inputs.Now;
         }
@@ -65,7 +65,7 @@ internal sealed class LeaveProgress(LeaveRequest request)
     }
 
     // Returns true if an operation is pending on any live node. The shutdown may depend on it, so that time does not
-    // count toward the timeout.
+    // count toward the timeout. Without an epoch, the CIB is stale and its pending entries never end.
     private static bool IsSomethingUnderWay(Cib cib) => cib.Status.Nodes.Any(state =>
         state.IsProcessUp is true && state.History.Any(history => history.Entries.Any(entry =>
             entry is { Status: OperationStatus.Pending, Interval.Ticks: 0 })));

@@ -16,6 +16,10 @@ namespace Ha.Actors.Fencing;
 /// <para>A request is started only if it is committed and this node is in an active epoch, so a minority partition
 /// cannot fence the majority. The exception is fencing that lets half of the votes form an epoch; it is dropped when an
 /// epoch becomes active or the engine loses quorum.</para>
+/// <para>That fencing follows the same options and uses the same jobs. It carries out the target's pending request if
+/// there is one, and is otherwise added to the log afterwards; see <see cref="UnloggedFencing"/>.</para>
+/// <para>A success counts toward forming an epoch only if this node has adopted no epoch since the agent started.
+/// Otherwise the target may have rejoined and be running resources again.</para>
 /// <para>Only one fence agent runs per target, even if its request was canceled meanwhile. Otherwise the target could
 /// be fenced twice.</para>
 /// <para>A request that is no longer pending or was reassigned ends with all its retries. Otherwise the target could be
@@ -31,21 +35,17 @@ namespace Ha.Actors.Fencing;
 /// <para>A node that is itself the target of a request stops all its resources. Some fence devices leave the node
 /// running, and a lone node has no peer that could fence it.</para>
 /// </remarks>
-public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts ports) : UntypedActor, IWithTimers
+public sealed partial class FencerActor(IActorRef replica, IActorRef executor, NodePorts ports)
+    : UntypedActor, IWithTimers
 {
     /// <summary>The stop reason of a node that is about to be fenced.</summary>
     public const string FencedReason = "this node is being fenced";
 
     private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long the node with fewer active resources waits in a fence race, so that the other node
-    /// wins.</summary>
-    private static readonly TimeSpan s_yieldDelay = TimeSpan.FromSeconds(2);
-
     /// <summary>A device is not retried if less than this remains of its timeout.</summary>
     private static readonly TimeSpan s_minRetryTime = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan s_formationRetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly string _self = ports.Config.Self;
@@ -66,8 +66,6 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
     /// <summary>The IDs of the fencing requests whose result has been proposed and has no outcome yet.</summary>
     private readonly HashSet<string> _proposed = new(StringComparer.Ordinal);
     private Absences _absences = Absences.None;
-    /// <summary>The nodes that must be fenced before an epoch can form, and whose fencing has not started.</summary>
-    private ValueList<string> _needed = [];
     private ReplicaView? _view;
     private bool _hasSelfRequest;
     private long _requests;
@@ -96,7 +94,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
             case StartJob again when _jobs.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
                 Advance(repeated, FencingMachine.Begin(repeated.Progress));
                 break;
-            case DelayOver over when _jobs.TryGetValue(over.Target, out var delayed) && delayed.Id == over.Id:
+            case DelayOver over when !_busy.Contains(over.Target)
+                && _jobs.TryGetValue(over.Target, out var delayed) && delayed.Id == over.Id:
                 RunDevice(delayed);
                 break;
             case Ended ended:
@@ -122,6 +121,9 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
 
                 BeginPending();
                 break;
+            case ChangeAnswer { Request.Change: CibChange.RequestFencing late } answered:
+                OnLateRequestAnswered(late.Record.Id, answered.Outcome);
+                break;
             case ReportWaitOver:
                 BeginPending();
                 break;
@@ -141,8 +143,13 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         if (_dropped.Remove(ended.Target, out var dropped) && dropped.Id == ended.Id && ended.Result.Succeeded
             && FencingMachine.After(dropped.Progress, succeeded: true, "") is FencingNext.Succeeded done)
         {
-            _finished[dropped.Id] = new CibChange.RecordFencing(
-                dropped.Id, FencingState.Succeeded, done.Devices, "", Now);
+            _finished[dropped.Record.Id] = new CibChange.RecordFencing(
+                dropped.Record.Id, FencingState.Succeeded, done.Devices, "", Now);
+            _fencedInEpoch[dropped.Target] = dropped.LogEpoch;
+            if (dropped.IsForEpoch)
+            {
+                KeepUnlogged(dropped, FencingState.Succeeded, done.Devices, "");
+            }
         }
     }
 
@@ -152,21 +159,15 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         _absences = _absences.After(changed, Context.Now);
         if (changed.View.IsActive)
         {
-            _needed = [];
-            foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch).ToList())
-            {
-                _log.Info($"fencing of {target} is no longer needed for an epoch");
-                _jobs.Remove(target);
-            }
+            EndFormationFencing();
+            LogUnloggedFencing(changed.View);
         }
 
         if (changed.View.Epoch is EpochState.Inactive { IsQuorate: false })
         {
             // Without quorum, no epoch can form here, and the other nodes may be the working cluster. Do not fence
             // them.
-            _needed = [];
-            _jobs.Where(pair => pair.Value.IsForEpoch).Select(pair => pair.Key).ToList()
-                .ForEach(target => _jobs.Remove(target));
+            EndFormationFencing();
         }
 
         DropCanceled(changed.View.Cib);
@@ -223,6 +224,11 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
                 continue;
             }
 
+            if (_unlogged.ResultOf(record.Id) is { } earlier)
+            {
+                _finished[record.Id] = earlier;
+            }
+
             if (_finished.TryGetValue(record.Id, out var done))
             {
                 Propose(done);
@@ -232,7 +238,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
             _log.Warning($"fencing {record.Target} ({record.Action}): {record.Reason}");
             Start(
                 new FencingJob(
-                    record.Id, record.Target, IsForEpoch: false, Plan(view.Cib, record.Target, record.Action)),
+                    record.Id, record, IsForEpoch: false, Plan(view.Cib, record.Target, record.Action)),
                 TimeSpan.Zero);
         }
     }
@@ -260,63 +266,14 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         _ => false,
     };
 
-    private void BeginFormationFencing()
-    {
-        foreach (var node in _needed)
-        {
-            BeginForEpoch(node);
-        }
-    }
-
-    private void BeginForEpoch(string target)
-    {
-        if (_jobs.ContainsKey(target) || _busy.Contains(target) || _view is null)
-        {
-            return;
-        }
-
-        _needed = _needed.Where(node => node != target).ToValueList();
-        var progress = PlanForEpoch(_view.Cib, target);
-        _log.Warning($"fencing {target}: no epoch can form without its vote, and it is gone");
-        Start(
-            new FencingJob($"epoch-{_requests++}", target, IsForEpoch: true, progress),
-            DelayFor(_view, target));
-    }
-
     private FencingProgress Plan(Cib cib, string target, string action) =>
         FencingMachine.Plan(cib.Configuration, target, action, FencingFacts.ForbiddenDevices(cib, _self, Now));
-
-    // Returns the steps for fencing that must precede a new epoch. Watchdog devices are excluded, because each side of
-    // a partition would assume that the other had lost quorum and reset itself.
-    private FencingProgress PlanForEpoch(Cib cib, string target) => FencingMachine.Plan(
-        cib.Configuration, target, "reboot", FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(
-            FencingDevices.Attempts(cib.Configuration, target).SelectMany(devices => devices)
-                .Where(FencingDevices.IsWatchdog).Select(device => device.Id)));
-
-    // Returns the delay that decides a fence race. It is priority-fencing-delay if that applies. Otherwise, unless the
-    // devices' own delays already differ, the node with fewer resources waits. Device delays are added later.
-    private TimeSpan DelayFor(ReplicaView view, string target) =>
-        FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now)
-            ?? (!FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) && ShouldLoseFenceRace(
-                view.Cib, target)
-                ? s_yieldDelay : TimeSpan.Zero);
-
-    // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and
-    // its name sorts later.
-    private bool ShouldLoseFenceRace(Cib cib, string target)
-    {
-        int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
-            .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending)
-            .OrderBy(entry => entry.CallId)
-            .LastOrDefault() is { ExitCode: 0, Operation: not OperationName.Stop }) ?? 0;
-        var (own, other) = (Active(_self), Active(target));
-        return own != other ? own < other : string.CompareOrdinal(_self, target) > 0;
-    }
 
     private void Start(FencingJob work, TimeSpan delay)
     {
         Must.Hold(!_jobs.ContainsKey(work.Target) && !_busy.Contains(work.Target));
         Must.Hold(work.IsForEpoch || (_view is { IsActive: true } && work.Target != _self));
+        work = work with { LogEpoch = _view!.LogEpoch };
         _jobs[work.Target] = work;
         if (delay == TimeSpan.Zero || work.Progress.Steps.IsEmpty)
         {
@@ -417,18 +374,23 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
             _finished[work.Id] = new CibChange.RecordFencing(work.Id, state, device, error, Now);
             Propose(_finished[work.Id]);
         }
-        else if (state == FencingState.Succeeded)
+
+        if (work.IsForEpoch || _view is { IsActive: false })
         {
-            replica.Tell(new ReplicaMessage.FenceBasisConfirmed(work.Target));
+            KeepUnlogged(work, state, device, error);
         }
-        else
+
+        if (state == FencingState.Succeeded && work.Record.Action != "on")
         {
-            var again = work with { Id = $"epoch-{_requests++}" };
-            _jobs[work.Target] = again with
+            _fencedInEpoch[work.Target] = work.LogEpoch;
+            if (work.IsForEpoch || _view is { Epoch: EpochState.Inactive { HasVotes: true } })
             {
-                Progress = PlanForEpoch(_view!.Cib, work.Target),
-            };
-            After(s_formationRetryInterval, new StartJob(work.Target, again.Id));
+                ConfirmBasis(work.Target);
+            }
+        }
+        else if (work.IsForEpoch)
+        {
+            RetryForEpoch(work);
         }
     }
 
@@ -445,8 +407,13 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, NodePorts
         }
     }
 
-    private sealed record FencingJob(string Id, string Target, bool IsForEpoch, FencingProgress Progress)
+    private sealed record FencingJob(string Id, FencingRecord Record, bool IsForEpoch, FencingProgress Progress)
     {
+        public string Target => Record.Target;
+
+        /// <summary>The <see cref="ReplicaView.LogEpoch"/> when the job started.</summary>
+        public long LogEpoch { get; init; }
+
         /// <summary>The deadline for the current device, shared by all its retries.</summary>
         public TimeSpan Until { get; init; }
     }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Ha.Actors.Execution;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
@@ -49,6 +50,8 @@ public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record,
 /// <para>With a promise, a node that is the target of a pending fencing request stops feeding the watchdog.</para>
 /// <para>A promise is made only while heartbeats are acknowledged in time, and is withdrawn otherwise. Peers that run
 /// an older release do not acknowledge heartbeats, and the node would reset although it is healthy.</para>
+/// <para>The promise is withdrawn in maintenance mode, while it can still be committed. Otherwise stopping the daemons
+/// of a paused cluster would reset the hosts.</para>
 /// </remarks>
 public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchdog watchdog) : UntypedActor, IWithTimers
 {
@@ -142,8 +145,14 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             replica.Tell(new ReplicaMessage.SendHeartbeat());
         }
 
+        var before = Promised;
         _view = view;
         _proposed.RemoveAll(promise => promise == Promised);
+        if (before is not null && Promised is null)
+        {
+            SavePromise();
+        }
+
         if (_inherited is not null && HasJoined)
         {
             // Joining as a new incarnation has removed the previous incarnation's watchdog promise from the CIB.
@@ -161,7 +170,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         var isForming = _view?.Epoch is EpochState.Inactive { IsQuorate: true }
             && sinceActive < watchdog.Feeder.Timeout;
         var view = new WatchdogView(
-            _view is { IsActive: true } || isForming, MayRunResources(promise),
+            _view is { IsActive: true } || isForming || MayKeepRunning(), MayRunResources(promise),
             _view?.Cib.Configuration.Property("no-quorum-policy"), sinceActive)
         {
             Promise = promise,
@@ -179,6 +188,12 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         UpdatePromise(wanted);
         Timers.After("round", new TickDue(), Interval);
     }
+
+    // Returns true if the executor keeps the resources running without an epoch on purpose: in maintenance mode, or while
+    // this partition has the votes and waits for fencing. A reset would then only cause an outage.
+    private bool MayKeepRunning() => _view is { } view && (MaintenanceRules.IsNodeInMaintenance(view.Cib, _self)
+        || (view.Epoch is EpochState.Inactive { HasVotes: true } && !LocalStopRules.MayOthersTakeOver(
+            view.Cib, view.Hosts)));
 
     // Returns true if resources may be running on this host. While a watchdog promise is in force, that includes
     // resources that could start at any moment, because the executor may still be processing an intent.
@@ -200,7 +215,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
 
         _whyNot = whyNot;
-        return wanted;
+        return MaintenanceRules.IsNodeInMaintenance(cib, _self) ? null : wanted;
     }
 
     private void Feed(WatchdogView view)

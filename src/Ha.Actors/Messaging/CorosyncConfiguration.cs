@@ -19,6 +19,9 @@ internal sealed unsafe record CorosyncConfiguration(
     // reload.
     private const int MaxGap = 8;
 
+    /// <summary>The effective token plus consensus timeouts, which include corosync's allowance per node.</summary>
+    public TimeSpan DetectionTime { get; init; }
+
     /// <summary>Reads the configuration from cmap.</summary>
     /// <returns>Null, with the library's error code, if corosync does not respond.</returns>
     public static CorosyncConfiguration? Read(out int error)
@@ -59,9 +62,20 @@ internal sealed unsafe record CorosyncConfiguration(
         var isTwoNode = Corosync.CmapByte(cmap, "quorum.two_node", &flag) == Corosync.Ok && flag == 1;
         var isEncrypted = CorosyncChecks.IsEncrypted(
             Text(cmap, "totem.crypto_cipher"), Text(cmap, "totem.crypto_hash"), Text(cmap, "totem.secauth"));
+        var detectionTime = Milliseconds(cmap, "runtime.config.totem.token")
+            + Milliseconds(cmap, "runtime.config.totem.consensus");
         _ = Corosync.CmapFinalize(cmap);
         return new CorosyncConfiguration(
-            nodes.OrderBy(node => node.NodeId).ToValueList(), isTwoNode, isEncrypted, addresses.ToValueList());
+            nodes.OrderBy(node => node.NodeId).ToValueList(), isTwoNode, isEncrypted, addresses.ToValueList())
+        {
+            DetectionTime = detectionTime,
+        };
+    }
+
+    private static TimeSpan Milliseconds(ulong cmap, string key)
+    {
+        uint value;
+        return Corosync.CmapNumber(cmap, key, &value) == Corosync.Ok ? TimeSpan.FromMilliseconds(value) : TimeSpan.Zero;
     }
 
     private static string? Text(ulong cmap, string key)

@@ -42,6 +42,9 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
     public IReadOnlyCollection<IPAddress> RingAddresses => _ringAddresses;
 
     /// <inheritdoc/>
+    public TimeSpan DetectionTime => _configuration?.DetectionTime ?? TimeSpan.Zero;
+
+    /// <inheritdoc/>
     public void Start(Action<LinkEvent> onEvent)
     {
         _onEvent = onEvent;

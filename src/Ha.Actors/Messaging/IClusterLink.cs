@@ -10,6 +10,10 @@ public interface IClusterLink
     /// <summary>The known addresses that the nodes' engines use.</summary>
     IReadOnlyCollection<IPAddress> RingAddresses => [];
 
+    /// <summary>The time from a host's failure until the engine reports a membership without it: corosync's token plus
+    /// consensus timeouts, or the embedded engine's <c>lost-after</c>. Zero while it is unknown.</summary>
+    TimeSpan DetectionTime => TimeSpan.Zero;
+
     /// <summary>Connects, joins the group and starts reporting events from the link's own thread. The link reconnects
     /// automatically after <see cref="LinkEvent.Lost"/>.</summary>
     void Start(Action<LinkEvent> onEvent);
@@ -97,6 +101,9 @@ public abstract record LinkEvent
     /// <summary>The quorum state, or the ring that it refers to, changed. This event is not ordered with the
     /// others.</summary>
     public sealed record QuorumChanged(RingId Ring, bool IsQuorate, ValueList<uint> Nodes) : LinkEvent;
+
+    /// <summary>The problems with connections to peers changed. Only the embedded engine reports them.</summary>
+    public sealed record ProblemsChanged(ValueList<PeerProblem> Problems) : LinkEvent;
 
     /// <summary>The connection to the engine was lost or could not be established.</summary>
     public sealed record Lost(string Reason) : LinkEvent;

@@ -166,6 +166,11 @@ internal static class AdoptionMachine
 
         var entries = received.Entries.Select(entry => entry.ToEntry()).ToValueList();
         var last = entries.IsEmpty ? before?.Hex : entries[entries.Count - 1].Hash.Hex;
+        if (snapshot is null && HasDiverged(state.Log, adopting.Base, received.After, entries))
+        {
+            return OnCommittedEntriesLost(step, state, adopting);
+        }
+
         if (before is null || last != adopting.Base.Hash
             || ReplicaLog.FirstBroken(before.Value, received.After, entries) is not null)
         {
@@ -175,12 +180,33 @@ internal static class AdoptionMachine
         return Adopt(step, state, adopting, received.After, snapshot, entries);
     }
 
+    // Returns true if the transfer is complete and still does not continue this node's committed entries.
+    private static bool HasDiverged(ReplicaLog log, LogPosition target, long after, ValueList<LogEntry> entries) =>
+        after + entries.Count == target.Index && after <= log.CommitIndex
+        && (after < log.CommitIndex || (entries.IsEmpty ? log.HashAt(after)?.Hex != target.Hash
+            : log.HashAt(after) is not { } own || ReplicaLog.FirstBroken(own, after, [entries[0]]) is not null));
+
+    // The base lacks entries that this node has committed. That is possible only if another node's disk was restored to
+    // an older state and that node then voted. The newer epoch is what the cluster runs on, so this node follows it.
+    private static ReplicaState OnCommittedEntriesLost(
+        StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting)
+    {
+        var reason = state.Log.Committed().Select(entry => entry.Change).OfType<CibChange.SetConfiguration>()
+            .LastOrDefault()?.Reason;
+        step.Log(
+            LogLevel.WarningLevel,
+            $"The log of {state.NameOf(adopting.BaseNode)} lacks changes that this node had committed, probably because a disk was restored "
+            + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" ({reason})" : "")}, and now "
+            + "takes the cluster's log. Compare the configuration with ha history on this node, and apply lost changes again.");
+        return CommitMachine.DiscardLog(step, state, adopting.View);
+    }
+
     /// <summary>Discards an unusable transfer of the base log. No retransmission is requested: the base is transferred
     /// again in the next formation.</summary>
     private static ReplicaState DiscardTransfer(
         StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting, string reason)
     {
-        step.Log(LogLevel.WarningLevel, $"{reason}; asking for a whole one");
+        step.Log(LogLevel.WarningLevel, $"{reason}; it will be sent again when the next epoch forms");
         return state with { Phase = adopting with { Received = null } };
     }
 

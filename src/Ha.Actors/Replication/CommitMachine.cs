@@ -226,6 +226,12 @@ internal static class CommitMachine
     private static ReplicaState DiscardDivergedLog(StepContext step, ReplicaState state, LinkView view)
     {
         step.Log(LogLevel.ErrorLevel, "a majority differs from this node: it acts no more until it has taken their log");
+        return DiscardLog(step, state, view);
+    }
+
+    /// <summary>Discards this node's log and starts a formation in which the node is a learner.</summary>
+    public static ReplicaState DiscardLog(StepContext step, ReplicaState state, LinkView view)
+    {
         var next = state with
         {
             Disk = DiskState.Lost,

@@ -9,10 +9,14 @@ internal static class EpochReasons
     /// <summary>Explains why the engine has no quorum.</summary>
     public static string WithoutQuorum(ReplicaState state)
     {
-        var missing = VoteChecks.Missing(state, state.Members.Select(member => member.NodeId), []);
+        var present = state.Members.Select(member => member.NodeId).Distinct().ToList();
+        var (missing, votes) = (VoteChecks.Missing(state, present, []), VoteChecks.Votes(state, present));
         return state is { IsTwoNode: false, Nodes.Count: 2, Members.Count: > 0 } && missing.Count == 1
             ? $"no quorum: {TwoNodeAdvice}; or, if {missing[0]} is surely off: ha node confirm-off {missing[0]}"
-            : "no quorum";
+            : missing.IsEmpty ? "no quorum"
+            : votes * 2 == VoteChecks.Voters(state).Values.Sum() ? WithoutVotes(
+                state with { WasActive = false }, present, [])
+            : NoQuorum(state, votes, missing);
     }
 
     /// <summary>The advice for a two-node cluster whose corosync.conf lacks <c>two_node: 1</c>.</summary>
@@ -32,16 +36,21 @@ internal static class EpochReasons
         if (missing.IsEmpty || !VoteChecks.IsAtLeastHalf(state, votes))
         {
             // Fenced nodes still count toward the total, so name them if no other node is missing.
-            var away = missing.IsEmpty ? string.Join(", ", VoteChecks.Missing(state, answered, [])) : names;
-            var total = VoteChecks.Voters(state).Values.Sum();
-            return $"{votes} of {total} votes {(votes == 1 ? "is" : "are")} here, and an epoch needs {VoteChecks.Quorum(state)}, "
-                + $"whatever corosync says: start ha on {away}";
+            return NoQuorum(state, votes, missing.IsEmpty ? VoteChecks.Missing(state, answered, []) : missing);
         }
 
         var confirm = string.Join("; ", missing.Select(name => $"ha node confirm-off {name}"));
-        return $"no epoch can form without {names}: "
-            + $"{(state.WasActive ? "fencing comes first" : "start ha there")}; or, if surely off: {confirm}";
+        var cib = CommitMachine.CibWithUncommitted(state);
+        var next = !state.WasActive ? "start ha there"
+            : missing.Select(name => FormationChecks.WhyNotFenced(state, cib, name))
+                .FirstOrDefault(why => why.Length > 0) is { } why ? $"{why}, so start ha there"
+            : "it must be fenced first";
+        return $"the cluster cannot continue without {names}: {next}. If you are sure that it is off, run {confirm}";
     }
+
+    private static string NoQuorum(ReplicaState state, int votes, ValueList<string> away) =>
+        $"no quorum: {votes} of {VoteChecks.Voters(state).Values.Sum()} votes present, {VoteChecks.Quorum(state)} needed. "
+        + $"Start ha on {string.Join(", ", away)}, or repair the network. If those hosts are destroyed, see ha cluster recover --help";
 
     /// <summary>Explains that the other hosts use a different node name for this host than it does itself.</summary>
     public static string OtherName(string self, string theirs) =>

@@ -50,6 +50,18 @@ internal static class FormationChecks
     public static bool Matches(ReplicaPhase.Promising promising, string view, long epoch) =>
         promising.View.Key == view && promising.Epoch == epoch;
 
+    // Returns the reason why a missing voter must not be fenced, or an empty string. These are the scheduler's reasons.
+    // A request that is already in the log is carried out in any case.
+    public static string WhyNotFenced(ReplicaState state, Cib cib, string node)
+    {
+        var isHostUp = state.Quorum?.Nodes.Any(host => state.NameOf(host) == node) is true;
+        return cib.Status.Fencing.Any(record => record.Target == node && record.State == FencingState.Pending) ? ""
+            : !cib.Configuration.IsFencingEnabled ? "fencing is disabled"
+            : BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
+                || (isHostUp && MaintenanceRules.IsNodeInMaintenance(cib, node))
+                ? "it is not fenced in maintenance mode" : "";
+    }
+
     // Returns how long the first epoch after a full cluster restart waits for missing nodes. Administrators raise
     // dc-deadtime so that hosts that boot slowly are not fenced.
     public static TimeSpan ColdTimeoutOf(StepContext step, ReplicaState state) =>

@@ -435,6 +435,8 @@ internal static class FormationMachine
         gathering = (ReplicaPhase.Gathering)state.Phase;
         var missing = VoteChecks.Missing(state, answered, basis)
             .Where(name => name != step.Config.Self && !MayBeRestarting(name))
+            .Where(
+                name => FormationChecks.WhyNotFenced(state, CommitMachine.CibWithUncommitted(state), name).Length == 0)
             .ToValueList();
         // Never fence from a minority, or from a daemon that has not been in an epoch: the missing nodes may be the
         // working cluster.

@@ -32,7 +32,6 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
 
     private static readonly TimeSpan s_reopenInterval = TimeSpan.FromSeconds(5);
 
-    private readonly ReplicaConfig _config = ports.Config;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly PartCollector _parts = new();
     private readonly QuorumHeartbeat _heartbeats = new();
@@ -48,6 +47,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     /// <summary>The state of the replication protocol; null until the first attempt to open the log has
     /// finished.</summary>
     private ReplicaState? _state;
+    private ReplicaConfig _config = ports.Config;
     private TimeSpan _tickAt;
     /// <summary>True while a disk write is in progress. Invariant: at most one write runs at a time.</summary>
     private bool _isWriting;
@@ -105,7 +105,10 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 Propose(propose);
                 break;
             case ReplicaMessage.FenceBasisConfirmed confirmed:
-                Step(new ReplicaInput.FenceBasisConfirmed(confirmed.Node));
+                Step(new ReplicaInput.FenceBasisConfirmed(confirmed.Node, confirmed.LogEpoch));
+                break;
+            case ReplicaMessage.SetUnloggedFencing or LinkEvent.ProblemsChanged:
+                Observe(message);
                 break;
             case ReplicaMessage.SendDirect or ReplicaMessage.SendHeartbeat or Internal.AckHeartbeats:
                 SendBestEffort(message);
@@ -130,15 +133,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 ReopenSoon();
                 break;
             case Internal.Tick:
-                SendEchoAndCheck();
-                if (_state is { } state
-                    && (ReplicaMachine.HasPendingWork(state) || state.Log.IssuedIndex < state.Log.LastIndex))
-                {
-                    Step(new ReplicaInput.TimePassed());
-                }
-
-                TickAfter(_config.EchoInterval);
-                TickSoon();
+                OnTick();
                 break;
             case Internal.Retry:
                 _isRetrying = false;
@@ -148,6 +143,24 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 Unhandled(message);
                 break;
         }
+    }
+
+    private void OnTick()
+    {
+        SendEchoAndCheck();
+        if (_state is { } state
+            && (ReplicaMachine.HasPendingWork(state) || state.Log.IssuedIndex < state.Log.LastIndex))
+        {
+            Step(new ReplicaInput.TimePassed());
+        }
+
+        if (_outage.Members.Count > 0 && _state is { Phase: not ReplicaPhase.Working { Start: not null } })
+        {
+            ReportOutage(ViewOf(_state));
+        }
+
+        TickAfter(_config.EchoInterval);
+        TickSoon();
     }
 
     private void Subscribe(ReplicaMessage.Subscribe subscribe)
@@ -248,7 +261,10 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         if (linkEvent is LinkEvent.MembersChanged changed)
         {
             _parts.RetainSenders(changed.Members);
+            SetUnwritable(_unwritable.Where(node => changed.Members.Any(member => member.NodeId == node)));
         }
+
+        _config = ports.Config.ScaledTo(ports.Link.DetectionTime);
 
         // Messages that were in flight during a membership change may never be delivered back, so reset the send
         // window.
@@ -328,6 +344,10 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             case ClusterMessage.HeartbeatAck ack:
                 _heartbeats.OnAck(_state, sender.NodeId, ack);
                 break;
+            case ClusterMessage.Status status:
+                OnPeerDisk(sender.NodeId, status.Disk);
+                Step(new ReplicaInput.Received(sender, message, isFollowed));
+                break;
             default:
                 Step(new ReplicaInput.Received(sender, message, isFollowed));
                 break;
@@ -400,6 +420,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     {
         var changed = new ReplicaEvent.StateChanged(ViewOf(_state!), changes);
         _subscribers.ForEach(target => target.Tell(changed));
+        ReportOutage(changed.View);
     }
 
     private ReplicaView ViewOf(ReplicaState state) => new(
@@ -409,6 +430,10 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     {
         Clock = state.Clock,
         EngineNodes = state.Nodes,
+        DetectionTime = ports.Link.DetectionTime,
+        LogEpoch = state.Log.Meta.LogEpoch,
+        PeerProblems = _peerProblems,
+        UnloggedFencing = _unloggedFencing,
         Hosts = state.Quorum?.Nodes.Select(state.NameOf).ToValueList() ?? [],
     };
 

@@ -58,6 +58,12 @@ public sealed record ReplicaView(
     /// <summary>The engine's node list; empty until the engine has connected.</summary>
     public ValueList<LinkNode> EngineNodes { get; init; } = [];
 
+    /// <summary>The engine's failure detection time, from which <see cref="EngineTiming"/> derives timeouts.</summary>
+    public TimeSpan DetectionTime { get; init; }
+
+    /// <summary>The last epoch whose base log this node adopted.</summary>
+    public long LogEpoch { get; init; }
+
     /// <summary>The current problems between this node and its peers, sorted by node.</summary>
     public ValueList<PeerProblem> PeerProblems { get; init; } = [];
 
@@ -141,7 +147,15 @@ public abstract record ReplicaMessage
     /// <summary>Reports that a missing voter is fenced or confirmed off, so an epoch may form without it. A node also
     /// sends this with its own name after stopping all its resources. That case is ignored unless the node cannot write
     /// its log.</summary>
-    public sealed record FenceBasisConfirmed(string Node) : ReplicaMessage;
+    public sealed record FenceBasisConfirmed(string Node) : ReplicaMessage
+    {
+        /// <summary>The <see cref="ReplicaView.LogEpoch"/> when the fencing began. If this node has adopted another
+        /// epoch since, the target may have rejoined, and the confirmation is ignored. Null skips the check.</summary>
+        public long? LogEpoch { get; init; }
+    }
+
+    /// <summary>Replaces <see cref="ReplicaView.UnloggedFencing"/>.</summary>
+    public sealed record SetUnloggedFencing(ValueList<FencingRecord> Records) : ReplicaMessage;
 
     /// <summary>Sends a best-effort direct message to another member's daemon, bypassing the log. The message is
     /// dropped if the replica has unsent messages or no active epoch, so the sender must retry.</summary>

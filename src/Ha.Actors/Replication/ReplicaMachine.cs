@@ -39,7 +39,7 @@ public static class ReplicaMachine
         Log = log,
         InactiveSince = now,
         Disk = damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
-        Phase = new ReplicaPhase.Unstable("not connected to corosync yet", now),
+        Phase = new ReplicaPhase.Unstable("not connected to the cluster engine yet", now),
     };
 
     /// <summary>Processes one input and returns the new state and the effects, which the caller must perform in
@@ -57,6 +57,8 @@ public static class ReplicaMachine
             ReplicaInput.StoreFailed failed => OnStoreFailed(step, state, failed),
             ReplicaInput.Reopened reopened => OnReopened(step, state, reopened),
             ReplicaInput.Silence silence => UpdateView(step, state with { IsSilent = silence.IsSilent }),
+            ReplicaInput.FenceBasisConfirmed { LogEpoch: { } epoch } when epoch != state.Log.Meta.LogEpoch =>
+                state.Phase is ReplicaPhase.Gathering stale ? FormationMachine.Gather(step, state, stale.View) : state,
             ReplicaInput.FenceBasisConfirmed confirmed => UpdateView(
                 step, FormationMachine.OnFenceBasis(step, state, confirmed.Node)),
             _ => OnTime(step, state),
@@ -167,7 +169,7 @@ public static class ReplicaMachine
         {
             return state.Phase is ReplicaPhase.Unstable
                 ? state
-                : state with { Phase = new ReplicaPhase.Unstable("corosync delivers nothing", step.Now) };
+                : state with { Phase = new ReplicaPhase.Unstable("the cluster engine delivers no messages", step.Now) };
         }
 
         if (state.Local is not { } local || state.Ring is not { } ring || state.Quorum is not { } quorum

@@ -18,6 +18,15 @@ public sealed record ReplicaConfig(
     /// <summary>Converts a time on the monotonic clock to Unix seconds.</summary>
     public long WallSeconds(TimeSpan now) => WallStart + (long)now.TotalSeconds;
 
+    /// <summary>Returns these settings with the timeouts adapted to the engine's failure detection time.</summary>
+    public ReplicaConfig ScaledTo(TimeSpan detectionTime) => this with
+    {
+        ColdTimeout = EngineTiming.Scale(ColdTimeout, detectionTime),
+        SilentMemberTimeout = EngineTiming.Scale(SilentMemberTimeout, detectionTime),
+        AbsentDaemonTimeout = EngineTiming.Scale(AbsentDaemonTimeout, detectionTime),
+        SilenceTimeout = EngineTiming.Scale(SilenceTimeout, detectionTime),
+    };
+
     /// <summary>The number of committed entries after which the log is compacted into a new snapshot.</summary>
     public int EntriesBeforeSnapshot { get; init; } = 2000;
 
@@ -29,16 +38,15 @@ public sealed record ReplicaConfig(
     public TimeSpan SilentMemberTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>How long a reachable host may be without a running daemon before it is fenced. It applies only if no
-    /// epoch can form without the host's vote. A restart or upgrade takes two or three seconds. The node that waits
-    /// keeps its own resources running for longer than this.</summary>
+    /// epoch can form without the host's vote. A restart or upgrade takes two or three seconds.</summary>
     public TimeSpan AbsentDaemonTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How often a node sends an echo to check that its engine still delivers messages.</summary>
     public TimeSpan EchoInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the engine may fail to deliver this node's own messages before the node leaves its epoch. This
-    /// exceeds the time that an engine with the default token timeout needs to detect a failed member and agree on a
-    /// new membership.</summary>
+    /// <summary>How long the engine may fail to deliver this node's own messages before the node leaves its epoch. After
+    /// <see cref="ScaledTo"/>, this is at least twice the time that the engine needs to exclude a failed
+    /// member.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The number of new epochs that one member may request in a view before it is rate limited.</summary>
@@ -283,8 +291,13 @@ public sealed record ReplicaState
         (not ReplicaPhase.Working, DiskState.Lost) => new EpochState.Inactive(
             "this node's log was damaged or lost, so it gives no vote before it has taken a peer's", IsQuorateNow,
             InactiveSince),
-        _ => PhaseEpoch,
+        _ => PhaseEpoch is var epoch && epoch is EpochState.Inactive { IsQuorate: true } inactive
+            ? inactive with { HasVotes = HasVotes } : epoch,
     };
+
+    // True if the reachable daemons have at least half of the votes.
+    private bool HasVotes => Quorum is { } quorum && VoteChecks.IsAtLeastHalf(
+        this, VoteChecks.Votes(this, Members.Select(member => member.NodeId).Where(quorum.Nodes.Contains).Distinct()));
 
     private bool IsQuorateNow => PhaseEpoch is EpochState.Active or EpochState.Inactive { IsQuorate: true };
 

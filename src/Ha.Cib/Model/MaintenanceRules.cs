@@ -12,8 +12,7 @@ public static class MaintenanceRules
     /// <param name="node">The node on which the action would run.</param>
     public static bool IsUnmanaged(Cib cib, string resourceId, string node)
     {
-        if (BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
-            || cib.Configuration.Nodes.Any(known => known.Name == node && BooleanText.IsTrue(FirstValue(known.Attributes, "maintenance"))))
+        if (IsNodeInMaintenance(cib, node))
         {
             return true;
         }
@@ -23,6 +22,11 @@ public static class MaintenanceRules
         var maintenance = meta.Select(sets => FirstValue(sets, "maintenance")).FirstOrDefault(value => value is not null);
         return BooleanText.IsTrue(maintenance) || BooleanText.IsFalse(managed);
     }
+
+    /// <summary>Returns true if the node or the whole cluster is in maintenance mode.</summary>
+    public static bool IsNodeInMaintenance(Cib cib, string node) =>
+        BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
+        || cib.Configuration.Nodes.Any(known => known.Name == node && BooleanText.IsTrue(FirstValue(known.Attributes, "maintenance")));
 
     /// <summary>Returns a primitive's meta attribute sets in order of precedence: its own, its template's, those of its
     /// group or clone, and the defaults.</summary>
@@ -50,8 +54,7 @@ public static class MaintenanceRules
         return inside is null or { Count: 0 } ? [] : resource.Id == id ? inside : [.. inside, resource];
     }
 
-    /// <summary>Returns the first value of an attribute in the sets that have no rule, or null.</summary>
+    /// <summary>Returns the effective value of an attribute in the sets that have no rule, or null.</summary>
     internal static string? FirstValue(ValueList<AttributeSet> sets, string name) =>
-        sets.Where(set => set.Rule is null).SelectMany(set => set.Values)
-            .FirstOrDefault(pair => pair.Name == name).Value;
+        sets.Where(set => set.Rule is null).ToValueList().EffectiveValue(name);
 }

@@ -3,8 +3,9 @@ using Ha.Actors.Messaging;
 namespace Ha.Engine.Transport;
 
 /// <summary>Counts the inbound and outbound connections of each peer daemon, and drops duplicate messages. If a peer's
-/// host closes the last connection, the peer's daemon has exited. A running daemon would close only one connection at a
-/// time, and reconnect.</summary>
+/// host closes all connections, at least one of them with a FIN, the peer's daemon has exited. A running daemon would
+/// close only one connection at a time, and reconnect. Resets alone prove nothing, because firewalls send them too. The
+/// kernel of a killed daemon always sends a FIN on its outbound connections, which have no unread data.</summary>
 internal sealed class ConnectedPeers(IMeshEvents events)
 {
     private readonly Lock _gate = new();
@@ -21,6 +22,7 @@ internal sealed class ConnectedPeers(IMeshEvents events)
             }
 
             entry.Connections++;
+            entry.HasSeenFin = false;
         }
     }
 
@@ -28,25 +30,30 @@ internal sealed class ConnectedPeers(IMeshEvents events)
     /// <param name="daemon">The daemon at the other end.</param>
     /// <param name="isClosedByPeer">True if the peer's host closed or reset the connection, and false after a timeout
     /// or local close.</param>
-    public void Close(LinkMember daemon, bool isClosedByPeer)
+    /// <param name="isOrderly">True if the connection ended with a FIN.</param>
+    public void Close(LinkMember daemon, bool isClosedByPeer, bool isOrderly)
     {
-        bool isLast;
+        bool hasExited;
         lock (_gate)
         {
-            isLast = --_entries[daemon].Connections == 0;
-            if (isLast)
-            {
-                _entries.Remove(daemon);
-            }
+            var entry = _entries[daemon];
+            entry.HasSeenFin |= isOrderly;
+            hasExited = --entry.Connections == 0 && _entries.Remove(daemon) && isClosedByPeer && entry.HasSeenFin;
         }
 
-        if (isClosedByPeer)
+        if (hasExited)
         {
-            events.OnHostAnswered(daemon.NodeId, isLast);
-            if (isLast)
-            {
-                events.OnPeerExited(daemon);
-            }
+            events.OnPeerExited(daemon);
+            events.OnHostAnswered(daemon.NodeId, isEmpty: true);
+        }
+    }
+
+    /// <summary>Returns the number of inbound and outbound connections with a node.</summary>
+    public int CountOf(uint node)
+    {
+        lock (_gate)
+        {
+            return _entries.Where(entry => entry.Key.NodeId == node).Sum(entry => entry.Value.Connections);
         }
     }
 
@@ -66,6 +73,8 @@ internal sealed class ConnectedPeers(IMeshEvents events)
     private sealed class Entry
     {
         public int Connections { get; set; }
+
+        public bool HasSeenFin { get; set; }
 
         public long LastNumber { get; set; }
     }

@@ -35,6 +35,16 @@ internal static class Handshake
             SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, (int)s_keepAlive.TotalSeconds);
     }
 
+    /// <summary>Limits TCP segments, in both directions, to what fits into the smallest MTU that IPv6 allows. Otherwise
+    /// a switch port or tunnel that silently drops full-size packets would pass heartbeats and stall at the first large
+    /// message. Call this before connecting.</summary>
+    public static void LimitSegmentSize(Socket socket)
+    {
+        const int tcp = 6;
+        const int maxSegment = 2;
+        socket.SetRawSocketOption(tcp, maxSegment, BitConverter.GetBytes(1220));
+    }
+
     /// <summary>Performs the client side of the handshake.</summary>
     /// <param name="stream">The connection.</param>
     /// <param name="key">The cluster key.</param>
@@ -116,8 +126,7 @@ internal static class Handshake
             : throw new InvalidDataException($"node {peer.NodeId} looks for node {wanted} here, and this is node {self.NodeId}");
     }
 
-    /// <summary>Returns true if the peer's kernel refused, reset or closed the connection, which proves that its host
-    /// is up.</summary>
+    /// <summary>Returns true if the connection was refused, reset or closed from the other side.</summary>
     public static bool IsClosedByPeer(Exception fault) => fault switch
     {
         SocketException socket => socket.SocketErrorCode is SocketError.ConnectionRefused

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Threading.Channels;
 using Ha.Actors.Messaging;
+using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Transport;
 
@@ -36,6 +37,18 @@ internal sealed class PeerConnection(
             {
                 return _number;
             }
+        }
+    }
+
+    /// <summary>Returns the state of the connections with this peer.</summary>
+    public PeerLinks Links()
+    {
+        var all = connectedPeers.CountOf(peer.Node);
+        lock (_gate)
+        {
+            return new PeerLinks(
+                _open.Count, Math.Max(0, all - _open.Count),
+                peer.Addresses.Where(address => !_open.Exists(path => path.Address.Equals(address))).ToValueList());
         }
     }
 
@@ -167,6 +180,7 @@ internal sealed class PeerConnection(
     {
         using var socket = NewSocket(address, network);
         Handshake.Prepare(socket, settings.LostAfter);
+        Handshake.LimitSegmentSize(socket);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(Handshake.Timeout);
         await socket.ConnectAsync(address, limit.Token);
@@ -174,8 +188,8 @@ internal sealed class PeerConnection(
         var daemon = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token);
         _lastWarning = "";
         connectedPeers.Open(daemon);
-        var isClosedByPeer = false;
-        using var path = new SendQueue(CancellationTokenSource.CreateLinkedTokenSource(cancel));
+        var (isClosedByPeer, isOrderly) = (false, false);
+        using var path = new SendQueue(address, CancellationTokenSource.CreateLinkedTokenSource(cancel));
         try
         {
             lock (_gate)
@@ -187,9 +201,11 @@ internal sealed class PeerConnection(
                 }
             }
 
-            var first = await Task.WhenAny(path.Write(stream), Listen(stream, daemon, path.Cancel));
+            var listening = Listen(stream, daemon, path.Cancel);
+            var first = await Task.WhenAny(path.Write(stream), listening);
             isClosedByPeer = first is { IsFaulted: true, Exception.InnerException: { } fault }
                 ? Handshake.IsClosedByPeer(fault) : first.IsCompletedSuccessfully;
+            isOrderly = first == listening && first.IsCompletedSuccessfully;
         }
         finally
         {
@@ -199,7 +215,7 @@ internal sealed class PeerConnection(
             }
 
             path.End();
-            connectedPeers.Close(daemon, isClosedByPeer && !cancel.IsCancellationRequested);
+            connectedPeers.Close(daemon, isClosedByPeer && !cancel.IsCancellationRequested, isOrderly);
         }
 
         return true;
@@ -225,12 +241,14 @@ internal sealed class PeerConnection(
         }
     }
 
-    private sealed class SendQueue(CancellationTokenSource ended) : IDisposable
+    private sealed class SendQueue(IPEndPoint address, CancellationTokenSource ended) : IDisposable
     {
         private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
             new UnboundedChannelOptions { SingleReader = true });
 
         private long _waiting;
+
+        public IPEndPoint Address => address;
 
         public CancellationToken Cancel => ended.Token;
 

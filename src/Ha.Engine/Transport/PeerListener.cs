@@ -181,12 +181,12 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
 
     private async Task Read(SslStream stream, LinkMember daemon, CancellationToken cancel)
     {
-        var isClosedByPeer = false;
+        var (isClosedByPeer, isOrderly) = (false, false);
         connectedPeers.Open(daemon);
         try
         {
             await Frames.Read(stream, (number, message) => connectedPeers.Receive(daemon, number, message), cancel);
-            isClosedByPeer = true;
+            (isClosedByPeer, isOrderly) = (true, true);
         }
         catch (Exception e) when (Handshake.IsClosedByPeer(e))
         {
@@ -194,7 +194,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         }
         finally
         {
-            connectedPeers.Close(daemon, isClosedByPeer);
+            connectedPeers.Close(daemon, isClosedByPeer, isOrderly);
         }
     }
 

@@ -82,6 +82,9 @@ internal sealed class TlsMesh : IAsyncDisposable
         _ => RetainedKind.None,
     }) is true;
 
+    /// <summary>Returns the state of the connections with a node, or null if it is not a peer.</summary>
+    public PeerLinks? LinksOf(uint node) => ConnectionOf(node)?.Links();
+
     /// <summary>Probes whether the kernel of a node's host responds, unless a probe is already running.</summary>
     public void ProbeHost(uint node)
     {

@@ -23,6 +23,8 @@ namespace Ha.Engine.Views;
 /// them failed before reading their waiting heartbeats.</para>
 /// <para>A host whose kernel responds stays in the view's host list after its daemon exits, so a daemon restart is not
 /// treated as a host failure. A host whose daemon hangs is dropped after a longer timeout, so that it is fenced.</para>
+/// <para>A refused connection shows that a host is up only if its last known daemon closed its connections in an orderly
+/// way. A firewall, or another machine at the same address, also sends TCP resets, and would delay the failover.</para>
 /// <para>A view is quorate if its hosts have a majority of the votes. One of two nodes is quorate only after it has
 /// seen both, like corosync's two_node with wait_for_all. Otherwise two nodes that boot without a link would both be
 /// quorate.</para>
@@ -124,17 +126,20 @@ public static class ViewMachine
     private static ViewState OnHostProbeReply(
         ViewConfig config, ViewState state, ViewInput.HostAnswered answered, TimeSpan now, List<ViewEffect> effects)
     {
-        var next = state with
+        if (answered.IsDaemonGone
+            && (state.Peers.ContainsKey(answered.Node) || state.Stalled.ContainsKey(answered.Node)))
         {
-            Alive = state.Alive.SetItem(answered.Node, now),
-            Stalled = answered.IsDaemonGone ? state.Stalled.Remove(answered.Node) : state.Stalled,
-        };
+            return state;
+        }
+
+        var next = state with { Alive = state.Alive.SetItem(answered.Node, now) };
         return state.Alive.ContainsKey(answered.Node) ? next : Evaluate(config, next, now, effects);
     }
 
     private static ViewState OnDaemonExited(
         ViewConfig config, ViewState state, LinkMember daemon, TimeSpan now, List<ViewEffect> effects) =>
-        state.Peers.GetValueOrDefault(daemon.NodeId)?.Heartbeat.Sender == daemon
+        state.Peers.GetValueOrDefault(daemon.NodeId)?.Heartbeat.Sender == daemon || state.Stalled.ContainsKey(
+            daemon.NodeId)
             ? Evaluate(
                 config,
                 state with

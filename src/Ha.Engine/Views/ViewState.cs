@@ -150,8 +150,8 @@ public abstract record ViewInput
 
     /// <summary>A host's kernel responded, so the host is up.</summary>
     /// <param name="Node">The host's node ID.</param>
-    /// <param name="IsDaemonGone">True if the kernel refused or closed the connection, which shows that no daemon is
-    /// running there.</param>
+    /// <param name="IsDaemonGone">True if the connection was refused or reset. The reset may also come from a
+    /// firewall.</param>
     public sealed record HostAnswered(uint Node, bool IsDaemonGone) : ViewInput;
 
     /// <summary>A peer's host closed all of that daemon's connections, so the daemon has exited and the host is

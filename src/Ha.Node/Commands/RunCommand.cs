@@ -83,7 +83,9 @@ internal static class RunCommand
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SocketException)
         {
             return call.Fail(
-                ExitCode.Failed, $"the node cannot start: {e.Message}; it needs root, {settings.StateDirectory} and {settings.Socket}");
+                ExitCode.Failed,
+                $"the node cannot start: {e.Message.TrimEnd('.')}"
+                + (e is IOException ? "" : $"; it needs root, {settings.StateDirectory} and {settings.Socket}"));
         }
     }
 

@@ -57,8 +57,24 @@ internal static class HostWatchdog
             return null;
         }
 
-        return NodeWatchdog.Open(
-            () => WatchdogDevice.Open(device, settings.WatchdogTimeout) is var open ? (open, open.Timeout) : default,
-            settings.WatchdogTimeout, new WatchdogRecordFile(settings.WatchdogRecord, boot), runsSomething);
+        var record = new WatchdogRecordFile(settings.WatchdogRecord, boot);
+        return NodeWatchdog.Open(Open, settings.WatchdogTimeout, record, runsSomething);
+
+        (IWatchdog, TimeSpan) Open()
+        {
+            try
+            {
+                var open = WatchdogDevice.Open(device, settings.WatchdogTimeout, mayDisarm: record.Read() is null);
+                return (open, open.Timeout);
+            }
+            catch (IOException e)
+            {
+                throw new IOException(
+                    e is FileNotFoundException or DirectoryNotFoundException
+                        ? $"the watchdog device {device} does not exist. Load its driver (for example: modprobe softdog), or correct the setting watchdog in node.conf"
+                        : $"{e.Message.TrimEnd('.')}. Correct the setting watchdog or watchdog-timeout in node.conf",
+                    e);
+            }
+        }
     }
 }

@@ -78,6 +78,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     // The monotonic timestamp since which the node has been without an active epoch; 0 while it is in one.
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
     private volatile bool _isAllStopped;
+    private volatile bool _mayDisarm;
     private bool _isLeaveRequested;
     private bool _isPublishingVersion;
     private TaskCompletionSource _stateChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -289,9 +290,9 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         });
         end.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "watchdog", () =>
         {
-            // Disarm the watchdog only if no resource can still be running. Otherwise it stays armed, and resets the
-            // host unless the next daemon feeds it in time.
-            if (_isAllStopped || !MayRunSomething(View.Cib))
+            // Disarm the watchdog only if no managed resource can still be running. Otherwise it stays armed, and
+            // resets the host unless the next daemon feeds it in time.
+            if (_mayDisarm || _isAllStopped || !MayRunSomething(View.Cib))
             {
                 _watchdog?.DisarmOnExit();
             }
@@ -452,6 +453,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
     private async Task OnEnding(NodeEnding ending)
     {
+        _mayDisarm = ending.MayDisarm;
         if (ending.Text.Length > 0)
         {
             _log.Write(ending.IsClean ? LogLevel.InfoLevel : LogLevel.ErrorLevel, ending.Text);

@@ -9,6 +9,7 @@ namespace Ha.Resources.Watchdog;
 public sealed class WatchdogDevice : IWatchdog
 {
     private const uint SetTimeout = 0xC0045706;
+    private const int NotThisKindOfDevice = 25; // ENOTTY
     private const byte Alive = (byte)'.';
     private const byte MagicClose = (byte)'V';
 
@@ -24,17 +25,29 @@ public sealed class WatchdogDevice : IWatchdog
     /// <summary>Opens the device, which starts its timer.</summary>
     /// <param name="path">The device path, such as /dev/watchdog.</param>
     /// <param name="timeout">The timeout, which is rounded up to whole seconds and is at least 1 s.</param>
+    /// <param name="mayDisarm">False if other nodes rely on this watchdog, so it must stay armed after a failure.</param>
     /// <exception cref="IOException">The device does not exist, is in use, or does not support the timeout.</exception>
     /// <exception cref="UnauthorizedAccessException">Permission to open the device was denied.</exception>
-    public static WatchdogDevice Open(string path, TimeSpan timeout)
+    public static WatchdogDevice Open(string path, TimeSpan timeout, bool mayDisarm = true)
     {
         var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         var seconds = (int)Math.Max(1, Math.Ceiling(timeout.TotalSeconds));
         if (Libc.ioctl(file, SetTimeout, ref seconds) != 0)
         {
             var error = Marshal.GetLastPInvokeError();
-            file.Dispose();
-            throw new IOException($"{path} is no watchdog, or cannot wait {timeout.TotalSeconds:0} s: error {error}");
+            using var refused = new WatchdogDevice(file, timeout);
+            if (error == NotThisKindOfDevice)
+            {
+                throw new IOException($"{path} is not a watchdog device");
+            }
+
+            // Opening the device has armed it with the driver's default timeout.
+            if (mayDisarm)
+            {
+                refused.Disarm();
+            }
+
+            throw new IOException($"the driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s (errno {error})");
         }
 
         return new WatchdogDevice(file, TimeSpan.FromSeconds(seconds));

@@ -303,6 +303,9 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
                 case ViewEffect.Send send:
                     Send(host, HostOf(send.To), send.Message);
                     break;
+                case ViewEffect.ProbeHost probe when Faults.ResetsConnections && !CanReceive(probe.Node, host.Node):
+                    _after(s_maxLatency, () => Step(host, new ViewInput.HostAnswered(probe.Node, IsDaemonGone: true)));
+                    break;
                 case ViewEffect.ProbeHost ask:
                     ProbeHost(host, HostOf(ask.Node));
                     break;

@@ -37,6 +37,10 @@ public sealed record EngineFaults
     /// seconds late. The dead daemon may then still be listed when the restarted one joins.</summary>
     public int LingerPercent { get; init; }
 
+    /// <summary>True if a firewall answers connections across a partition with TCP resets instead of dropping them.
+    /// Only the embedded engine is affected.</summary>
+    public bool ResetsConnections { get; init; }
+
     /// <summary>True if a restarted daemon gets the same process ID as its predecessor.</summary>
     public bool IsSameProcessId { get; init; }
 

@@ -21,6 +21,9 @@ public sealed class SimulatedLink : IClusterLink
     /// <summary>The node's name.</summary>
     public string Name { get; }
 
+    /// <inheritdoc/>
+    public TimeSpan DetectionTime => _network.Faults.DetectionTime;
+
     internal bool IsOpen => _onEvent is not null;
 
     /// <inheritdoc/>

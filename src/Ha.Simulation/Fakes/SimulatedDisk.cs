@@ -88,6 +88,13 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         _entries = _entries.SetItem(index, _entries[index] with { Change = bytes });
     }
 
+    /// <summary>Takes a snapshot of the disk, as a hypervisor does, and returns the action that restores it.</summary>
+    public Action TakeSnapshot()
+    {
+        var saved = (_snapshot, _entries, Meta);
+        return () => (_snapshot, _entries, Meta) = saved;
+    }
+
     /// <summary>Returns what opening the store would find, without changing anything.</summary>
     public LogOpening Peek()
     {

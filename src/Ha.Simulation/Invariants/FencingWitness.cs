@@ -45,6 +45,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             // With a single device there is no fencing delay, so the executing node must start at once unless it is
             // already fencing this target.
             if (record.Executor == host.Name && moved.View.IsActive && record.Target != host.Name
+                && record.CompletedAt == 0
                 && !_inFlight.ContainsKey((host.Name, host.Incarnation, record.Target)))
             {
                 var incarnation = host.Incarnation;

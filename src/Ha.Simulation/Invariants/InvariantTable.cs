@@ -41,6 +41,7 @@ public static class InvariantTable
         ("M1", "adding a node stops no resource", nameof(MembershipRun)),
         ("M2", "a node that has never joined is not fenced", nameof(MembershipRun)),
         ("M3", "every membership change completes, and all nodes end with the same members and votes", nameof(MembershipRun)),
+        ("S40", "one failure or administrator action stops and fences nothing on other nodes, and fences its own node at most once", nameof(AvailabilityRun)),
         ("L1", "all resources run as planned, and the plan is empty", nameof(SeedRun)),
         ("L2", "an epoch forms that includes all nodes", nameof(SeedRun)),
         ("L3", "every request is answered by its deadline", nameof(AnswerWitness)),

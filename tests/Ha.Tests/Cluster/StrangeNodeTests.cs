@@ -105,8 +105,8 @@ public sealed class StrangeNodeTests
     }
 
     [Theory]
-    [InlineData(3, "1 of 3 votes is here, and an epoch needs 2, whatever corosync says: start ha on n2, n3")]
-    [InlineData(2, "no epoch can form without n2: fencing comes first; or, if surely off: ha node confirm-off n2")]
+    [InlineData(3, "no quorum: 1 of 3 votes present, 2 needed. Start ha on n2, n3, or repair the network. If those hosts are destroyed, see ha cluster recover --help")]
+    [InlineData(2, "the cluster cannot continue without n2: it must be fenced first. If you are sure that it is off, run ha node confirm-off n2")]
     public void An_engine_with_quorum_and_too_few_votes_is_no_riddle(int count, string expected)
     {
         var world = Started(count);

@@ -1,0 +1,197 @@
+using Akka.Actor;
+using Akka.Event;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+using Ha.Resources.Agents;
+using Ha.Resources.Fencing;
+
+namespace Ha.Actors.Fencing;
+
+// The part of the fencer that runs without an active epoch, when half of the votes must fence the other half.
+public sealed partial class FencerActor
+{
+    /// <summary>How long the node with fewer active resources waits in a fence race, so that the other node
+    /// wins.</summary>
+    private static readonly TimeSpan s_yieldDelay = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan s_formationRetryInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>For each node that this daemon has fenced, the log epoch in which the fencing began.</summary>
+    private readonly Dictionary<string, long> _fencedInEpoch = new(StringComparer.Ordinal);
+
+    /// <summary>The nodes that must be fenced before an epoch can form, and whose fencing has not started.</summary>
+    private ValueList<string> _needed = [];
+
+    private UnloggedFencing _unlogged = UnloggedFencing.None;
+
+    private void BeginFormationFencing()
+    {
+        foreach (var node in _needed)
+        {
+            BeginForEpoch(node);
+        }
+    }
+
+    private void BeginForEpoch(string target)
+    {
+        if (_jobs.ContainsKey(target) || _busy.Contains(target) || _view is not { } view)
+        {
+            return;
+        }
+
+        _needed = _needed.Where(node => node != target).ToValueList();
+        if (_fencedInEpoch.TryGetValue(target, out var epoch) && epoch == view.LogEpoch)
+        {
+            ConfirmBasis(target);
+            return;
+        }
+
+        var record = view.Cib.Status.Fencing.FirstOrDefault(known => known.Target == target
+            && known is { State: FencingState.Pending, Action: not "on" }) ?? new FencingRecord
+            {
+                Id = $"{_incarnation}-e{_requests++}",
+                Target = target,
+                Action = ActionOf(view.Cib.Configuration),
+                Reason = "it is unreachable, and the cluster cannot continue without its vote",
+                Origin = _self,
+                RequestedAt = Now,
+            };
+        record = record with { Executor = _self };
+        _log.Warning($"fencing {target} ({record.Action}): {record.Reason}");
+        SetUnlogged(_unlogged.With(record));
+        Start(
+            new FencingJob($"epoch-{_requests++}", record, IsForEpoch: true, PlanForEpoch(view.Cib, record)),
+            DelayFor(view, target));
+    }
+
+    private static string ActionOf(Configuration configuration) =>
+        (configuration.Property("fencing-action") ?? configuration.Property("stonith-action")) is "off" or "poweroff"
+            ? "off" : "reboot";
+
+    private void RetryForEpoch(FencingJob failed)
+    {
+        var again = failed with
+        {
+            Id = $"epoch-{_requests++}",
+            Progress = PlanForEpoch(_view!.Cib, failed.Record),
+            LogEpoch = _view.LogEpoch,
+        };
+        _jobs[again.Target] = again;
+        After(s_formationRetryInterval, new StartJob(again.Target, again.Id));
+    }
+
+    private void ConfirmBasis(string target)
+    {
+        _needed = _needed.Where(node => node != target).ToValueList();
+        replica.Tell(new ReplicaMessage.FenceBasisConfirmed(target) { LogEpoch = _fencedInEpoch[target] });
+    }
+
+    // Drops the jobs that were started to form an epoch. An agent that is running cannot be recalled, so its result is
+    // still recorded.
+    private void EndFormationFencing()
+    {
+        _needed = [];
+        foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch).ToList())
+        {
+            _log.Info($"fencing of {target} is canceled, because the membership has changed");
+            _jobs.Remove(target);
+            SetUnlogged(_unlogged.WithoutPending(work.Record.Id));
+            if (_busy.Contains(target))
+            {
+                _dropped[target] = work;
+            }
+        }
+    }
+
+    // Records a result that cannot be committed now. A failure is reported at once, but only the first of a series.
+    private void KeepUnlogged(FencingJob work, FencingState state, string device, string error)
+    {
+        var record = work.Record with { State = state, Device = device, Error = error, CompletedAt = Now };
+        if (state == FencingState.Failed && !_unlogged.HasFailed(record.Id))
+        {
+            ReportUnlogged(record);
+        }
+
+        SetUnlogged(_unlogged.With(record));
+        if (_view is { IsActive: true } view)
+        {
+            LogUnloggedFencing(view);
+        }
+    }
+
+    // Adds successful fencing to the log, as a request that BeginPending then completes. That is safe only while the
+    // CIB already shows the target as cleanly down. A target that has rejoined since may be running resources.
+    private void LogUnloggedFencing(ReplicaView view)
+    {
+        if (_unlogged.Records.IsEmpty || view.Epoch is not EpochState.Active active)
+        {
+            return;
+        }
+
+        var (next, due) = _unlogged.InEpoch(view.Cib);
+        SetUnlogged(next);
+        foreach (var record in due)
+        {
+            if (view.Cib.Status.Find(record.Target) is not { IsMember: false, Expected: "down" })
+            {
+                ReportUnlogged(record);
+                continue;
+            }
+
+            var request = new CibChange.RequestFencing(record with { Device = "" });
+            replica.Tell(new ReplicaMessage.Propose($"{_incarnation}-f{_requests++}", _self, request, s_changeDeadline)
+            {
+                OnlyInEpoch = active.Number,
+            });
+        }
+    }
+
+    private void OnLateRequestAnswered(string id, ChangeOutcome outcome)
+    {
+        if (outcome is not ChangeOutcome.Ok && _unlogged.Records.FirstOrDefault(known => known.Id == id) is { } record)
+        {
+            ReportUnlogged(record);
+        }
+    }
+
+    private void ReportUnlogged(FencingRecord record) =>
+        ports.Watcher.Tell(new ReplicaEvent.Observed(new LocalEvent.FencingEnded(record)));
+
+    private void SetUnlogged(UnloggedFencing next)
+    {
+        if (next.Records != _unlogged.Records)
+        {
+            replica.Tell(new ReplicaMessage.SetUnloggedFencing(next.Records));
+        }
+
+        _unlogged = next;
+    }
+
+    // Returns the steps for fencing that must precede a new epoch. Watchdog devices are excluded, because each side of
+    // a partition would assume that the other had lost quorum and reset itself.
+    private FencingProgress PlanForEpoch(Cib cib, FencingRecord record) => FencingMachine.Plan(
+        cib.Configuration, record.Target, record.Action, FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(
+            FencingDevices.Attempts(cib.Configuration, record.Target).SelectMany(devices => devices)
+                .Where(FencingDevices.IsWatchdog).Select(device => device.Id)));
+
+    // Returns the delay that decides a fence race. It is priority-fencing-delay if that applies. Otherwise, unless the
+    // devices' own delays already differ, the node with fewer resources waits. Device delays are added later.
+    private TimeSpan DelayFor(ReplicaView view, string target) =>
+        FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now)
+            ?? (!FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) && ShouldLoseFenceRace(
+                view.Cib, target)
+                ? s_yieldDelay : TimeSpan.Zero);
+
+    // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and
+    // its name sorts later.
+    private bool ShouldLoseFenceRace(Cib cib, string target)
+    {
+        int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
+            .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending)
+            .OrderBy(entry => entry.CallId)
+            .LastOrDefault() is { ExitCode: 0, Operation: not OperationName.Stop }) ?? 0;
+        var (own, other) = (Active(_self), Active(target));
+        return own != other ? own < other : string.CompareOrdinal(_self, target) > 0;
+    }
+}

@@ -1,0 +1,15 @@
+namespace Ha.Actors.Messaging;
+
+/// <summary>Derives timeouts from the engine's failure detection time. While an engine waits for a failed member, it
+/// may deliver nothing, so a fixed timeout would expire on healthy nodes if the detection time is long.</summary>
+public static class EngineTiming
+{
+    /// <summary>The longest detection time for which timeouts keep their base value. The base values cover things that
+    /// do not get faster with the engine, such as a daemon restart.</summary>
+    private static readonly TimeSpan s_baseDetectionTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns a timeout that grows in proportion to the detection time, and is never below its base
+    /// value.</summary>
+    public static TimeSpan Scale(TimeSpan timeout, TimeSpan detectionTime) =>
+        detectionTime > s_baseDetectionTime ? timeout * (detectionTime / s_baseDetectionTime) : timeout;
+}

@@ -1,0 +1,90 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Replication;
+
+// The part of the replica that reports what is not in the log: outages, problems with peers and unlogged fencing.
+public sealed partial class ReplicaActor
+{
+    private OutageState _outage = OutageState.None;
+    private ValueList<FencingRecord> _unloggedFencing = [];
+    private ValueList<PeerProblem> _linkProblems = [];
+    private ValueList<PeerProblem> _peerProblems = [];
+
+    /// <summary>The IDs of the reachable peers whose last status said that they cannot write their log.</summary>
+    private ValueList<uint> _unwritable = [];
+
+    private void Observe(object message)
+    {
+        if (message is LinkEvent.ProblemsChanged changed)
+        {
+            _linkProblems = changed.Problems;
+            UpdatePeerProblems();
+        }
+        else if (message is ReplicaMessage.SetUnloggedFencing unlogged && _state is not null)
+        {
+            _unloggedFencing = unlogged.Records;
+            Publish([]);
+        }
+    }
+
+    private void OnPeerDisk(uint node, DiskState disk)
+    {
+        var isUnwritable = disk == DiskState.Failed && node != _state?.Local?.NodeId;
+        if (isUnwritable != _unwritable.Contains(node))
+        {
+            SetUnwritable(isUnwritable ? _unwritable.Add(node) : _unwritable.Where(other => other != node));
+        }
+    }
+
+    private void SetUnwritable(IEnumerable<uint> nodes)
+    {
+        _unwritable = nodes.ToValueList();
+        UpdatePeerProblems();
+    }
+
+    private void UpdatePeerProblems()
+    {
+        if (_state is not { } state)
+        {
+            return;
+        }
+
+        var before = _peerProblems;
+        _peerProblems = _unwritable.Select(state.NameOf)
+            .Select(name => new PeerProblem(
+                name, PeerProblemKind.LogUnwritable,
+                $"{name} cannot write its log. Check the disk of /var/lib/ha on {name}; it may be full."))
+            .Concat(_linkProblems)
+            .OrderBy(problem => problem.Node, StringComparer.Ordinal)
+            .ToValueList();
+        if (before == _peerProblems)
+        {
+            return;
+        }
+
+        Publish([]);
+        foreach (var problem in before.Except(_peerProblems))
+        {
+            Report(new LocalEvent.PeerProblemChanged(problem, IsOver: true));
+        }
+
+        foreach (var problem in _peerProblems.Except(before))
+        {
+            _log.Log(Akka.Event.LogLevel.WarningLevel, null, problem.Text);
+            Report(new LocalEvent.PeerProblemChanged(problem, IsOver: false));
+        }
+    }
+
+    private void ReportOutage(ReplicaView view)
+    {
+        (_outage, var events) = OutageMachine.Step(_outage, view, _config.AbsentDaemonTimeout, Context.Now);
+        foreach (var happened in events)
+        {
+            Report(happened);
+        }
+    }
+
+    private void Report(LocalEvent happened) => ports.Watcher.Tell(new ReplicaEvent.Observed(happened), Self);
+}

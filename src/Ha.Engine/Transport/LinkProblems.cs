@@ -1,0 +1,52 @@
+using System.Net;
+using Ha.Actors.Messaging;
+using Ha.InformationBase.Model;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>The state of the connections with one peer.</summary>
+/// <param name="Outbound">The number of open connections to the peer.</param>
+/// <param name="Inbound">The number of open connections from the peer.</param>
+/// <param name="Down">The peer's endpoints to which no connection is open.</param>
+internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint> Down);
+
+/// <summary>Finds broken redundant links and blocked ports. A peer without any connection has neither: it is offline,
+/// which the membership shows.</summary>
+internal sealed class LinkProblems
+{
+    /// <summary>How long a problem must last before it is reported. A restarted peer needs up to one reconnect interval
+    /// and one handshake to open all its connections.</summary>
+    private static readonly TimeSpan s_minDuration = TimeSpan.FromSeconds(4);
+
+    private Dictionary<PeerProblem, TimeSpan> _since = [];
+
+    /// <summary>The problems that have lasted long enough.</summary>
+    public ValueList<PeerProblem> Current { get; private set; } = [];
+
+    /// <summary>Records the present state of the connections, and returns true if <see cref="Current"/> changed.</summary>
+    public bool Update(IEnumerable<(string Node, PeerLinks? Links)> peers, int port, TimeSpan now)
+    {
+        var found = peers.SelectMany(peer => peer.Links is { } links ? Of(peer.Node, links, port) : []).ToList();
+        _since = found.ToDictionary(problem => problem, problem => _since.GetValueOrDefault(problem, now));
+        var before = Current;
+        Current = found.Where(problem => now - _since[problem] >= s_minDuration).ToValueList();
+        return Current != before;
+    }
+
+    private static IEnumerable<PeerProblem> Of(string node, PeerLinks links, int port) => links switch
+    {
+        { Outbound: 0, Inbound: 0 } => [],
+        { Outbound: 0 } => [new PeerProblem(
+            node, PeerProblemKind.PortClosed,
+            $"ha is running on {node}, but this node cannot connect to it. Open TCP port {port} in the firewall of {node}.")],
+        { Inbound: 0 } => [new PeerProblem(
+            node, PeerProblemKind.PortClosed,
+            $"ha is running on {node}, but it cannot connect to this node. Open TCP port {port} in this host's firewall.")],
+        _ => links.Down.Select(down => new PeerProblem(
+            node, PeerProblemKind.LinkDown,
+            $"The link to {node} at {down.Address} is down. The cluster continues on another network. Repair the link before that one fails too.")
+        {
+            Address = down.Address.ToString(),
+        }),
+    };
+}

@@ -1,0 +1,43 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+
+namespace Ha.Simulation.Invariants;
+
+/// <summary>Checks that nothing is stopped or fenced without need (invariant S40). The run says what each incident may
+/// affect; everything else is healthy and must be left alone.</summary>
+internal sealed class AvailabilityWitness(SimulatedCluster cluster, string fencingAction) : Witness(cluster)
+{
+    private string _affected = "";
+    private int _allowedFencings;
+
+    /// <summary>Allows stops on one host, and the given number of fencings of it, until the next call.</summary>
+    public void Allow(string host, int fencings) => (_affected, _allowedFencings) = (host, fencings);
+
+    public override void AgentBegins(SimulatedHost host, AgentRequest request)
+    {
+        if (request.Action == OperationName.Stop && !request.Agent.IsFencing && host.Name != _affected)
+        {
+            Violate("S40", $"{request.ResourceId} is stopped on the healthy node {host.Name}");
+        }
+    }
+
+    public override void FencingBegins(SimulatedHost by, FenceRequest request)
+    {
+        if (request.Target != _affected || _allowedFencings-- <= 0)
+        {
+            Violate("S40", $"{by.Name} fences {request.Target} without need");
+        }
+        else if (request.Action != fencingAction)
+        {
+            Violate("S40", $"{request.Target} is fenced with {request.Action}, but fencing-action is {fencingAction}");
+        }
+    }
+
+    public override void DaemonEnded(SimulatedHost host)
+    {
+        if (!host.Truth.IsPowered && host.Name != _affected)
+        {
+            Violate("S40", $"the healthy node {host.Name} is reset");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Simulation.Fakes;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary>A cluster stops and fences nothing without need, also with slow failure detection and slow fence
+/// devices.</summary>
+public sealed class AvailabilityTests
+{
+    private const int GateSeeds = 150;
+
+    [Fact]
+    public void Ordinary_incidents_affect_only_their_own_node() => Assert.Empty(Problems(0, GateSeeds));
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void Ordinary_incidents_affect_only_their_own_node_in_many_seeds() =>
+        Assert.Empty(Problems(GateSeeds, 2000 - GateSeeds));
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_survivor_of_a_pair_keeps_its_resources_and_reports_that_fencing_fails(bool isEmbedded)
+    {
+        using var cluster = Started(2, isEmbedded);
+        var running = cluster["n1"].Truth.Running.ToList();
+        Assert.NotEmpty(running);
+        cluster.FencingFaults = new FencingFaults { IsDead = true, Delay = TimeSpan.FromSeconds(3) };
+        cluster.PowerOff("n2");
+        Run(cluster, 120);
+        Assert.Equal(running, cluster["n1"].Truth.Running);
+        var record = Assert.Single(cluster["n1"].View!.UnloggedFencing);
+        Assert.Equal(("n2", FencingState.Failed), (record.Target, record.State));
+
+        cluster.FencingFaults = FencingFaults.None;
+        Run(cluster, 60);
+        Assert.Empty(cluster["n1"].View!.UnloggedFencing);
+        Assert.Equal(FencingState.Succeeded, Assert.Single(cluster["n1"].View!.Cib.Status.Fencing).State);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_follows_the_cluster_after_a_peers_disk_was_rolled_back(bool isEmbedded)
+    {
+        using var cluster = Started(3, isEmbedded, isQuick: true);
+        cluster.Leave("n3", keepsResources: false, TimeSpan.FromHours(1));
+        Run(cluster, 10);
+        var restore = cluster["n2"].Disk.TakeSnapshot();
+        for (var number = 0; number < 5; number++)
+        {
+            cluster.Propose("n1", $"lost-{number}", new CibChange.SetProperty($"lost-{number}", "1", ""));
+        }
+
+        Run(cluster, 2);
+        cluster.PowerOff("n1");
+        cluster.PowerOff("n2");
+        restore();
+        cluster.WithoutPowerSupply.Add("n1");
+        cluster.Boot("n2");
+        cluster.StartDaemon("n3");
+        Run(cluster, 60);
+        Assert.True(cluster["n2"].View!.IsActive);
+
+        cluster.WithoutPowerSupply.Clear();
+        cluster.Boot("n1");
+        Run(cluster, 10);
+        Assert.All(
+            cluster.Hosts, host => Assert.Equal(3, Assert.IsType<EpochState.Active>(host.View!.Epoch).Members.Count));
+        Assert.Null(cluster["n1"].View!.Cib.Configuration.Property("lost-0"));
+        Assert.Contains("restored", cluster.Timeline.Render(["n1", "n2", "n3"], 2000), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_daemon_without_quorum_shuts_down_although_its_log_has_pending_operations()
+    {
+        using var cluster = Started(2, isEmbedded: true, isQuick: true);
+        foreach (var host in cluster.Hosts)
+        {
+            host.AgentFaults = new AgentFaults { Hanging = ["monitor queue"] };
+        }
+
+        cluster.Propose("n1", "probe", new CibChange.Cleanup("queue", null, ""));
+        Run(cluster, 1);
+        cluster.Propose("n1", "flush", new CibChange.SetProperty("any", "1", ""));
+        Run(cluster, 1);
+        cluster.PowerOff("n1");
+        cluster.PowerOff("n2");
+        cluster["n1"].AgentFaults = new AgentFaults { StopFailPercent = 100, Hanging = ["stop queue", "stop vip"] };
+        cluster.Boot("n1");
+        Run(cluster, 1);
+        cluster.Leave("n1", keepsResources: false, TimeSpan.FromHours(1));
+        Assert.True(cluster.Scheduler.RunUntil(() => cluster["n1"].Daemon is null, TimeSpan.FromSeconds(120)));
+    }
+
+    internal static List<string> Problems(int first, int count) =>
+        [.. Enumerable.Range(first, count).AsParallel().AsOrdered()
+        .Select(seed =>
+        {
+            using var run = new AvailabilityRun(seed).Run();
+            return run.Problem.Length == 0 ? "" : $"sim incident {seed}: {run.Problem}";
+        })
+        .Where(problem => problem.Length > 0)];
+
+    private static SimulatedCluster Started(int nodes, bool isEmbedded, bool isQuick = false)
+    {
+        var cluster = new SimulatedCluster(
+            1, Scenario.Hosts(nodes), new Knobs { IsEmbedded = isEmbedded }, isQuick: isQuick);
+        cluster.Hosts.ToList().ForEach(host => cluster.Boot(host.Name));
+        Run(cluster, 15);
+        var configuration = Scenario.Configuration(new Random(1), nodes) with { Properties = [] };
+        cluster.Propose("n1", "configuration", new CibChange.SetConfiguration(configuration, "", null, ""));
+        Run(cluster, 15);
+        return cluster;
+    }
+
+    private static void Run(SimulatedCluster cluster, int seconds)
+    {
+        cluster.Scheduler.RunUntil(() => cluster.World.Violation.Length > 0, TimeSpan.FromSeconds(seconds));
+        Assert.Equal("", cluster.World.Violation);
+    }
+}
