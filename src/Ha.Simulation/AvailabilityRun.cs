@@ -140,11 +140,13 @@ public sealed class AvailabilityRun : IDisposable
     {
         _witness.Allow(host.Name, fencings: 1);
         var (boots, before) = (host.Truth.Boots, LoggedFencings(host.Name));
+        var unlogged = UnloggedFencings(host.Name);
         fail();
         Expect(
             "L5: the failover takes longer than detection and fencing", FailoverTime + _detection,
             () => (!host.Truth.IsPowered || host.Truth.Boots > boots) && IsServed());
-        Expect("S40: the fencing is not in the log", FailoverTime, () => LoggedFencings(host.Name) > before);
+        Expect("S40: the fencing is not in the log", FailoverTime, () => LoggedFencings(host.Name) > before
+            || (IsFormed() && UnloggedFencings(host.Name) > unlogged));
         Cluster.Network.Split([.. _hosts.Select(_ => 0)]);
         if (_action == "off")
         {
@@ -197,7 +199,11 @@ public sealed class AvailabilityRun : IDisposable
     private TimeSpan Draw(double minSeconds, double maxSeconds) =>
         TimeSpan.FromMilliseconds((long)(1000 * minSeconds * Math.Pow(maxSeconds / minSeconds, _random.NextDouble())));
 
-    private int LoggedFencings(string target) => Cluster.Hosts.Max(host => host.View?.Cib.Status.Fencing
+    private int LoggedFencings(string target) => Cluster.Hosts.Max(host => host.View is not { } view ? 0
+        : view.Cib.Status.Fencing.Count(record => record.Target == target && record.State == FencingState.Succeeded));
+
+    // A target that is back before the result can be committed leaves only the fencer's own record.
+    private int UnloggedFencings(string target) => Cluster.Hosts.Sum(host => host.View?.UnloggedFencing
         .Count(record => record.Target == target && record.State == FencingState.Succeeded) ?? 0);
 
     private bool IsFormed() => Cluster.Hosts.All(host =>

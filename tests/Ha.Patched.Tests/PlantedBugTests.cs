@@ -11,10 +11,19 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
 {
     private const int Seeds = 2000;
 
+    private static readonly PlantedBug[] s_availabilityBugs =
+    [
+        PlantedBug.FixedTimeouts, PlantedBug.StopsWhileFencing, PlantedBug.FencesInMaintenance,
+        PlantedBug.FencingActionIgnored, PlantedBug.ResetProvesHost, PlantedBug.WatchdogStaysArmed,
+    ];
+
+    public static TheoryData<PlantedBug> AvailabilityBugs => [.. s_availabilityBugs];
+
     /// <summary>All but those that need a special scenario, and have their own tests below.</summary>
     public static TheoryData<PlantedBug> BugsOfOrdinarySeeds =>
     [
         .. Enum.GetValues<PlantedBug>()
+            .Except(s_availabilityBugs)
             .Except([PlantedBug.None, PlantedBug.LeavesAfterFailedStop, PlantedBug.WatchdogNotAwaited])
             .Except([PlantedBug.VoteBeforeJoin, PlantedBug.MemberListForks, PlantedBug.LearnerEndsTwoNode]),
     ];
@@ -35,6 +44,19 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
         var batch = SeedBatch.Run(0, Seeds);
         output.WriteLine($"{bug} is found by seed {string.Join(", ", batch.Problems)} after {batch.Seeds} seeds");
         Assert.False(batch.Problems.IsEmpty, $"{Seeds} seeds do not find {bug}");
+    }
+
+    [Theory, Trait("Tier", "full/sim")]
+    [MemberData(nameof(AvailabilityBugs))]
+    public void A_planted_availability_bug_is_found(PlantedBug bug)
+    {
+        PlantedBugs.Active = bug;
+        Assert.Contains(Enumerable.Range(0, Seeds), seed =>
+        {
+            using var run = new AvailabilityRun(seed).Run();
+            output.WriteLine($"seed {seed}: {run.Problem}");
+            return run.Problem.Length > 0;
+        });
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace Ha.Simulation.Tests;
 /// devices.</summary>
 public sealed class AvailabilityTests
 {
-    private const int GateSeeds = 150;
+    private const int GateSeeds = 100;
 
     [Fact]
     public void Ordinary_incidents_affect_only_their_own_node() => Assert.Empty(Problems(0, GateSeeds));

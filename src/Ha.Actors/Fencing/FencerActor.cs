@@ -201,6 +201,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         foreach (var id in _finished.Keys.Where(id => !cib.Status.Fencing.Any(record =>
             record.Id == id && record.State == FencingState.Pending)).ToList())
         {
+            KeepOvertakenResult(cib, _finished[id]);
             _finished.Remove(id);
         }
     }

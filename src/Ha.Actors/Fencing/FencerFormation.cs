@@ -147,6 +147,20 @@ public sealed partial class FencerActor
         }
     }
 
+    // A target that reboots quickly can rejoin, and so cancel the request, before the result is committed. The log then
+    // lacks a fencing that did happen.
+    private void KeepOvertakenResult(Cib cib, CibChange.RecordFencing result)
+    {
+        if (result.State == FencingState.Succeeded
+            && cib.Status.Fencing.FirstOrDefault(
+                known => known.Id == result.RequestId) is { State: FencingState.Failed } canceled)
+        {
+            var record = canceled with { State = result.State, Device = result.Device, Error = "", CompletedAt = result.At };
+            SetUnlogged(_unlogged.With(record));
+            ReportUnlogged(record);
+        }
+    }
+
     private void OnLateRequestAnswered(string id, ChangeOutcome outcome)
     {
         if (outcome is not ChangeOutcome.Ok && _unlogged.Records.FirstOrDefault(known => known.Id == id) is { } record)

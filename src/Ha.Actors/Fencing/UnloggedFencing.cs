@@ -36,7 +36,8 @@ public sealed record UnloggedFencing(ValueList<FencingRecord> Records, ValueList
     {
         FencingRecord? Logged(FencingRecord record) =>
             cib.Status.Fencing.FirstOrDefault(known => known.Id == record.Id);
-        var next = Keep(Records.Where(record => Logged(record) is null or { State: FencingState.Pending }));
+        var next = Keep(Records.Where(record => Logged(record) is null or { State: FencingState.Pending }
+            || (record.State == FencingState.Succeeded && Logged(record)!.State == FencingState.Failed)));
         var due = next.Records
             .Where(record => record.State == FencingState.Succeeded && Logged(record) is null && !Offered.Contains(
                 record.Id))

@@ -68,7 +68,7 @@ public sealed record ReplicaView(
     public ValueList<PeerProblem> PeerProblems { get; init; } = [];
 
     /// <summary>This daemon's recent fencing attempts that are not in <see cref="Cib"/>, oldest first. They ran while
-    /// no epoch was active. A record with the ID of a pending request in the CIB supersedes that request.</summary>
+    /// no epoch was active. A record with the ID of a request in the CIB supersedes that request.</summary>
     public ValueList<FencingRecord> UnloggedFencing { get; init; } = [];
 
     /// <summary>True if this node is in an active epoch.</summary>

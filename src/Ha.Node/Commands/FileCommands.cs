@@ -101,6 +101,7 @@ internal static class FileCommands
             diagnostics = [.. diagnostics, new Hocon.Diagnostic(Hocon.Severity.Warning, "HA3103", at, missing, "")];
         }
 
+        diagnostics = [.. diagnostics, .. Hosting.HostWatchdog.CheckDevice(settings, path)];
         DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "; next: systemctl restart ha");
         return settings is null ? ExitCode.BadConfiguration : ExitCode.Ok;
     }

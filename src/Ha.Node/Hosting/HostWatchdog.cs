@@ -44,6 +44,15 @@ internal static class HostWatchdog
         return diagnostics.Items;
     }
 
+    /// <summary>Returns a warning if the configured watchdog device does not exist. The device is not opened, because
+    /// that would arm it.</summary>
+    public static IReadOnlyList<Diagnostic> CheckDevice(NodeSettings? settings, string file) =>
+        settings?.Watchdog is { } device && !File.Exists(device)
+            ? [new Diagnostic(
+                Severity.Warning, "HA3104", new Position(Path.GetFileName(file), 1, 1), $"the watchdog device {device} does not exist, so ha cannot start",
+                "load its driver (for example: modprobe softdog), or correct the setting watchdog")]
+            : [];
+
     /// <summary>Opens the watchdog configured in node.conf. Returns null if none is configured.</summary>
     /// <param name="settings">The node's settings.</param>
     /// <param name="boot">The ID of the current boot.</param>

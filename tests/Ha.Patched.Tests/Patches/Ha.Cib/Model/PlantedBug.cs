@@ -162,6 +162,24 @@ public enum PlantedBug
     /// <summary>A lost node counts as dead before its watchdog has had its time.</summary>
     WatchdogNotAwaited,
 
+    /// <summary>Timeouts do not follow the engine's detection time.</summary>
+    FixedTimeouts,
+
+    /// <summary>The survivor of a pair stops its resources while it waits for fencing.</summary>
+    StopsWhileFencing,
+
+    /// <summary>Two-node fencing ignores maintenance mode.</summary>
+    FencesInMaintenance,
+
+    /// <summary>Two-node fencing always reboots.</summary>
+    FencingActionIgnored,
+
+    /// <summary>A TCP reset counts as proof that a host is up.</summary>
+    ResetProvesHost,
+
+    /// <summary>A daemon that stops in maintenance mode leaves its watchdog armed.</summary>
+    WatchdogStaysArmed,
+
     /// <summary>A new node gets its vote before it has joined.</summary>
     VoteBeforeJoin,
 

@@ -1,0 +1,24 @@
+using System.Net;
+using Ha.Actors.Messaging;
+using Ha.Engine.Transport;
+
+namespace Ha.Tests.Cluster;
+
+public sealed class LinkProblemTests
+{
+    [Theory]
+    [InlineData(1, 1, PeerProblemKind.LinkDown, "10.1.0.2")]
+    [InlineData(0, 2, PeerProblemKind.PortClosed, "port 5490 in the firewall of n2")]
+    [InlineData(1, 0, PeerProblemKind.PortClosed, "port 5490 in this host's firewall")]
+    public void A_problem_is_reported_while_it_lasts(int outbound, int inbound, PeerProblemKind kind, string text)
+    {
+        var problems = new LinkProblems();
+        var links = new PeerLinks(outbound, inbound, [IPEndPoint.Parse("10.1.0.2:5490")]);
+        Assert.False(problems.Update([("n2", links)], 5490, TimeSpan.Zero));
+        Assert.True(problems.Update([("n2", links)], 5490, TimeSpan.FromSeconds(4)));
+        Assert.Equal(kind, Assert.Single(problems.Current).Kind);
+        Assert.Contains(text, problems.Current[0].Text, StringComparison.Ordinal);
+        Assert.True(problems.Update([("n2", links with { Outbound = 0, Inbound = 0 })], 5490, TimeSpan.FromSeconds(5)));
+        Assert.Empty(problems.Current);
+    }
+}

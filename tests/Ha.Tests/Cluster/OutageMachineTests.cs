@@ -1,0 +1,34 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+
+namespace Ha.Tests.Cluster;
+
+public sealed class OutageMachineTests
+{
+    private static readonly TimeSpan s_restart = TimeSpan.FromSeconds(10);
+
+    private static readonly ReplicaView s_active = new("n1", Cib.Empty, new EpochState.Active(1, ["n1", "n2"], "n1"), 0, []);
+
+    [Theory]
+    [InlineData(true, "n1 n2", 9, "")]
+    [InlineData(true, "n1 n2", 10, "QuorumLost")]
+    [InlineData(true, "n1", 2, "")]
+    [InlineData(true, "n1", 3, "QuorumLost NodeLost")]
+    [InlineData(false, "n1", 0, "QuorumLost NodeLost")]
+    [InlineData(false, "", 0, "QuorumLost")]
+    public void An_outage_is_reported_once_and_a_daemon_restart_is_none(
+        bool isQuorate, string hosts, int seconds, string expected)
+    {
+        var now = TimeSpan.FromSeconds(seconds);
+        var inactive = s_active with
+        {
+            Epoch = new EpochState.Inactive("why", isQuorate, TimeSpan.Zero),
+            Hosts = [.. hosts.Split(' ', StringSplitOptions.RemoveEmptyEntries)],
+        };
+        var (state, _) = OutageMachine.Step(OutageState.None, s_active, s_restart, TimeSpan.Zero);
+        (state, var events) = OutageMachine.Step(state, inactive, s_restart, now);
+        Assert.Equal(expected, string.Join(' ', events.Select(happened => happened.GetType().Name)));
+        Assert.Empty(OutageMachine.Step(state, inactive, s_restart, now).Events);
+        Assert.Equal(expected.Length > 0 ? 1 : 0, OutageMachine.Step(state, s_active, s_restart, now).Events.Count);
+    }
+}
