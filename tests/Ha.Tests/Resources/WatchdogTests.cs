@@ -109,7 +109,7 @@ public sealed class WatchdogTests
     {
         var path = Path.GetTempFileName();
         var error = Assert.Throws<IOException>(() => WatchdogDevice.Open(path, s_timeout));
-        Assert.Contains("is no watchdog", error.Message, StringComparison.Ordinal);
+        Assert.Contains("is not a watchdog device", error.Message, StringComparison.Ordinal);
         File.Delete(path);
         Assert.Throws<FileNotFoundException>(() => WatchdogDevice.Open(path, s_timeout));
     }
