@@ -37,8 +37,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private const string LeavingReason = "the node is stopping";
 
-    /// <summary>How long this node keeps its resources running while its engine is disconnected, or while too few of the
-    /// reachable hosts run a daemon. Waiting is safe, because other nodes fence this one before they start its
+    /// <summary>How long this node keeps its resources running while its engine is disconnected, or while too few of
+    /// the reachable hosts run a daemon. Waiting is safe, because other nodes fence this one before they start its
     /// resources.</summary>
     private static readonly TimeSpan s_formationLimit = TimeSpan.FromSeconds(15);
 

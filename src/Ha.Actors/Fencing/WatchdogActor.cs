@@ -189,8 +189,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         Timers.After("round", new TickDue(), Interval);
     }
 
-    // Returns true if the executor keeps the resources running without an epoch on purpose: in maintenance mode, or while
-    // this partition has the votes and waits for fencing. A reset would then only cause an outage.
+    // Returns true if the executor keeps the resources running without an epoch on purpose: in maintenance mode, or
+    // while this partition has the votes and waits for fencing. A reset would then only cause an outage.
     private bool MayKeepRunning() => _view is { } view && (MaintenanceRules.IsNodeInMaintenance(view.Cib, _self)
         || (view.Epoch is EpochState.Inactive { HasVotes: true } && !LocalStopRules.MayOthersTakeOver(
             view.Cib, view.Hosts)));

@@ -202,8 +202,7 @@ public abstract record ReplicaEvent
     /// <param name="Changes">The changes, in order.</param>
     public sealed record LogReplayed(Cib Before, ReplicaView View, ValueList<CommittedChange> Changes) : ReplicaEvent;
 
-    /// <summary>Something happened that is not in the log. Only <c>NodePorts.Watcher</c> receives this
-    /// event.</summary>
+    /// <summary>Something happened that is not in the log. Only <c>NodePorts.Watcher</c> receives this event.</summary>
     public sealed record Observed(LocalEvent Event) : ReplicaEvent;
 
     /// <summary>A direct message arrived from another node's daemon. Only <c>NodePorts.Watcher</c> receives this

@@ -42,7 +42,8 @@ public abstract record ReplicaInput
     /// <summary>The engine stopped or resumed delivering this node's own messages back to it.</summary>
     public sealed record Silence(bool IsSilent) : ReplicaInput;
 
-    /// <summary>A node is confirmed to run no resources; see <see cref="ReplicaMessage.FenceBasisConfirmed"/>.</summary>
+    /// <summary>A node is confirmed to run no resources; see
+    /// <see cref="ReplicaMessage.FenceBasisConfirmed"/>.</summary>
     public sealed record FenceBasisConfirmed(string Node, long? LogEpoch = null) : ReplicaInput;
 
     /// <summary>A timer tick, on which timeouts and deadlines are checked.</summary>

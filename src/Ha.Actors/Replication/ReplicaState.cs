@@ -44,8 +44,8 @@ public sealed record ReplicaConfig(
     /// <summary>How often a node sends an echo to check that its engine still delivers messages.</summary>
     public TimeSpan EchoInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the engine may fail to deliver this node's own messages before the node leaves its epoch. After
-    /// <see cref="ScaledTo"/>, this is at least twice the time that the engine needs to exclude a failed
+    /// <summary>How long the engine may fail to deliver this node's own messages before the node leaves its epoch.
+    /// After <see cref="ScaledTo"/>, this is at least twice the time that the engine needs to exclude a failed
     /// member.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

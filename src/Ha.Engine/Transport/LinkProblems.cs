@@ -23,7 +23,8 @@ internal sealed class LinkProblems
     /// <summary>The problems that have lasted long enough.</summary>
     public ValueList<PeerProblem> Current { get; private set; } = [];
 
-    /// <summary>Records the present state of the connections, and returns true if <see cref="Current"/> changed.</summary>
+    /// <summary>Records the present state of the connections, and returns true if <see cref="Current"/>
+    /// changed.</summary>
     public bool Update(IEnumerable<(string Node, PeerLinks? Links)> peers, int port, TimeSpan now)
     {
         var found = peers.SelectMany(peer => peer.Links is { } links ? Of(peer.Node, links, port) : []).ToList();

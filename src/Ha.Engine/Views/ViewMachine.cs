@@ -23,8 +23,9 @@ namespace Ha.Engine.Views;
 /// them failed before reading their waiting heartbeats.</para>
 /// <para>A host whose kernel responds stays in the view's host list after its daemon exits, so a daemon restart is not
 /// treated as a host failure. A host whose daemon hangs is dropped after a longer timeout, so that it is fenced.</para>
-/// <para>A refused connection shows that a host is up only if its last known daemon closed its connections in an orderly
-/// way. A firewall, or another machine at the same address, also sends TCP resets, and would delay the failover.</para>
+/// <para>A refused connection shows that a host is up only if its last known daemon closed its connections in an
+/// orderly way. A firewall, or another machine at the same address, also sends TCP resets, and would delay the
+/// failover.</para>
 /// <para>A view is quorate if its hosts have a majority of the votes. One of two nodes is quorate only after it has
 /// seen both, like corosync's two_node with wait_for_all. Otherwise two nodes that boot without a link would both be
 /// quorate.</para>

@@ -25,7 +25,8 @@ public sealed class WatchdogDevice : IWatchdog
     /// <summary>Opens the device, which starts its timer.</summary>
     /// <param name="path">The device path, such as /dev/watchdog.</param>
     /// <param name="timeout">The timeout, which is rounded up to whole seconds and is at least 1 s.</param>
-    /// <param name="mayDisarm">False if other nodes rely on this watchdog, so it must stay armed after a failure.</param>
+    /// <param name="mayDisarm">False if other nodes rely on this watchdog, so it must stay armed after a
+    /// failure.</param>
     /// <exception cref="IOException">The device does not exist, is in use, or does not support the timeout.</exception>
     /// <exception cref="UnauthorizedAccessException">Permission to open the device was denied.</exception>
     public static WatchdogDevice Open(string path, TimeSpan timeout, bool mayDisarm = true)

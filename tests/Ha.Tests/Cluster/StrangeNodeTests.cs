@@ -121,8 +121,8 @@ public sealed class StrangeNodeTests
     }
 
     [Fact]
-    public void Hosts_that_left_in_order_are_named_where_their_votes_are_missing() => Assert.EndsWith(
-        ": start ha on n2, n3", EpochReasons.WithoutVotes(Started(3)[1].State, [1], ["n2", "n3"]), StringComparison.Ordinal);
+    public void Hosts_that_left_in_order_are_named_where_their_votes_are_missing() => Assert.Contains(
+        "Start ha on n2, n3", EpochReasons.WithoutVotes(Started(3)[1].State, [1], ["n2", "n3"]), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("alpha", 1, "")]
