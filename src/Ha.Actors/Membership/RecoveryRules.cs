@@ -31,12 +31,17 @@ public static class RecoveryRules
         var members = new MemberList(
             Math.Max(engine.Revision, committed.Revision) + RevisionLead, Math.Max(engine.LastId, committed.LastId),
             [new ClusterMember(own.Id, self, 1, own.Addresses)]);
-        foreach (var lost in cib.Status.Nodes.Where(state => state.Name != self && !state.IsRemote).ToList())
+
+        // Fencing targets are included, or a failed fencing of a name that never existed would be reported forever.
+        var others = cib.Status.Nodes.Where(state => !state.IsRemote).Select(state => state.Name)
+            .Union(cib.Status.Fencing.Select(record => record.Target), StringComparer.Ordinal).Where(
+                name => name != self);
+        foreach (var lost in others.ToList())
         {
-            var absent = cib.Status.Nodes.Select(state => state == lost ? state with { IsMember = false } : state);
+            var absent = cib.Status.Nodes.Select(state => state.Name == lost ? state with { IsMember = false } : state);
             cib = CibChanges.Apply(
                 cib with { Status = cib.Status with { Nodes = absent.ToValueList() } },
-                new CibChange.ConfirmOff(lost.Name, person, "removed by ha cluster recover", now)).Cib;
+                new CibChange.ConfirmOff(lost, person, "removed by ha cluster recover", now)).Cib;
         }
 
         cib = CibChanges.Apply(cib, members.Replacing(cib.Configuration, "")).Cib;

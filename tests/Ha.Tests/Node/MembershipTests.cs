@@ -161,10 +161,13 @@ public sealed class MembershipTests : IDisposable
     public void Recovery_leaves_one_voter_in_a_new_cluster()
     {
         Start("n1", "n2", "n3");
+        Commit(new CibChange.RequestFencing(new FencingRecord { Id = "f", Target = "alpha", Action = "off" }));
+        Commit(new CibChange.RecordFencing("f", FencingState.Failed, "power", "no such host", 90));
         var log = new ReplicaLog { Meta = new LogMeta("old", 5, 5, 0, []), Cib = _cib };
         var (recovered, members) = RecoveryRules.Recover(log, _engine, "n2", "new", "root", 100);
         _cib = recovered.Cib;
         Assert.Equal(("n2=1", "new", 3u, members), (Votes, recovered.Meta.ClusterId, Members.LastId, Members));
+        Assert.Equal(FencingState.Succeeded, _cib.Status.Fencing.Last(record => record.Target == "alpha").State);
         Assert.True(members.Revision > _engine.Revision);
         Assert.True(MembershipRules.IsDown(_cib, "n1") && MembershipRules.IsDown(_cib, "n3"));
     }
