@@ -68,12 +68,34 @@ public sealed class CommandTests : IAsyncLifetime
         Assert.NotEmpty(command.Description ?? "");
     }
 
+    // These commands need the embedded engine's files. Recovery is refused while the daemon runs.
+    private async Task DryRunOnEmbeddedEngine(string path)
+    {
+        const string nodes = """nodes { n1 { id = 1, addresses = ["127.0.0.1"] }, n3 { id = 3, addresses = ["127.0.0.3"] } }""";
+        var directory = Directory.CreateTempSubdirectory("ha-dry-run").FullName;
+        await System.IO.File.WriteAllTextAsync($"{directory}/nodes.conf", nodes);
+        await System.IO.File.WriteAllTextAsync(
+            $"{directory}/node.conf",
+            $"engine = embedded, name = n1, nodes-file = \"{directory}/nodes.conf\", state-folder = \"{directory}\"");
+        var (code, _, error) = await CommandLine.Run(
+            _node,
+            [.. path.Split(' '), path == "node add" ? "n4=127.0.0.4" : "n3", "--dry-run", "--config", $"{directory}/node.conf"]);
+        var (kept, files) = (await System.IO.File.ReadAllTextAsync($"{directory}/nodes.conf"), Directory.GetFileSystemEntries(directory));
+        Directory.Delete(directory, recursive: true);
+        Assert.True(code == (path == "cluster recover" ? ExitCode.Refused : ExitCode.Ok), error);
+        Assert.Equal((nodes, 2), (kept, files.Length));
+    }
+
     // Changes that every command tries on a dry run reach no log.
     [Theory]
     [MemberData(nameof(Leaves))]
     public async Task A_dry_run_changes_nothing(string path)
     {
-        if (Find(path).Options.Any(option => option.Name == "--dry-run"))
+        if (path is "node add" or "node remove" or "node revoke" or "cluster recover")
+        {
+            await DryRunOnEmbeddedEngine(path);
+        }
+        else if (Find(path).Options.Any(option => option.Name == "--dry-run"))
         {
             var (code, output, _) = await CommandLine.Run(_node, [.. path.Split(' '), .. ArgumentsOf(path), "--dry-run"]);
             if (path != "node confirm-off")
