@@ -60,7 +60,7 @@ public sealed partial class SimulatedCluster : IDisposable
         Witnesses = isQuick ? [new PlacementWitness(this)] :
         [
             new PlacementWitness(this), new LogWitness(this), new AnswerWitness(this), new ExecutionWitness(this),
-            new FencingWitness(this), new OrderWitness(this),
+            new FencingWitness(this), new OrderWitness(this), new ReportingWitness(this),
         ];
     }
 
@@ -367,6 +367,11 @@ public sealed partial class SimulatedCluster : IDisposable
 
     private void OnReplicaEvent(SimulatedHost host, int incarnation, ReplicaEvent happened)
     {
+        if (happened is ReplicaEvent.Observed observed && host.Incarnation == incarnation)
+        {
+            NotifyWitnesses(witness => witness.Observed(host, observed.Event));
+        }
+
         if (happened is not ReplicaEvent.StateChanged moved || host.Incarnation != incarnation || host.Daemon is null)
         {
             return;

@@ -23,6 +23,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
     public static TheoryData<PlantedBug> BugsOfOrdinarySeeds =>
     [
         .. Enum.GetValues<PlantedBug>()
+            .Except([PlantedBug.NoDefaultMonitor, PlantedBug.NoAlertWithoutQuorum])
             .Except(s_availabilityBugs)
             .Except([PlantedBug.None, PlantedBug.LeavesAfterFailedStop, PlantedBug.WatchdogNotAwaited])
             .Except([PlantedBug.VoteBeforeJoin, PlantedBug.MemberListForks, PlantedBug.LearnerEndsTwoNode]),
@@ -44,6 +45,20 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
         var batch = SeedBatch.Run(0, Seeds);
         output.WriteLine($"{bug} is found by seed {string.Join(", ", batch.Problems)} after {batch.Seeds} seeds");
         Assert.False(batch.Problems.IsEmpty, $"{Seeds} seeds do not find {bug}");
+    }
+
+    [Fact]
+    public void A_healthy_status_for_an_unmonitored_dead_service_is_found()
+    {
+        PlantedBugs.Active = PlantedBug.NoDefaultMonitor;
+        Assert.StartsWith("R1: ", Simulation.Tests.OutageScenes.ServiceWithoutMonitorDies(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_outage_without_an_alert_is_found()
+    {
+        PlantedBugs.Active = PlantedBug.NoAlertWithoutQuorum;
+        Assert.StartsWith("R2: ", Simulation.Tests.OutageScenes.MajorityIsDestroyed(), StringComparison.Ordinal);
     }
 
     [Theory, Trait("Tier", "full/sim")]

@@ -42,6 +42,8 @@ public static class InvariantTable
         ("M2", "a node that has never joined is not fenced", nameof(MembershipRun)),
         ("M3", "every membership change completes, and all nodes end with the same members and votes", nameof(MembershipRun)),
         ("S40", "one failure or administrator action stops and fences nothing on other nodes, and fences its own node at most once", nameof(AvailabilityRun)),
+        ("R1", "a node does not report HEALTHY while a wanted resource runs nowhere, once that can have been detected", nameof(ReportingWitness)),
+        ("R2", "every outage is alerted while a daemon from before the outage is running", nameof(ReportingWitness)),
         ("L1", "all resources run as planned, and the plan is empty", nameof(SeedRun)),
         ("L2", "an epoch forms that includes all nodes", nameof(SeedRun)),
         ("L3", "every request is answered by its deadline", nameof(AnswerWitness)),

@@ -30,6 +30,11 @@ public abstract class Witness(SimulatedCluster cluster)
     {
     }
 
+    /// <summary>Called when a host's replica reports something that is not in the log.</summary>
+    public virtual void Observed(SimulatedHost host, LocalEvent observed)
+    {
+    }
+
     /// <summary>Called after a durable write to a host's disk. <paramref name="after"/> is null if the log was found
     /// corrupted and discarded.</summary>
     public virtual void Stored(SimulatedHost host, LogMeta before, LogMeta? after)

@@ -156,6 +156,12 @@ public enum PlantedBug
     /// <summary>One entry of a batch is not written.</summary>
     EntryNotWritten,
 
+    /// <summary>A resource without a configured monitor is not monitored.</summary>
+    NoDefaultMonitor,
+
+    /// <summary>A node without quorum sends no alerts.</summary>
+    NoAlertWithoutQuorum,
+
     /// <summary>A node leaves as one on which nothing runs, though a stop failed there.</summary>
     LeavesAfterFailedStop,
 
