@@ -9,7 +9,7 @@ namespace Ha.Api.Alerts;
 /// <param name="Node">The node that the event concerns.</param>
 /// <param name="Resource">The resource that it concerns; empty for none.</param>
 /// <param name="Text">The event's description.</param>
-/// <param name="Alert">The alert that this node sends; null if another node sends it.</param>
+/// <param name="Alert">The alert that this node sends; null for none.</param>
 internal sealed record OutageEvent(string Kind, string Node, string Resource, string Text, AlertEvent? Alert);
 
 /// <summary>Derives events and alerts from a node's own observations. Pure functions.</summary>
@@ -25,11 +25,9 @@ internal static class OutageEvents
         LocalEvent.QuorumLost lost => OfNode(view.Self, "quorum-lost", $"{view.Self} lost quorum. {lost.Reason}"),
         LocalEvent.QuorumRegained => OfNode(view.Self, "quorum-regained", $"{view.Self} has quorum again"),
 
-        // All nodes of a partition observe the same loss, so only the first of them sends the alert.
+        // Every node of a partition sends this alert. They cannot agree on one sender while the membership changes.
         LocalEvent.NodeLost lost => new OutageEvent(
-            "member", lost.Node, "", $"{lost.Node} was lost",
-            view.LinkMembers.IsEmpty || view.LinkMembers[0] == view.Self
-                ? AlertChecks.OfNode(lost.Node, "lost") : null),
+            "member", lost.Node, "", $"{lost.Node} was lost", AlertChecks.OfNode(lost.Node, "lost")),
         LocalEvent.FencingEnded { Record: var record } => new OutageEvent(
             "fence", record.Target, "",
             record.State == FencingState.Succeeded

@@ -214,6 +214,10 @@ public sealed class TruthfulStatusTests : IDisposable
         await AlertReceivers.Guarded(() => throw new InvalidOperationException("broken"), CancellationToken.None));
 
     [Fact]
+    public void A_lost_node_is_alerted_while_the_membership_still_lists_it() =>
+        Assert.NotNull(OutageEvents.Of(new LocalEvent.NodeLost("n1"), Active()).Alert);
+
+    [Fact]
     public void A_built_in_alert_needs_no_program() => Assert.Empty(AgentInspection.MissingAlerts(Read(Base), "n1"));
 
     [Fact]
