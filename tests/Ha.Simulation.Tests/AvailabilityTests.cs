@@ -68,7 +68,7 @@ public sealed class AvailabilityTests
         Assert.All(
             cluster.Hosts, host => Assert.Equal(3, Assert.IsType<EpochState.Active>(host.View!.Epoch).Members.Count));
         Assert.Null(cluster["n1"].View!.Cib.Configuration.Property("lost-0"));
-        Assert.Contains("restored", cluster.Timeline.Render(["n1", "n2", "n3"], 2000), StringComparison.Ordinal);
+        Assert.Contains("restored", cluster.Timeline.Render(["n1", "n2", "n3"], 2000, width: 400), StringComparison.Ordinal);
     }
 
     [Fact]
