@@ -19,6 +19,10 @@ public static class OutageMachine
     /// <summary>The time that quick fencing and a new epoch may take after a host is lost.</summary>
     private static readonly TimeSpan s_failoverTime = TimeSpan.FromSeconds(3);
 
+    /// <summary>The engine reports lost quorum before the new membership. The reason and the lost nodes are known only
+    /// after both.</summary>
+    private static readonly TimeSpan s_settleTime = TimeSpan.FromMilliseconds(200);
+
     /// <summary>Returns the new state and the events to report.</summary>
     /// <param name="state">What has been reported so far.</param>
     /// <param name="view">The replica's current view.</param>
@@ -36,7 +40,7 @@ public static class OutageMachine
         // A node without an engine has no list of reachable hosts, so it cannot say that any of them is lost.
         var inactive = (EpochState.Inactive)view.Epoch;
         var lost = state.Members.Where(node => !view.Hosts.IsEmpty && !view.Hosts.Contains(node)).ToList();
-        var grace = !inactive.IsQuorate ? TimeSpan.Zero : lost.Count > 0 ? s_failoverTime : restartTime;
+        var grace = !inactive.IsQuorate ? s_settleTime : lost.Count > 0 ? s_failoverTime : restartTime;
         if (state.Members.IsEmpty || (!state.IsReported && now - inactive.Since < grace))
         {
             return (state, []);

@@ -14,8 +14,9 @@ public sealed class OutageMachineTests
     [InlineData(true, "n1 n2", 10, "QuorumLost")]
     [InlineData(true, "n1", 2, "")]
     [InlineData(true, "n1", 3, "QuorumLost NodeLost")]
-    [InlineData(false, "n1", 0, "QuorumLost NodeLost")]
-    [InlineData(false, "", 0, "QuorumLost")]
+    [InlineData(false, "n1", 0, "")]
+    [InlineData(false, "n1", 1, "QuorumLost NodeLost")]
+    [InlineData(false, "", 1, "QuorumLost")]
     public void An_outage_is_reported_once_and_a_daemon_restart_is_none(
         bool isQuorate, string hosts, int seconds, string expected)
     {
