@@ -50,9 +50,11 @@ public sealed class AvailabilityTests
         for (var number = 0; number < 5; number++)
         {
             cluster.Propose("n1", $"lost-{number}", new CibChange.SetProperty($"lost-{number}", "1", ""));
+
+            // One at a time, because a commit index reaches the disk only with the next entry.
+            Run(cluster, 1);
         }
 
-        Run(cluster, 2);
         cluster.PowerOff("n1");
         cluster.PowerOff("n2");
         restore();
