@@ -59,7 +59,9 @@ public sealed class MixedVersionTests : IDisposable
         Move(lab, to: coordinator, coordinator);
         FailOver(lab, from: coordinator, to: other, coordinator: other);
 
-        AwaitSame("events", lab.Events);
+        // The released build does not know the member list, and shows its first commit as an ordinary option.
+        AwaitSame("events", host => string.Join('\n', lab.Events(host).Split('\n')
+            .Where(line => !line.Contains(" set cluster-members to ", StringComparison.Ordinal))));
         AwaitSame("CIB", host => lab.Ha(host, "config", "export") is (0, var xml) ? xml : "");
     }
 
