@@ -40,9 +40,9 @@ public sealed class FailoverTests
         var place = lab.Where(other)[0];
         var host = int.Parse(place[1..], null);
         var server = lab.On(host, "cat", "/run/ha-lab-web/nginx.pid").Output;
-        var pid = ProgramOn(lab, host);
+        var pid = lab.DaemonPid(host);
         Assert.Equal(0, lab.On(host, "kill", "-9", pid).Code);
-        lab.Until("the program", () => ProgramOn(lab, host) is { Length: > 0 } now && now != pid);
+        lab.Until("the program", () => lab.DaemonPid(host) is { Length: > 0 } now && now != pid);
         lab.Until("its return", () => lab.IsSettled(host, 3));
         Assert.Equal(server, lab.On(host, "cat", "/run/ha-lab-web/nginx.pid").Output);
         Assert.Equal([place], lab.HaveAddress());
@@ -53,7 +53,4 @@ public sealed class FailoverTests
             () => Stories().Distinct().ToList() is [{ Length: > 0 }], "the same events on all hosts",
             () => string.Join("\n\n", Stories()), TimeSpan.FromSeconds(2));
     }
-
-    private static string ProgramOn(Lab lab, int host) =>
-        lab.On(host, "sh", "-c", "ps -eo pid,args | awk '/ha run/ && !/awk/ { print $1; exit }'").Output.Trim();
 }

@@ -11,8 +11,6 @@ internal sealed class Lab : IDisposable
     // Long enough that a busy machine does not look like a failed host. `lab faults` covers fast failure detection.
     private const int TokenMs = 3000;
 
-    private static int s_count;
-
     private readonly string _prefix;
     private readonly int _hosts;
 
@@ -63,6 +61,10 @@ internal sealed class Lab : IDisposable
         Run(Path.Combine(Root, "deploy/lab/lab"), ["--prefix", _prefix, "shell", $"{host}", .. words]);
 
     public (int Code, string Output) Ha(int host, params string[] words) => On(host, [Repository.LabProgram, .. words]);
+
+    /// <summary>The daemon's process ID on a host; empty if none runs.</summary>
+    public string DaemonPid(int host) =>
+        On(host, "sh", "-c", "ps -eo pid,args | awk '/ha run/ && !/awk/ { print $1; exit }'").Output.Trim();
 
     /// <summary>The status that a host gives, as `ha status --json` has it; null when it gives none. Asked from
     /// outside: a process for each look would be what the machine does most.</summary>
@@ -230,8 +232,7 @@ internal sealed class Lab : IDisposable
         }
     }
 
-    public static string NewPrefix() => string.Concat(
-        "t", (char)('a' + (Interlocked.Increment(ref s_count) % 26)), (char)('a' + (Environment.ProcessId % 26)));
+    public static string NewPrefix() => LabPrefix.Next();
 
     private static (int Code, string Output) Run(string program, string[] arguments)
     {

@@ -26,10 +26,7 @@ public sealed class MixedVersionTests : IDisposable
     [Theory, EachBuild]
     public void Resources_fail_over_between_the_builds_in_both_directions(Build coordinatorBuild)
     {
-        File.Copy($"{Repository.Root}/tests/Ha.Lab.Tests/mixed/ha", $"{_selector}/ha");
-        Array.ForEach(s_hosts, host => Select(host, coordinatorBuild));
-        Environment.SetEnvironmentVariable(ProgramVariable, _selector);
-        using var lab = Lab.Up(s_hosts.Length, Engine.Embedded);
+        using var lab = Up(s_hosts.Length, Engine.Embedded, coordinatorBuild);
 
         // The coordinator is the longest-standing member. "same" keeps its build, and "other" changes to the other one.
         var coordinator = int.Parse(lab.Status(1)!.Value.GetProperty("coordinator").GetString()![1..], null);
@@ -63,6 +60,45 @@ public sealed class MixedVersionTests : IDisposable
         AwaitSame("events", host => string.Join('\n', lab.Events(host).Split('\n')
             .Where(line => !line.Contains(" set cluster-members to ", StringComparison.Ordinal))));
         AwaitSame("CIB", host => lab.Ha(host, "config", "export") is (0, var xml) ? xml : "");
+    }
+
+    [Theory, WithReleasedBuild(2, Engine.Embedded), WithReleasedBuild(3, Engine.Embedded)]
+    [WithReleasedBuild(2, Engine.Corosync), WithReleasedBuild(3, Engine.Corosync), Requires(Need.Corosync)]
+    public void A_rolling_upgrade_under_load_stops_nothing_and_fences_nobody(int count, Engine engine)
+    {
+        var hosts = Enumerable.Range(1, count).ToList();
+        using var lab = Up(count, engine, Build.Released);
+        lab.Apply(1, text => count == 3 ? text : string.Join(
+            '\n', text.Replace(", n3]", "]", StringComparison.Ordinal).Split('\n')
+                .Where(line => !line.Contains("n3 {", StringComparison.Ordinal))));
+        lab.UntilReady();
+        var active = int.Parse(lab.Where(1)[0][1..], null);
+        var server = lab.On(active, "cat", "/run/ha-lab-web/nginx.pid").Output;
+
+        using var load = new ClientLoad(lab, active);
+        foreach (var host in hosts)
+        {
+            // A lab host has no systemd. Its init restarts a killed daemon as the unit does.
+            Select(host, Build.Current);
+            Assert.Equal(0, lab.On(host, "kill", "-KILL", lab.DaemonPid(host)).Code);
+            lab.Until($"the new build on n{host}", () => lab.On(host, "ps", "-eww", "-o", "args").Output
+                .Contains($"{_current}/ha run ", StringComparison.Ordinal));
+            lab.UntilReady();
+            load.AwaitProgress();
+        }
+
+        Assert.Equal(0, load.FailedRequests);
+        Assert.Equal(0, lab.PowerActs());
+        Assert.Equal(server, lab.On(active, "cat", "/run/ha-lab-web/nginx.pid").Output);
+        Assert.DoesNotMatch(" stop (vip|web) on ", lab.Events(1));
+    }
+
+    private Lab Up(int hosts, Engine engine, Build build)
+    {
+        File.Copy($"{Repository.Root}/tests/Ha.Lab.Tests/mixed/ha", $"{_selector}/ha");
+        Array.ForEach(s_hosts, host => Select(host, build));
+        Environment.SetEnvironmentVariable(ProgramVariable, _selector);
+        return Lab.Up(hosts, engine);
     }
 
     // Takes effect at the next start of ha on the host.
@@ -112,6 +148,12 @@ public sealed class MixedVersionTests : IDisposable
         string[] texts = [];
         Eventually.True(
             () => (texts = [.. s_hosts.Select(read)]).Distinct().ToList() is [{ Length: > 0 }],
-            $"the same {what} on all hosts", () => string.Join("\n\n", texts), TimeSpan.FromSeconds(2));
+            $"the same {what} on all hosts", () => Differences(texts), TimeSpan.FromSeconds(2));
     }
+
+    private static string Differences(string[] texts) => string.Join(
+        '\n',
+        from host in s_hosts
+        from line in texts.SelectMany(text => text.Split('\n')).Except(texts[host - 1].Split('\n'))
+        select $"n{host} lacks: {line}");
 }

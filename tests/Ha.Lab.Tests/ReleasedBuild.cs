@@ -75,3 +75,17 @@ internal sealed class EachBuildAttribute : DataAttribute
 
     public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[Build.Released], [Build.Current]];
 }
+
+/// <summary>One row of a theory, which is skipped if the released build is not available.</summary>
+[AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
+internal sealed class WithReleasedBuildAttribute : DataAttribute
+{
+    public WithReleasedBuildAttribute(int hosts, Engine engine) =>
+        (Hosts, Engine, Skip) = (hosts, engine, ReleasedBuild.WhyMissing());
+
+    public int Hosts { get; }
+
+    public Engine Engine { get; }
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[Hosts, Engine]];
+}

@@ -8,8 +8,10 @@ from runner import prepare
 from runner.execute import run_tests
 from runner.lint import lint
 from runner.plan import Plan, UsageError, plan_for
+from runner.queues import run_side_by_side
 from runner.report import Report
-from runner.tiers import LAB_PROJECT, areas
+from runner.stage import terminate_commands
+from runner.tiers import LAB_PROJECT, Suite, areas
 
 USAGE = """usage: ./test [NAME | unit | lint | --fast | full [AREA]]
 
@@ -42,6 +44,7 @@ def main(arguments: list[str]) -> int:
     try:
         _run(plan, report)
     except KeyboardInterrupt:
+        terminate_commands()
         print("\nInterrupted.")
         return 130
     return report.finish()
@@ -55,15 +58,19 @@ def _run(plan: Plan, report: Report) -> None:
 
     installed: set[str] = set()
     has_package: bool | None = None
-    for suite in plan.suites:
+
+    def is_prepared(suite: Suite) -> bool:
+        nonlocal has_package
         if plan.installs and suite.tier in prepare.DEBIAN_PACKAGES and suite.tier not in installed:
             installed.add(suite.tier)
             report.stage(f"install for {suite.tier}", partial(prepare.install, tier=suite.tier))
-        if plan.packages and suite.project == LAB_PROJECT:
-            if has_package is None:
-                has_package = report.stage("package", prepare.package)
-            if not has_package:
-                continue
+        if not plan.packages or suite.project != LAB_PROJECT:
+            return True
+        if has_package is None:
+            has_package = report.stage("package", prepare.package)
+        return has_package
+
+    def run(suite: Suite) -> None:
         work = partial(
             run_tests,
             project=suite.project,
@@ -72,3 +79,8 @@ def _run(plan: Plan, report: Report) -> None:
             skips_fail=plan.skips_fail,
         )
         report.stage(suite.name, work)
+
+    for suite in plan.suites:
+        if is_prepared(suite):
+            run(suite)
+    run_side_by_side([suite for suite in plan.side_by_side if is_prepared(suite)], run)

@@ -15,6 +15,7 @@ DEBIAN_PACKAGES = {
     "full/model": "spin gcc libc6-dev",
     "full/integration": "iproute2 pacemaker-cli-utils prometheus systemd",
     "full/lab": LAB,
+    "full/matrix": LAB,
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd",
     "full/vrrp": f"{LAB} keepalived frr libpcap0.8",
     "full/databases": f"{LAB} {DATABASES}",

@@ -14,6 +14,7 @@ class Report:
     def __init__(self) -> None:
         self.repeat_commands: list[str] = []
         self._stages: list[Stage] = []
+        self._start = time.monotonic()
         self._directory = LOGS / f"{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}"
 
     def stage(self, name: str, work: Callable[[Stage], None]) -> bool:
@@ -33,7 +34,7 @@ class Report:
             print(f"   logs: {stage.directory.relative_to(ROOT)}")
         else:
             shutil.rmtree(stage.directory)
-        print(f"   {_outcome(stage)} ({stage.seconds:.0f} s)", flush=True)
+        print(f"   {name}: {_outcome(stage)} ({stage.seconds:.0f} s)", flush=True)
         return not stage.failed
 
     def finish(self) -> int:
@@ -41,7 +42,7 @@ class Report:
         print()
         for stage in self._stages:
             print(f"{stage.seconds:6.0f} s  {stage.name:36}  {_outcome(stage)}")
-        print(f"{sum(stage.seconds for stage in self._stages):6.0f} s  total")
+        print(f"{time.monotonic() - self._start:6.0f} s  total")
         passed = sum(stage.passed for stage in self._stages)
         failed = sum(stage.failed for stage in self._stages)
         if failed:

@@ -13,6 +13,8 @@ TAIL_LINES = 40
 # The compiler and most test hosts spend much of their time in the JIT compiler. These settings make it cheaper.
 FAST_JIT = {"DOTNET_TieredPGO": "0", "DOTNET_EnableWriteXorExecute": "0"}
 
+_running: set[subprocess.Popen[bytes]] = set()
+
 
 class StageError(Exception):
     """A stage cannot continue. The message tells the user why."""
@@ -40,11 +42,9 @@ class Stage:
                 )
             except OSError as error:
                 raise StageError(f"Cannot run {words[0]}: {error.strerror}.") from error
-            try:
-                status = process.wait()
-            except KeyboardInterrupt:
-                process.terminate()
-                raise
+            _running.add(process)
+            status = process.wait()
+            _running.remove(process)
             log.seek(start)
             return status, log.read().decode(errors="replace")
 
@@ -53,6 +53,12 @@ class Stage:
         status, output = self.run(*command, env=env)
         if status != 0:
             raise StageError(f"{tail(output)}\n{Path(command[0]).name} exited with status {status}.")
+
+
+def terminate_commands() -> None:
+    """Sends SIGTERM to the commands that stages are running."""
+    for process in list(_running):
+        process.terminate()
 
 
 def tail(output: str) -> str:

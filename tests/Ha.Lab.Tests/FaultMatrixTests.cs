@@ -1,0 +1,35 @@
+namespace Ha.Lab.Tests;
+
+/// <summary>All faults of `lab faults`, on clusters that differ from the usual one of three hosts, a 1 s token and an
+/// immediate power switch.</summary>
+[Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/matrix")]
+public abstract class FaultMatrixTests(Engine engine)
+{
+    [Theory]
+    [InlineData(2, 3000, 0)]
+    [InlineData(5, 3000, 0)]
+    [InlineData(3, 3000, 20)]
+    [InlineData(3, 10_000, 0)]
+    public void Only_the_failed_host_is_fenced_and_its_service_fails_over(int hosts, int tokenMs, int fenceSeconds)
+    {
+        var (code, output) = Lab.Tool(
+            "faults", engine, "--runs", "1", "--hosts", $"{hosts}", "--token", $"{tokenMs}",
+            "--fence-delay", $"{fenceSeconds}");
+        Assert.True(code == 0, output);
+    }
+
+    // Not the network faults: in a partition of two hosts, both would send their command to so slow a switch.
+    [Fact]
+    public void The_survivor_of_a_pair_waits_for_a_slow_power_switch()
+    {
+        var (code, output) = Lab.Tool(
+            "faults", engine, "--runs", "1", "--hosts", "2", "--token", "3000", "--fence-delay", "20", "host-killed",
+            "coordinator-killed");
+        Assert.True(code == 0, output);
+    }
+}
+
+// xunit runs two classes side by side, but not two tests of one class.
+public sealed class EmbeddedFaultMatrixTests() : FaultMatrixTests(Engine.Embedded);
+
+public sealed class CorosyncFaultMatrixTests() : FaultMatrixTests(Engine.Corosync);
