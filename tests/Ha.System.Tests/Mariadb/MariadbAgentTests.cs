@@ -70,7 +70,7 @@ public sealed class MariadbAgentTests
             await farm.Rows(node, "1,3,4");
         }
 
-        Assert.Equal(3, farm.Log.Split("takes a fresh copy").Length);
+        Assert.True(farm.Log.Split("takes a fresh copy").Length == 3, $"only n2 and n3 need a copy, once each:\n{farm.Log}");
     }
 
     [Fact, Requires(Need.Mariadb)]

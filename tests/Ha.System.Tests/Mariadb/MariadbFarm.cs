@@ -19,6 +19,7 @@ internal sealed class MariadbFarm : IDisposable
     private readonly List<string> _log = [];
     private readonly string _folder = Directory.CreateTempSubdirectory("ha-mariadb").FullName;
     private readonly int _port;
+    private readonly int _copyPort = TestPorts.Next();
     private readonly string? _mysql;
 
     private MariadbFarm(string? mysql, int port, string[] nodes) =>
@@ -104,7 +105,7 @@ internal sealed class MariadbFarm : IDisposable
                 [
                     new("datadir", DataOf(node)), new("config", ConfigOf(node)), new("socket", Path.Combine(_folder, node + ".sock")),
                     new("port", _port.ToString(CultureInfo.InvariantCulture)), new("replication_password", "it's \\ secret"),
-                    new("binary", _mysql ?? ""), new("copy_port", (_port + 1).ToString(CultureInfo.InvariantCulture)),
+                    new("binary", _mysql ?? ""), new("copy_port", _copyPort.ToString(CultureInfo.InvariantCulture)),
                 ]),
             },
             default);
