@@ -38,6 +38,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private volatile MemberList? _members;
     private MemberList? _committed;
     private NodeList _list = new();
+    private ValueList<PeerProblem> _problems = [];
     private TlsMesh? _mesh;
     private ClusterMembership? _membership;
     private TimeSpan _polledAt;
@@ -207,7 +208,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         while (!_isStopping)
         {
             var known = _list;
-            PollNodeList();
+            PollNodeList(state);
             foreach (var input in TakeInputs())
             {
                 // The view may have become unusable since a multicast was accepted, for example through a lost message.
@@ -316,7 +317,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     }
 
     // Checks the connections, and reloads the node list if an administrator or a command has changed its file.
-    private void PollNodeList()
+    private void PollNodeList(ViewState state)
     {
         if (Now - _polledAt < s_fileInterval)
         {
@@ -324,9 +325,10 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
 
         _polledAt = Now;
-        if (_linkProblems.Update(_list.Nodes.Select(node => (node.Name, _mesh!.LinksOf(node.Id))), _list.Port, Now))
+        _linkProblems.Update(_list.Nodes.Select(node => (node.Name, _mesh!.LinksOf(node.Id))), _list.Port, Now);
+        if (_linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)) is var problems && problems != _problems)
         {
-            _onEvent(new LinkEvent.ProblemsChanged(_linkProblems.Current));
+            _onEvent(new LinkEvent.ProblemsChanged(_problems = problems));
         }
 
         var stamp = files.Stamp;

@@ -9,20 +9,21 @@ namespace Ha.Simulation;
 /// <summary>A simulation run that checks availability. A healthy cluster of 2 to 7 nodes meets one ordinary incident at
 /// a time, so the right outcome is known exactly: what may be stopped or fenced, and how long a failover may take. The
 /// seed draws the timings from the ranges of real installations.</summary>
-public sealed class AvailabilityRun : IDisposable
+public sealed partial class AvailabilityRun : IDisposable
 {
     private const int Incidents = 2;
 
     // The time that a failover may take beyond detection and fencing. It includes the 2 s that one node of two waits.
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_monitorInterval = TimeSpan.FromSeconds(10);
 
     private readonly Random _random;
-    private readonly TimeSpan _detection;
-    private readonly TimeSpan _fencing;
-    private readonly TimeSpan _boot;
+    private readonly Timings _timings;
     private readonly string _action;
     private readonly ValueList<string> _hosts;
     private readonly AvailabilityWitness _witness;
+    private readonly OutageCheck _outages;
     private readonly Configuration _configuration;
     private int _requests;
 
@@ -30,7 +31,7 @@ public sealed class AvailabilityRun : IDisposable
     public AvailabilityRun(int seed)
     {
         _random = new SeedStreams(seed).Of("availability");
-        (_detection, _fencing, _boot) = (Draw(0.5, 30), Draw(0.1, 60), Draw(1, 180));
+        _timings = Timings.Draw(_random);
         _hosts = Scenario.Hosts(_random.Next(4) == 0 ? 4 + _random.Next(4) : 2 + _random.Next(2));
         _action = _random.Next(3) == 0 ? "off" : "reboot";
         var knobs = new Knobs
@@ -38,20 +39,21 @@ public sealed class AvailabilityRun : IDisposable
             IsEmbedded = _random.Next(2) == 0,
             Engine = new EngineFaults
             {
-                DetectionTime = _detection,
+                DetectionTime = _timings.Detection,
                 IsQuorateAlone = false,
                 ResetsConnections = _random.Next(2) == 0,
             },
         };
         Cluster = new SimulatedCluster(seed, _hosts, knobs)
         {
-            BootTime = (_boot, _boot),
-            FencingFaults = new FencingFaults { Delay = _fencing },
+            BootTime = (_timings.Boot, _timings.Boot),
+            FencingFaults = new FencingFaults { Delay = _timings.Fencing },
             WatchdogTimeout = _random.Next(3) == 0 ? TimeSpan.FromSeconds(10) : null,
             WaitsForOwnFencing = true,
         };
         _configuration = Configure();
         Cluster.AddWitness(_witness = new AvailabilityWitness(Cluster, _action));
+        _outages = new OutageCheck(Cluster, NoticeTime);
     }
 
     /// <summary>The simulated cluster.</summary>
@@ -60,9 +62,13 @@ public sealed class AvailabilityRun : IDisposable
     /// <summary>The first invariant violation; empty if there was none.</summary>
     public string Problem => Cluster.World.Violation;
 
-    private TimeSpan FailoverTime => (_detection * 1.5) + _fencing + s_slack;
+    private TimeSpan FailoverTime => (_timings.Detection * 1.5) + _timings.Fencing + s_slack;
 
-    private TimeSpan RecoveryTime => (_detection * 4) + _fencing + _boot + TimeSpan.FromSeconds(60);
+    // The time within which every running daemon must have noticed an outage.
+    private TimeSpan NoticeTime => (_timings.Detection * 1.5) + s_monitorInterval + TimeSpan.FromSeconds(5);
+
+    private TimeSpan RecoveryTime =>
+        (_timings.Detection * 4) + _timings.Fencing + _timings.Boot + TimeSpan.FromSeconds(60);
 
     /// <summary>Runs the whole simulation.</summary>
     public AvailabilityRun Run()
@@ -71,15 +77,12 @@ public sealed class AvailabilityRun : IDisposable
         _hosts.ToList().ForEach(Cluster.Boot);
         Expect("L2: no first epoch", RecoveryTime, IsFormed);
         Commit(new CibChange.SetConfiguration(_configuration, "", null, ""));
-        for (var count = 0; count <= Incidents && Problem.Length == 0; count++)
+        Recover(TimeSpan.Zero);
+        for (var count = 0; count < Incidents && Problem.Length == 0; count++)
         {
-            Expect("L1: the cluster does not recover", RecoveryTime, () => IsFormed() && IsServed());
-            Wait(TimeSpan.FromSeconds(5));
-            _witness.Allow("", 0);
-            if (count < Incidents && Problem.Length == 0)
-            {
-                RunIncident(Cluster[_hosts[_random.Next(_hosts.Count)]]);
-            }
+            _outages.BeginIncident();
+            Recover(RunIncident(Cluster[_hosts[_random.Next(_hosts.Count)]]));
+            _outages.EndIncident();
         }
 
         return this;
@@ -87,93 +90,17 @@ public sealed class AvailabilityRun : IDisposable
 
     /// <summary>Returns the settings, the violation and the last lines of the timeline.</summary>
     public string Explain(int lines = 60) =>
-        $"{_hosts.Count} nodes, {(Cluster.Knobs.IsEmbedded ? "embedded" : "corosync")}, detection {_detection.TotalSeconds:0.0} s, fencing "
-        + $"{_fencing.TotalSeconds:0.0} s, boot {_boot.TotalSeconds:0} s: {Problem}\n{Cluster.Timeline.Render([.. _hosts], lines)}";
+        $"{_hosts.Count} nodes, {(Cluster.Knobs.IsEmbedded ? "embedded" : "corosync")}, {_timings}: "
+        + $"{Problem}\n{Cluster.Timeline.Render([.. _hosts], lines)}";
 
     /// <inheritdoc/>
     public void Dispose() => Cluster.Dispose();
 
-    private void RunIncident(SimulatedHost host)
-    {
-        switch (_random.Next(8))
-        {
-            case 0 or 1 when _hosts.Count > 2:
-                Lose(host, () => Cluster.Network.Split([.. Cluster.Hosts.Select(other => other == host ? 1 : 0)]));
-                break;
-            case <= 2:
-                Lose(host, () => Cluster.PowerOff(host.Name));
-                break;
-            case 3:
-                Lose(host, () => Commit(new CibChange.RequestFencing(new FencingRecord
-                {
-                    Id = $"manual-{_requests++}",
-                    Target = host.Name,
-                    Action = _action,
-                    Reason = "a test of the fence device",
-                    Origin = "alice",
-                    RequestedAt = host.Seconds,
-                })));
-                break;
-            case 4:
-                Cluster.KillDaemon(host.Name);
-                Wait(TimeSpan.FromSeconds(2));
-                Cluster.StartDaemon(host.Name);
-                break;
-            case 5:
-                Commit(new CibChange.SetConfiguration(_configuration, "", null, ""));
-                Cluster.Leave(host.Name, keepsResources: true, TimeSpan.FromSeconds(2));
-                Wait(TimeSpan.FromSeconds(4));
-                break;
-            case 6:
-                _witness.Allow(host.Name, fencings: 0);
-                Cluster.Leave(host.Name, keepsResources: false, _boot);
-                Wait(TimeSpan.FromSeconds(4));
-                break;
-            default:
-                StopDaemonsInMaintenance(_random.Next(2) == 0 ? [host.Name] : _hosts);
-                break;
-        }
-    }
-
-    // The host must be fenced exactly once, its resources must fail over in time, and the log must record the fencing.
-    private void Lose(SimulatedHost host, Action fail)
-    {
-        _witness.Allow(host.Name, fencings: 1);
-        var (boots, before) = (host.Truth.Boots, LoggedFencings(host.Name));
-        var unlogged = UnloggedFencings(host.Name);
-        fail();
-        Expect(
-            "L5: the failover takes longer than detection and fencing", FailoverTime + _detection,
-            () => (!host.Truth.IsPowered || host.Truth.Boots > boots) && IsServed());
-        Expect("S40: the fencing is not in the log", FailoverTime, () => LoggedFencings(host.Name) > before
-            || (IsFormed() && UnloggedFencings(host.Name) > unlogged));
-        Cluster.Network.Split([.. _hosts.Select(_ => 0)]);
-        if (_action == "off")
-        {
-            Wait(_boot);
-            Cluster.Boot(host.Name);
-        }
-    }
-
-    private void StopDaemonsInMaintenance(ValueList<string> hosts)
-    {
-        var away = Draw(5, 90);
-        Commit(new CibChange.SetProperty("maintenance-mode", "true", ""));
-        foreach (var host in hosts)
-        {
-            Cluster.Leave(host, keepsResources: false, away);
-            Wait(TimeSpan.FromSeconds(1 + _random.Next(3)));
-        }
-
-        Wait(away);
-        Expect("L2: the daemons do not rejoin", RecoveryTime, IsFormed);
-        Commit(new CibChange.SetProperty("maintenance-mode", null, ""));
-    }
-
     // One independent resource per host. None moves back, so every stop on a healthy host is needless.
     private Configuration Configure()
     {
-        var usesWatchdogs = Cluster.WatchdogTimeout is not null && _hosts.Count > 2 && _detection.TotalSeconds < 3;
+        var usesWatchdogs = Cluster.WatchdogTimeout is not null && _hosts.Count > 2
+            && _timings.Detection.TotalSeconds < 3;
         var scenario = Scenario.Configuration(_random, _hosts.Count);
         var template = scenario.Resources.OfType<Primitive>().First(resource => resource.Id == "queue");
         return scenario with
@@ -187,17 +114,13 @@ public sealed class AvailabilityRun : IDisposable
                 .. _hosts.Select(host => template with
                 {
                     Id = $"service-{host}",
-                    Operations = [template.Operations[0] with { Id = $"monitor-{host}", Interval = TimeSpan.FromSeconds(10) }],
+                    Operations = [template.Operations[0] with { Id = $"monitor-{host}", Interval = s_monitorInterval }],
                 }),
                 scenario.Resources.First(resource => resource.Id == "power"),
             ],
             Constraints = [],
         };
     }
-
-    // Draws a time whose logarithm is uniform, so that short and long times are both common.
-    private TimeSpan Draw(double minSeconds, double maxSeconds) =>
-        TimeSpan.FromMilliseconds((long)(1000 * minSeconds * Math.Pow(maxSeconds / minSeconds, _random.NextDouble())));
 
     private int LoggedFencings(string target) => Cluster.Hosts.Max(host => host.View is not { } view ? 0
         : view.Cib.Status.Fencing.Count(record => record.Target == target && record.State == FencingState.Succeeded));
@@ -213,20 +136,61 @@ public sealed class AvailabilityRun : IDisposable
     private bool IsServed() => _configuration.Resources.All(resource =>
         resource.Id == "power" || Cluster.World.CountOf(resource.Id) == 1);
 
-    private void Commit(CibChange change)
+    // Waits until the cluster is whole again. An administrator powers on the hosts that stay off.
+    private void Recover(TimeSpan extraTime)
     {
-        var isAnswered = false;
-        Cluster.Propose("n1", $"request-{_requests++}", change, _ => isAnswered = true);
-        Cluster.Scheduler.RunUntil(() => isAnswered || Problem.Length > 0, TimeSpan.FromSeconds(2));
+        var onAt = _hosts.ToDictionary(host => host, _ => Cluster.Scheduler.Now);
+        Expect("L1: the cluster does not recover", RecoveryTime + extraTime, () =>
+        {
+            foreach (var host in Cluster.Hosts)
+            {
+                onAt[host.Name] = host.Truth.IsPowered ? Cluster.Scheduler.Now : onAt[host.Name];
+                if (Cluster.Scheduler.Now - onAt[host.Name] > _timings.Boot)
+                {
+                    Cluster.Boot(host.Name);
+                }
+            }
+
+            return IsFormed() && IsServed()
+                && Cluster.Hosts.All(
+                    host => host.View!.Cib.Status.Fencing.All(one => one.State != FencingState.Pending));
+        });
+        Wait(TimeSpan.FromSeconds(5));
+        _witness.Allow([], fencings: 0);
     }
 
-    private void Wait(TimeSpan time) => Cluster.Scheduler.RunUntil(() => Problem.Length > 0, time);
+    private void Commit(CibChange change, string host = "n1")
+    {
+        var isAnswered = false;
+        Cluster.Propose(host, $"request-{_requests++}", change, _ => isAnswered = true);
+        RunUntil(() => isAnswered, TimeSpan.FromSeconds(2));
+    }
+
+    private void Wait(TimeSpan time) => RunUntil(static () => false, time);
 
     private void Expect(string what, TimeSpan limit, Func<bool> isReached)
     {
-        if (!Cluster.Scheduler.RunUntil(() => Problem.Length > 0 || isReached(), limit))
+        if (!RunUntil(isReached, limit))
         {
             Cluster.Violate($"{what} within {limit.TotalSeconds:0} s");
         }
+    }
+
+    // Polls the condition, because evaluating it after every event would cost more than the simulation itself.
+    private bool RunUntil(Func<bool> isReached, TimeSpan limit)
+    {
+        var end = Cluster.Scheduler.Now + limit;
+        while (Problem.Length == 0 && !isReached())
+        {
+            if (Cluster.Scheduler.Now >= end)
+            {
+                return false;
+            }
+
+            Cluster.Scheduler.RunFor(s_pollInterval);
+            _outages.Sample(IsServed());
+        }
+
+        return true;
     }
 }

@@ -4,6 +4,7 @@ using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Simulation.Engine;
+using Ha.Simulation.Fakes;
 using Ha.Simulation.Invariants;
 
 namespace Ha.Simulation;
@@ -17,11 +18,11 @@ public sealed class MembershipRun : IDisposable
     private const int MaxMembers = 7;
     private const int Actions = 4;
 
-    private static readonly TimeSpan s_bound = TimeSpan.FromSeconds(240);
     private static readonly TimeSpan s_observation = TimeSpan.FromSeconds(30);
     private static readonly string[] s_resources = ["vip", "server", "database", "queue"];
 
     private readonly Random _random;
+    private readonly TimeSpan _bound;
     private readonly SimulatedNodeLists _lists;
     private readonly List<string> _members;
     private readonly HashSet<string> _joined = new(StringComparer.Ordinal);
@@ -30,15 +31,29 @@ public sealed class MembershipRun : IDisposable
     private bool _mustKeepRunning;
 
     /// <summary>Prepares a run that starts with two to four nodes.</summary>
-    public MembershipRun(int seed)
+    /// <param name="seed">The seed of all random choices.</param>
+    /// <param name="hasWideTimings">True to draw <see cref="Timings"/>; false for those of a fast cluster.</param>
+    public MembershipRun(int seed, bool hasWideTimings = false)
     {
         var streams = new SeedStreams(seed);
         _random = streams.Of("membership");
-        Cluster = new SimulatedCluster(seed, Scenario.Hosts(HostCount), Knobs.Default with { IsEmbedded = true });
+        var timings = hasWideTimings ? Timings.Draw(streams.Of("timings"))
+            : new Timings(TimeSpan.FromSeconds(2), TimeSpan.Zero, TimeSpan.FromSeconds(10));
+        var knobs = new Knobs { IsEmbedded = true, Engine = new EngineFaults { DetectionTime = timings.Detection } };
+        Cluster = new SimulatedCluster(seed, Scenario.Hosts(HostCount), knobs)
+        {
+            BootTime = (timings.Boot / 2, timings.Boot * 1.5),
+            FencingFaults = new FencingFaults { Delay = timings.Fencing },
+        };
+        _bound = TimeSpan.FromSeconds(200) + (timings.Detection * 10) + ((timings.Fencing + timings.Boot) * 2);
         var network = (EmbeddedNetwork)Cluster.Network;
         network.Lists = _lists = new SimulatedNodeLists(network, (delay, then) => Cluster.Scheduler.After(delay, then));
         _members = [.. Scenario.Hosts(2 + _random.Next(3))];
-        _file = Scenario.Configuration(streams.Of("configuration"), 2) with { Nodes = [], Properties = [] };
+        _file = Scenario.Configuration(streams.Of("configuration"), 2) with
+        {
+            Nodes = [],
+            Properties = [AttributeSet.Of("options", [new NameValue("fencing-timeout", "120s")])],
+        };
         Cluster.AddWitness(new MembershipWitness(this));
     }
 
@@ -234,9 +249,9 @@ public sealed class MembershipRun : IDisposable
 
     private void Expect(string failure, Func<bool> isReached)
     {
-        if (Problem.Length == 0 && !Cluster.Scheduler.RunUntil(() => Problem.Length > 0 || isReached(), s_bound))
+        if (Problem.Length == 0 && !Cluster.Scheduler.RunUntil(() => Problem.Length > 0 || isReached(), _bound))
         {
-            Cluster.Violate($"M3: {failure} after {s_bound.TotalSeconds:0} s; the members are {Members(View)}");
+            Cluster.Violate($"M3: {failure} after {_bound.TotalSeconds:0} s; the members are {Members(View)}");
         }
     }
 

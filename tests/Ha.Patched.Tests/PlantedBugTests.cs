@@ -15,6 +15,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
     [
         PlantedBug.FixedTimeouts, PlantedBug.StopsWhileFencing, PlantedBug.FencesInMaintenance,
         PlantedBug.FencingActionIgnored, PlantedBug.ResetProvesHost, PlantedBug.WatchdogStaysArmed,
+        PlantedBug.FlappingPeerStays,
     ];
 
     public static TheoryData<PlantedBug> AvailabilityBugs => [.. s_availabilityBugs];

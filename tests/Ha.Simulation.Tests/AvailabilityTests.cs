@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Simulation.Fakes;
@@ -9,6 +10,9 @@ namespace Ha.Simulation.Tests;
 public sealed class AvailabilityTests
 {
     private const int GateSeeds = 100;
+
+    // One seed in this many adds, removes and replaces nodes.
+    private const int MembershipInterval = 20;
 
     [Fact]
     public void Ordinary_incidents_affect_only_their_own_node() => Assert.Empty(Problems(0, GateSeeds));
@@ -96,13 +100,25 @@ public sealed class AvailabilityTests
     }
 
     internal static List<string> Problems(int first, int count) =>
-        [.. Enumerable.Range(first, count).AsParallel().AsOrdered()
-        .Select(seed =>
+    [
+        .. Partitioner.Create(Enumerable.Range(first, count), EnumerablePartitionerOptions.NoBuffering)
+            .AsParallel().AsOrdered()
+            .Select(seed => Run(seed, lines: 0) is { Length: > 0 } problem ? $"sim incident {seed}: {problem}" : "")
+            .Where(problem => problem.Length > 0),
+    ];
+
+    /// <summary>Runs one seed. Returns its violation, or the last lines of its timeline if any are requested.</summary>
+    internal static string Run(int seed, int lines)
+    {
+        if (seed % MembershipInterval == MembershipInterval - 1)
         {
-            using var run = new AvailabilityRun(seed).Run();
-            return run.Problem.Length == 0 ? "" : $"sim incident {seed}: {run.Problem}";
-        })
-        .Where(problem => problem.Length > 0)];
+            using var changes = new MembershipRun(seed, hasWideTimings: true).Run();
+            return lines == 0 ? changes.Problem : changes.Explain(lines);
+        }
+
+        using var run = new AvailabilityRun(seed).Run();
+        return lines == 0 ? run.Problem : run.Explain(lines);
+    }
 
     private static SimulatedCluster Started(int nodes, bool isEmbedded, bool isQuick = false)
     {

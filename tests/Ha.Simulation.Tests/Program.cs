@@ -25,10 +25,10 @@ internal static class Program
             return 0;
         }
 
-        if (arguments is ["incident", var incident])
+        if (arguments is ["incident", var incident, .. var shown])
         {
-            using var run = new AvailabilityRun(int.Parse(incident, null)).Run();
-            Console.WriteLine(run.Explain());
+            Console.WriteLine(
+                AvailabilityTests.Run(int.Parse(incident, null), shown is [var last] ? int.Parse(last, null) : 60));
             return 0;
         }
 

@@ -117,14 +117,15 @@ internal static class StatusView
                 $"power {failed.Target} off, verify that it is off, then: ha node confirm-off {failed.Target}");
         }
 
-        if (view.Epoch is EpochState.Inactive inactive)
-        {
-            yield return new AttentionReply(inactive.Reason, "");
-        }
-
+        // A problem with a peer comes first, because it is usually the cause of the lost quorum.
         foreach (var problem in view.PeerProblems)
         {
             yield return new AttentionReply(problem.Text, "");
+        }
+
+        if (view.Epoch is EpochState.Inactive inactive)
+        {
+            yield return new AttentionReply(inactive.Reason, "");
         }
     }
 

@@ -15,6 +15,7 @@ namespace Ha.Engine.Views;
 /// message of an old view could be accepted in a new one.</para>
 /// <para>A view contains only daemons with two-way contact to the leader. A member behind a one-way link could
 /// otherwise stay in the view without being able to take part.</para>
+/// <para>A peer whose contact keeps breaking is excluded for a while; see <see cref="FlapRules"/>.</para>
 /// <para>The leader waits until its contacts agree, or for a short timeout. Otherwise one failure would cause a series
 /// of views, each of which starts a new epoch.</para>
 /// <para>A daemon never reinstalls a view that it has left, because it has missed that view's messages. It reports the
@@ -202,7 +203,7 @@ public static class ViewMachine
     private static ViewState Evaluate(ViewConfig config, ViewState before, TimeSpan now, List<ViewEffect> effects)
     {
         Must.Hold(!before.Peers.ContainsKey(before.Self.NodeId));
-        var state = ExpirePeers(config, before, now);
+        var state = FlapRules.Update(config, ExpirePeers(config, before, now), now);
         var mutual = state.Peers.Values.Where(state.IsMutual).Select(peer => peer.Heartbeat.Sender)
             .Append(state.Self).Order().ToValueList();
         var isAgreed = state.Peers.Values.All(peer => !state.IsMutual(peer) || peer.Heartbeat.Mutual == mutual);
@@ -330,7 +331,7 @@ public static class ViewMachine
 
     private static EngineMessage.Heartbeat HeartbeatOf(ViewState state) => new(
         state.Self, state.HeartbeatNumber + 1,
-        state.Peers.Values.Select(peer => peer.Heartbeat.Sender).Where(state.Members.Contains).ToValueList(),
+        state.Peers.Values.Select(peer => peer.Heartbeat.Sender).Where(state.IsAccepted).ToValueList(),
         state.Mutual,
         LeaderChecks.OtherLiveHosts(state), state.View?.Ring, state.IsLeading ? state.Delivered : state.Submitted,
         state.Broken,

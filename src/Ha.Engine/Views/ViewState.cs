@@ -57,6 +57,9 @@ public sealed record ViewState
     public ImmutableSortedDictionary<uint, TimeSpan> Stalled { get; init; } =
         ImmutableSortedDictionary<uint, TimeSpan>.Empty;
 
+    /// <summary>The peers with which the contact broke recently, by node ID; see <see cref="FlapRules"/>.</summary>
+    public ImmutableSortedDictionary<uint, Flap> Flaps { get; init; } = ImmutableSortedDictionary<uint, Flap>.Empty;
+
     /// <summary>This daemon and the members with which it exchanges heartbeats in both directions, sorted. Invariant:
     /// it always contains <see cref="Self"/>.</summary>
     public ValueList<LinkMember> Mutual { get; init; } = [];
@@ -121,10 +124,13 @@ public sealed record ViewState
     /// sent.</summary>
     public bool CanSend => View is { } view && view.Ring != Broken;
 
-    /// <summary>Returns true if the peer is a member and its heartbeat lists this daemon, which proves two-way
+    /// <summary>Returns true if a peer's heartbeats count: it is a member, and is not excluded for flapping.</summary>
+    public bool IsAccepted(LinkMember peer) =>
+        Members.Contains(peer) && (Flaps.IsEmpty || Flaps.GetValueOrDefault(peer.NodeId) is not { IsExcluded: true });
+
+    /// <summary>Returns true if the peer is accepted and its heartbeat lists this daemon, which proves two-way
     /// contact.</summary>
-    public bool IsMutual(Peer peer) =>
-        Members.Contains(peer.Heartbeat.Sender) && peer.Heartbeat.Receives.Contains(Self);
+    public bool IsMutual(Peer peer) => IsAccepted(peer.Heartbeat.Sender) && peer.Heartbeat.Receives.Contains(Self);
 
     /// <summary>True if this daemon is the leader of its installed view.</summary>
     public bool IsLeading => View is { } view && view.IsLedBy(Self);

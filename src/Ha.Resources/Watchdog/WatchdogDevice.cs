@@ -29,13 +29,18 @@ public sealed class WatchdogDevice : IWatchdog
     /// failure.</param>
     /// <exception cref="IOException">The device does not exist, is in use, or does not support the timeout.</exception>
     /// <exception cref="UnauthorizedAccessException">Permission to open the device was denied.</exception>
-    public static WatchdogDevice Open(string path, TimeSpan timeout, bool mayDisarm = true)
+    public static WatchdogDevice Open(string path, TimeSpan timeout, bool mayDisarm = true) =>
+        Open(path, timeout, mayDisarm, static (file, seconds) =>
+            (Libc.ioctl(file, SetTimeout, ref seconds) == 0 ? 0 : Marshal.GetLastPInvokeError(), seconds));
+
+    // setTimeout returns the errno, or 0 and the timeout that the driver chose.
+    internal static WatchdogDevice Open(
+        string path, TimeSpan timeout, bool mayDisarm, Func<SafeFileHandle, int, (int Error, int Seconds)> setTimeout)
     {
         var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
-        var seconds = (int)Math.Max(1, Math.Ceiling(timeout.TotalSeconds));
-        if (Libc.ioctl(file, SetTimeout, ref seconds) != 0)
+        var (error, seconds) = setTimeout(file, (int)Math.Max(1, Math.Ceiling(timeout.TotalSeconds)));
+        if (error != 0)
         {
-            var error = Marshal.GetLastPInvokeError();
             using var refused = new WatchdogDevice(file, timeout);
             if (error == NotThisKindOfDevice)
             {

@@ -142,6 +142,9 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         _broken.RemoveWhere(cable => !isMute && cable.Item1 == node);
     }
 
+    /// <summary>Makes the paths to and from a host drop large packets, as a link with a small MTU does.</summary>
+    public void DropLargeMessages(uint node, bool isDropping) => HostOf(node).DropsLargeMessages = isDropping;
+
     /// <inheritdoc/>
     public void CorruptNextEntry(uint node) => HostOf(node).CorruptsNextEntry = true;
 
@@ -323,7 +326,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
 
     private void Send(EmbeddedHost from, EmbeddedHost to, EngineMessage message)
     {
-        if (to.State?.Self is not { } program)
+        if (to.State?.Self is not { } program || to.IsBlocked(from, message, _now(), Faults.DetectionTime))
         {
             return;
         }
@@ -400,34 +403,5 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
                 ScheduleTimer(host);
             }
         });
-    }
-
-    private sealed class EmbeddedHost(uint node)
-    {
-        public uint Node => node;
-
-        public SimulatedLink? Link { get; set; }
-
-        public ViewState? State { get; set; }
-
-        public int Side { get; set; }
-
-        public bool IsMute { get; set; }
-
-        public bool IsFrozen { get; set; }
-
-        public bool IsPaused { get; set; }
-
-        public bool CorruptsNextEntry { get; set; }
-
-        public TimeSpan BusyUntil { get; set; }
-
-        public TimeSpan WakesAt { get; set; }
-
-        public Dictionary<uint, int> Skipped { get; } = [];
-
-        public Dictionary<uint, TimeSpan> LastFrom { get; } = [];
-
-        public List<Action> Held { get; } = [];
     }
 }

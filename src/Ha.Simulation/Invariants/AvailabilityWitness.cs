@@ -7,15 +7,18 @@ namespace Ha.Simulation.Invariants;
 /// affect; everything else is healthy and must be left alone.</summary>
 internal sealed class AvailabilityWitness(SimulatedCluster cluster, string fencingAction) : Witness(cluster)
 {
-    private string _affected = "";
+    private ValueList<string> _affected = [];
+    private bool _mayStopEverywhere;
     private int _allowedFencings;
 
-    /// <summary>Allows stops on one host, and the given number of fencings of it, until the next call.</summary>
-    public void Allow(string host, int fencings) => (_affected, _allowedFencings) = (host, fencings);
+    /// <summary>Allows stops on the given hosts, and a number of fencings of them, until the next call.</summary>
+    public void Allow(ValueList<string> hosts, int fencings, bool mayStopEverywhere = false) =>
+        (_affected, _allowedFencings, _mayStopEverywhere) = (hosts, fencings, mayStopEverywhere);
 
     public override void AgentBegins(SimulatedHost host, AgentRequest request)
     {
-        if (request.Action == OperationName.Stop && !request.Agent.IsFencing && host.Name != _affected)
+        if (request.Action == OperationName.Stop && !request.Agent.IsFencing && !_affected.Contains(host.Name)
+            && !_mayStopEverywhere)
         {
             Violate("S40", $"{request.ResourceId} is stopped on the healthy node {host.Name}");
         }
@@ -23,7 +26,7 @@ internal sealed class AvailabilityWitness(SimulatedCluster cluster, string fenci
 
     public override void FencingBegins(SimulatedHost by, FenceRequest request)
     {
-        if (request.Target != _affected || _allowedFencings-- <= 0)
+        if (!_affected.Contains(request.Target) || _allowedFencings-- <= 0)
         {
             Violate("S40", $"{by.Name} fences {request.Target} without need");
         }
@@ -35,7 +38,7 @@ internal sealed class AvailabilityWitness(SimulatedCluster cluster, string fenci
 
     public override void DaemonEnded(SimulatedHost host)
     {
-        if (!host.Truth.IsPowered && host.Name != _affected)
+        if (!host.Truth.IsPowered && !_affected.Contains(host.Name))
         {
             Violate("S40", $"the healthy node {host.Name} is reset");
         }

@@ -25,7 +25,9 @@ public sealed class ReportingWitness(SimulatedCluster cluster) : Witness(cluster
     private TimeSpan _limit;
     private TimeSpan _sampledAt;
     private TimeSpan _faultAt;
-    private TimeSpan _alertAt = TimeSpan.MinValue;
+
+    /// <summary>The time at which a node last sent an alert.</summary>
+    public TimeSpan LastAlertAt { get; private set; } = TimeSpan.MinValue;
 
     /// <inheritdoc/>
     public override void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
@@ -42,7 +44,7 @@ public sealed class ReportingWitness(SimulatedCluster cluster) : Witness(cluster
             committed.Refusal.Length == 0 && AlertChecks.Of(committed.Change, before.Cib.Status, moved.View.Cib.Status)
                 .Any(alert => alert.Kind != "attribute")))
         {
-            _alertAt = Now;
+            LastAlertAt = Now;
         }
     }
 
@@ -51,7 +53,7 @@ public sealed class ReportingWitness(SimulatedCluster cluster) : Witness(cluster
     {
         if (host.View is { } view && OutageEvents.Of(observed, view).Alert is not null)
         {
-            _alertAt = Now;
+            LastAlertAt = Now;
         }
     }
 
@@ -158,7 +160,7 @@ public sealed class ReportingWitness(SimulatedCluster cluster) : Witness(cluster
     private void CheckAlert(string id, Service service)
     {
         // The alert for the cause, such as a lost node, can precede the stop.
-        if (_alertAt < service.RunningAt - s_detection && service.Members.Exists(member =>
+        if (LastAlertAt < service.RunningAt - s_detection && service.Members.Exists(member =>
             member.Host is { Daemon.IsPaused: false } && member.Host.Incarnation == member.Incarnation
             && Now - member.Host.InterruptedAt > _limit))
         {

@@ -61,6 +61,28 @@ public sealed class EmbeddedLinkTests : IDisposable
     }
 
     [Fact]
+    public void A_node_list_that_was_restored_from_a_backup_is_replaced_by_the_current_one()
+    {
+        StartTogether();
+        var old = _nodes.Files[1].List;
+        _nodes.Files[1].WriteNodes(old with { Revision = 2 });
+        _nodes.Wait(() => _nodes.Files[2].List.Revision == 2, "the new revision on n2");
+        _nodes.Files[1].WriteNodes(old);
+        _nodes.Wait(() => _nodes.Files[1].List.Revision == 2, "the current revision on n1");
+        Assert.Contains(_nodes.Read(_nodes.Troubles.ToList), text => text.Contains("older revision", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void An_address_that_this_host_lacks_is_named()
+    {
+        Assert.Equal("", Ha.Engine.LocalAddresses.Missing(new(1, "n1", 1, [IPAddress.Loopback])));
+        Assert.StartsWith(
+            "This host does not have 198.51.100.77, where the other nodes expect n1.",
+            Ha.Engine.LocalAddresses.Missing(new(1, "n1", 1, [IPAddress.Parse("198.51.100.77")])),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_network_that_is_added_is_used_and_costs_nobody_its_place()
     {
         StartTogether();

@@ -96,6 +96,15 @@ public sealed class MembershipTests : IDisposable
     }
 
     [Fact]
+    public void Adding_and_removing_a_node_are_events_with_their_author()
+    {
+        Start("n1", "n2", "n3");
+        Assert.StartsWith("alice added node n4", Ha.Node.Events.EventLog.Describe("alice", Add("n4")), StringComparison.Ordinal);
+        Commit(Add("n4"));
+        Assert.Equal("alice requested the removal of node n4", Ha.Node.Events.EventLog.Describe("alice", Remove("n4").Change!));
+    }
+
+    [Fact]
     public void Of_two_concurrent_changes_one_is_rejected()
     {
         Start("n1", "n2", "n3");

@@ -114,6 +114,30 @@ public sealed class WatchdogTests
         Assert.Throws<FileNotFoundException>(() => WatchdogDevice.Open(path, s_timeout));
     }
 
+    [Theory]
+    [InlineData(true, "V")]
+    [InlineData(false, "")]
+    public void A_rejected_timeout_disarms_the_device_unless_other_nodes_rely_on_it(bool mayDisarm, string written)
+    {
+        const int InvalidArgument = 22;
+        var path = Path.GetTempFileName();
+        var error = Assert.Throws<IOException>(
+            () => WatchdogDevice.Open(path, TimeSpan.FromHours(1), mayDisarm, (_, _) => (InvalidArgument, 0)));
+        Assert.Contains("does not accept a watchdog-timeout of 3600 s", error.Message, StringComparison.Ordinal);
+        Assert.Equal(written, File.ReadAllText(path));
+        File.Delete(path);
+    }
+
+    [Fact]
+    public void A_missing_device_is_named_by_the_check_and_by_the_daemon()
+    {
+        var settings = new Ha.Node.Settings.NodeSettings { Watchdog = "/nonexistent/watchdog" };
+        var warning = Assert.Single(Ha.Node.Hosting.HostWatchdog.CheckDevice(settings, "node.conf"));
+        Assert.Equal("HA3104", warning.Code);
+        var error = Assert.Throws<IOException>(() => Ha.Node.Hosting.HostWatchdog.Of(settings, "boot", _ => false));
+        Assert.Contains("correct the setting watchdog in node.conf", error.Message, StringComparison.Ordinal);
+    }
+
     private sealed class Counted : IWatchdog
     {
         public int Pats { get; private set; }

@@ -183,6 +183,9 @@ public enum PlantedBug
     /// <summary>A TCP reset counts as proof that a host is up.</summary>
     ResetProvesHost,
 
+    /// <summary>A peer whose connection keeps breaking is never left out.</summary>
+    FlappingPeerStays,
+
     /// <summary>A daemon that stops in maintenance mode leaves its watchdog armed.</summary>
     WatchdogStaysArmed,
 

@@ -1,0 +1,94 @@
+using System.Collections.Immutable;
+using Ha.Actors.Messaging;
+using Ha.InformationBase.Model;
+
+namespace Ha.Engine.Views;
+
+/// <summary>How often the contact with one daemon broke recently.</summary>
+/// <param name="Daemon">The daemon. A restarted daemon starts without a record.</param>
+/// <param name="Breaks">The number of breaks.</param>
+/// <param name="IsExcluded">True if the daemon's heartbeats do not count as contact.</param>
+/// <param name="Until">The end of the exclusion or, if there is none, the time at which this record expires.</param>
+public sealed record Flap(LinkMember Daemon, int Breaks, bool IsExcluded, TimeSpan Until);
+
+/// <summary>Excludes a peer for a while if the contact with it keeps breaking, like BGP's route flap damping.</summary>
+/// <remarks>
+/// <para>Every break and every return causes a new view. A path that passes heartbeats but drops large packets breaks
+/// whenever a log is transferred, so no epoch would ever finish forming.</para>
+/// <para>The exclusion applies to one link. If another member still has contact with the peer, that member leads the
+/// view and relays the messages.</para>
+/// <para>A daemon excludes peers only while its remaining contacts have a majority of the votes. Otherwise it deletes
+/// all records: the fault is probably on its own side, and an unreliable peer is better than no quorum.</para>
+/// </remarks>
+public static class FlapRules
+{
+    private const int BreaksBeforeExclusion = 3;
+    private const int MaxDoublings = 4;
+
+    // Longer than the time that a host without a daemon gets before it is fenced, so that its resources can fail over.
+    private static readonly TimeSpan s_shortestExclusion = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns the length of a first exclusion, which is also how long a break is remembered. It lasts until
+    /// every other node has had time to exclude the peer too.</summary>
+    public static TimeSpan FirstExclusion(TimeSpan lostAfter, int nodes) =>
+        TimeSpan.FromTicks(Math.Max(s_shortestExclusion.Ticks, lostAfter.Ticks * 2 * BreaksBeforeExclusion * nodes));
+
+    /// <summary>Returns one problem for each excluded peer.</summary>
+    public static IEnumerable<PeerProblem> ProblemsOf(ViewState state) =>
+        from node in state.Nodes
+        where state.Flaps.GetValueOrDefault(node.NodeId) is { IsExcluded: true }
+        select new PeerProblem(
+            node.Name, PeerProblemKind.LeftOut,
+            $"The connection to {node.Name} keeps breaking, so this node does not use it and will retry later. Check the network of {node.Name} "
+            + "for packet loss and for an MTU below 1280. To retry at once, restart ha there.");
+
+    /// <summary>Records the contacts that broke since <see cref="ViewState.Mutual"/> was computed, and starts and ends
+    /// exclusions.</summary>
+    internal static ViewState Update(ViewConfig config, ViewState state, TimeSpan now)
+    {
+        var flaps = state.Flaps;
+        foreach (var (node, flap) in state.Flaps)
+        {
+            if (state.Peers.TryGetValue(node, out var peer) && peer.Heartbeat.Sender != flap.Daemon)
+            {
+                flaps = flaps.Remove(node);
+            }
+            else if (now >= flap.Until)
+            {
+                flaps = flap.IsExcluded
+                    ? flaps.SetItem(node, flap with { IsExcluded = false, Until = now + PeriodOf(config, state) })
+                    : flaps.Remove(node);
+            }
+        }
+
+        foreach (var member in state.Mutual)
+        {
+            if (IsBroken(state, member))
+            {
+                var breaks = (flaps.GetValueOrDefault(member.NodeId)?.Breaks ?? 0) + 1;
+                var factor = 1 << Math.Clamp(breaks - BreaksBeforeExclusion, 0, MaxDoublings);
+                flaps = flaps.SetItem(member.NodeId, new Flap(
+                    member, breaks, breaks >= BreaksBeforeExclusion, now + (PeriodOf(config, state) * factor)));
+            }
+        }
+
+        var next = ReferenceEquals(flaps, state.Flaps) ? state : state with { Flaps = flaps };
+        return flaps.IsEmpty || HasMajority(next) ? next : next with
+        {
+            Flaps = ImmutableSortedDictionary<uint, Flap>.Empty,
+        };
+    }
+
+    private static TimeSpan PeriodOf(ViewConfig config, ViewState state) =>
+        FirstExclusion(config.LostAfter, state.Nodes.Count);
+
+    // A daemon that has exited or was replaced is not a broken contact.
+    private static bool IsBroken(ViewState state, LinkMember member) =>
+        state.Peers.TryGetValue(member.NodeId, out var peer)
+            ? peer.Heartbeat.Sender == member && !peer.Heartbeat.Receives.Contains(state.Self)
+            : state.Stalled.ContainsKey(member.NodeId);
+
+    private static bool HasMajority(ViewState state) => 2 * LeaderChecks.VotesOf(
+        state, state.Peers.Where(peer => state.IsMutual(peer.Value)).Select(peer => peer.Key).Append(state.Self.NodeId))
+        > state.Nodes.Sum(node => node.Votes);
+}
