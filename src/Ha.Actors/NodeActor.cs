@@ -14,6 +14,9 @@ namespace Ha.Actors;
 public sealed record NodePorts(
     ReplicaConfig Config, IClusterLink Link, ILogStore Store, IResourceAgents Agents, IFenceAgents FenceAgents)
 {
+    /// <summary>Returns false if all network interfaces that the engine uses are down. Does not block.</summary>
+    public Func<bool> HasCarrier { get; init; } = static () => true;
+
     /// <summary>Receives each <see cref="ReplicaEvent"/> before the node's actors do.</summary>
     public required IActorRef Watcher { get; init; }
 

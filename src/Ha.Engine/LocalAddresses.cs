@@ -11,6 +11,15 @@ public static class LocalAddresses
         [.. NetworkInterface.GetAllNetworkInterfaces().SelectMany(nic => nic.GetIPProperties().UnicastAddresses)
             .Select(address => address.Address)];
 
+    /// <summary>Returns false if this host has some of the addresses, and all their interfaces are down.</summary>
+    public static bool HasCarrier(IReadOnlyCollection<IPAddress> addresses)
+    {
+        var own = NetworkInterface.GetAllNetworkInterfaces()
+            .Where(nic => nic.GetIPProperties().UnicastAddresses.Any(one => addresses.Contains(one.Address))).ToList();
+        return own.Count == 0 || own.Exists(
+            nic => nic.OperationalStatus is not (OperationalStatus.Down or OperationalStatus.LowerLayerDown));
+    }
+
     /// <summary>Returns a message that names the node's addresses that this host lacks; empty if it has them
     /// all.</summary>
     public static string Missing(EngineNode node)

@@ -28,7 +28,9 @@ public sealed partial class AvailabilityRun
                 break;
             case 2 when hasMajority:
                 return Flap(host);
-            case 3 when hasMajority && Cluster.Network is EmbeddedNetwork network:
+
+            // Excluding the node takes longer than watchdog fencing lets the others run without an epoch.
+            case 3 when hasMajority && Cluster.WatchdogTimeout is null && Cluster.Network is EmbeddedNetwork network:
                 return DropLargeMessages(host, network);
             case 4 when hasMajority:
                 RollBackDisk(host);
@@ -110,10 +112,13 @@ public sealed partial class AvailabilityRun
     private TimeSpan Flap(SimulatedHost host)
     {
         _witness.Allow([host.Name], AnyNumber);
+
+        // Shorter cuts would keep the simulated corosync from ever forming a ring, and no daemon can repair that.
+        var shortest = Cluster.Knobs.IsEmbedded ? 0.5 : 1.2;
         for (var count = 0; count < 4; count++)
         {
             Isolate(host);
-            Wait(_timings.Detection * (0.5 + (1.5 * _random.NextDouble())));
+            Wait(_timings.Detection * (shortest + _random.NextDouble()));
             Isolate(null);
             Wait(_timings.Detection * (0.1 + _random.NextDouble()));
         }

@@ -151,7 +151,9 @@ public sealed partial class AvailabilityRun : IDisposable
                 }
             }
 
-            return IsFormed() && IsServed()
+            // A running fence agent cannot be recalled, so it may still hit a node that has rejoined.
+            return Cluster.Scheduler.Now > _witness.LastFencingAt + _timings.Fencing + TimeSpan.FromSeconds(1)
+                && IsFormed() && IsServed()
                 && Cluster.Hosts.All(
                     host => host.View!.Cib.Status.Fencing.All(one => one.State != FencingState.Pending));
         });

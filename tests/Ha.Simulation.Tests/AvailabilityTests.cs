@@ -22,6 +22,23 @@ public sealed class AvailabilityTests
         Assert.Empty(Problems(GateSeeds, 2000 - GateSeeds));
 
     [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_host_that_boots_faster_than_the_fence_device_acts_is_not_reset_forever(int nodes)
+    {
+        using var cluster = Started(nodes, isEmbedded: true);
+        cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(30) };
+        cluster.PowerOff("n2");
+        Run(cluster, 10);
+        cluster.Boot("n2");
+        Run(cluster, 120);
+        var boots = cluster["n2"].Truth.Boots;
+        Run(cluster, 120);
+        Assert.Equal(boots, cluster["n2"].Truth.Boots);
+        Assert.True(cluster["n2"].View!.IsActive);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void The_survivor_of_a_pair_keeps_its_resources_and_reports_that_fencing_fails(bool isEmbedded)

@@ -7,7 +7,8 @@ from collections.abc import Callable
 from runner.tiers import Suite
 
 # The simulations get the CPU time that the labs leave. The areas that install or rebuild artifacts/ha_*.deb must share
-# a queue. The areas that are not listed form one more queue.
+# a queue. The areas that are not listed form one more queue. A third queue of labs would starve the daemons on two
+# cores, and they would be fenced.
 BACKGROUND = "simulations"
 QUEUE_OF = {
     "full/sim": BACKGROUND,
@@ -15,8 +16,7 @@ QUEUE_OF = {
     "full/packages": "packages",
     "full/manual": "packages",
     "full/benchmarks": "packages",
-    "full/matrix": "matrix",
-    "full/databases": "matrix",
+    "full/databases": "packages",
 }
 LOWEST_PRIORITY = 19
 

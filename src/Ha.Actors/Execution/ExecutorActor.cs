@@ -37,15 +37,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private const string LeavingReason = "the node is stopping";
 
-    /// <summary>How long this node keeps its resources running while its engine is disconnected, or while too few of
-    /// the reachable hosts run a daemon. Waiting is safe, because other nodes fence this one before they start its
-    /// resources.</summary>
-    private static readonly TimeSpan s_formationLimit = TimeSpan.FromSeconds(15);
-
-    /// <summary>The limit that replaces <see cref="s_formationLimit"/> if fencing is disabled, because other nodes then
-    /// start the resources without waiting.</summary>
-    private static readonly TimeSpan s_unsafeFormationLimit = TimeSpan.FromSeconds(1);
-
     /// <summary>How long a newly started daemon leaves running resources alone without quorum, because corosync may
     /// still be starting too.</summary>
     private static readonly TimeSpan s_startGrace = TimeSpan.FromSeconds(20);

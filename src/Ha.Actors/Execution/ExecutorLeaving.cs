@@ -119,11 +119,7 @@ public sealed partial class ExecutorActor
             return _wasActive || Context.Now > EngineTiming.Scale(s_startGrace, view.DetectionTime);
         }
 
-        // With half of the votes or more, the next epoch waits only for fencing or for a slow member, which can take
-        // any time. Stopping would gain nothing: no other node starts these resources before it has fenced this one.
-        var waited = Context.Now - inactive.Since;
-        return _wasActive && (LocalStopRules.MayOthersTakeOver(view.Cib, view.Hosts) ? waited > s_unsafeFormationLimit
-            : !inactive.HasVotes && waited > EngineTiming.Scale(s_formationLimit, view.DetectionTime));
+        return _wasActive && !LocalStopRules.MayWaitForEpoch(view, Context.Now);
     }
 
     // Reports a local stop, or a monitor's new failure, that cannot be committed because there is no epoch.

@@ -1,3 +1,5 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -21,6 +23,15 @@ namespace Ha.Actors.Execution;
 /// </remarks>
 public static class LocalStopRules
 {
+    /// <summary>How long a node keeps its resources running while its engine is disconnected or hung, or while too few
+    /// of the reachable hosts run a daemon. Waiting is safe, because other nodes fence this one before they start its
+    /// resources.</summary>
+    private static readonly TimeSpan s_formationLimit = TimeSpan.FromSeconds(15);
+
+    /// <summary>The limit that replaces <see cref="s_formationLimit"/> if fencing is disabled, because other nodes then
+    /// start the resources without waiting.</summary>
+    private static readonly TimeSpan s_unsafeFormationLimit = TimeSpan.FromSeconds(1);
+
     /// <summary>Returns a private CIB in which this node has no quorum and all other nodes are cleanly down.</summary>
     /// <param name="cib">The committed state.</param>
     /// <param name="self">The name of this node.</param>
@@ -101,6 +112,16 @@ public static class LocalStopRules
     /// <param name="reachableHosts">The names of the hosts that the engine can reach.</param>
     public static bool MayOthersTakeOver(Cib cib, ValueList<string> reachableHosts) =>
         !cib.Configuration.IsFencingEnabled && cib.Configuration.Nodes.Any(node => !reachableHosts.Contains(node.Name));
+
+    /// <summary>Returns true if a node that has left its epoch may keep its resources running, because a new epoch may
+    /// still form. The executor and the watchdog must agree on this.</summary>
+    /// <remarks>With half of the votes or more, the next epoch waits only for fencing or for a slow member, which can
+    /// take any time. Stopping would gain nothing: no other node starts these resources before it has fenced this
+    /// one.</remarks>
+    public static bool MayWaitForEpoch(ReplicaView view, TimeSpan now) =>
+        view.Epoch is EpochState.Inactive { IsQuorate: true } inactive
+        && (MayOthersTakeOver(view.Cib, view.Hosts) ? now - inactive.Since <= s_unsafeFormationLimit
+            : inactive.HasVotes || now - inactive.Since <= EngineTiming.Scale(s_formationLimit, view.DetectionTime));
 
     /// <summary>Returns true unless no-quorum-policy is ignore or freeze.</summary>
     public static bool MustStop(Cib cib) =>

@@ -26,6 +26,8 @@ namespace Ha.Actors.Fencing;
 /// fenced after it has rejoined.</para>
 /// <para>If the target has joined since the request was made, the fencer first waits briefly for its report. A new
 /// incarnation cancels the request, so a node that is healthy again is not fenced.</para>
+/// <para>If the agent of a canceled request hits a node that has rejoined, the next fencing of that node waits until
+/// the node has had time to boot. Otherwise a slow device could reset it forever.</para>
 /// <para>A result is kept and proposed again until it is in the log. Otherwise a lost message would cause a second
 /// fencing.</para>
 /// <para>When two halves try to fence each other, one of them waits. Otherwise both could be powered off in a fence
@@ -46,6 +48,8 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
     /// <summary>A device is not retried if less than this remains of its timeout.</summary>
     private static readonly TimeSpan s_minRetryTime = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan s_bootMargin = TimeSpan.FromSeconds(1);
+
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly string _self = ports.Config.Self;
@@ -60,6 +64,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
     // The requests that were canceled or reassigned while their fence agent was running, by target. If the agent
     // succeeds and the request is later assigned to this node again, that success is used.
     private readonly Dictionary<string, FencingJob> _dropped = new(StringComparer.Ordinal);
+
+    // The earliest time for the next fencing of each target; see DelayAfterLateHit.
+    private readonly Dictionary<string, TimeSpan> _notBefore = new(StringComparer.Ordinal);
 
     // The results that are not in the log yet, by request ID. Invariant: a request listed here is not executed again.
     private readonly Dictionary<string, CibChange.RecordFencing> _finished = new(StringComparer.Ordinal);
@@ -100,6 +107,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
                 break;
             case Ended ended:
                 _busy.Remove(ended.Target);
+                DelayAfterLateHit(ended);
                 KeepLateResult(ended);
                 if (_jobs.TryGetValue(ended.Target, out var work) && work.Id == ended.Id)
                 {
@@ -132,6 +140,18 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             default:
                 Unhandled(message);
                 break;
+        }
+    }
+
+    // The agent of a canceled request has hit a node that had rejoined, so that node is about to be lost again. If it
+    // boots faster than the device acts, the next agent would hit it in the same way, and so on forever.
+    private void DelayAfterLateHit(Ended ended)
+    {
+        if (ended.Result.Succeeded && _dropped.ContainsKey(ended.Target) && _view is { } view
+            && !view.Cib.Status.Fencing.Any(
+                record => record.Target == ended.Target && record.State == FencingState.Pending))
+        {
+            _notBefore[ended.Target] = Context.Now + view.DetectionTime + ended.Result.Took + s_bootMargin;
         }
     }
 
@@ -276,13 +296,18 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         Must.Hold(work.IsForEpoch || (_view is { IsActive: true } && work.Target != _self));
         work = work with { LogEpoch = _view!.LogEpoch };
         _jobs[work.Target] = work;
+        if (_notBefore.Remove(work.Target, out var notBefore) && notBefore - Context.Now > delay)
+        {
+            delay = notBefore - Context.Now;
+        }
+
         if (delay == TimeSpan.Zero || work.Progress.Steps.IsEmpty)
         {
             Advance(work, FencingMachine.Begin(work.Progress));
             return;
         }
 
-        _log.Info($"fencing of {work.Target} waits {delay.TotalSeconds:0.###} s: it may have more to lose");
+        _log.Info($"delaying the fencing of {work.Target} by {delay.TotalSeconds:0.###} s, to avoid a fence race or a fence loop");
         After(delay, new StartJob(work.Target, work.Id));
     }
 

@@ -189,13 +189,13 @@ public sealed partial class FencerActor
             FencingDevices.Attempts(cib.Configuration, record.Target).SelectMany(devices => devices)
                 .Where(FencingDevices.IsWatchdog).Select(device => device.Id)));
 
-    // Returns the delay that decides a fence race. It is priority-fencing-delay if that applies. Otherwise, unless the
-    // devices' own delays already differ, the node with fewer resources waits. Device delays are added later.
+    // Returns the delay that decides a fence race. It is priority-fencing-delay if that applies, and zero if the
+    // devices' own delays, which are added later, differ. Otherwise the node with fewer resources waits. A node whose
+    // cables are unplugged waits longer still, because it could serve no client.
     private TimeSpan DelayFor(ReplicaView view, string target) =>
         FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now)
-            ?? (!FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) && ShouldLoseFenceRace(
-                view.Cib, target)
-                ? s_yieldDelay : TimeSpan.Zero);
+            ?? (FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) ? TimeSpan.Zero
+                : s_yieldDelay * ((ShouldLoseFenceRace(view.Cib, target) ? 1 : 0) + (ports.HasCarrier() ? 0 : 2)));
 
     // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and
     // its name sorts later.

@@ -166,6 +166,9 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     private void Tick()
     {
         var promise = PromiseInForce();
+
+        // The time for stopping the resources starts only when the executor has to stop them.
+        _activeAt = MayKeepRunning() ? Context.Now : _activeAt;
         var sinceActive = _view is { IsActive: true } ? TimeSpan.Zero : Context.Now - _activeAt;
         var isForming = _view?.Epoch is EpochState.Inactive { IsQuorate: true }
             && sinceActive < watchdog.Feeder.Timeout;
@@ -190,10 +193,9 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     }
 
     // Returns true if the executor keeps the resources running without an epoch on purpose: in maintenance mode, or
-    // while this partition has the votes and waits for fencing. A reset would then only cause an outage.
-    private bool MayKeepRunning() => _view is { } view && (MaintenanceRules.IsNodeInMaintenance(view.Cib, _self)
-        || (view.Epoch is EpochState.Inactive { HasVotes: true } && !LocalStopRules.MayOthersTakeOver(
-            view.Cib, view.Hosts)));
+    // while a new epoch may still form. A reset would then only cause an outage.
+    private bool MayKeepRunning() => _view is { } view
+        && (MaintenanceRules.IsNodeInMaintenance(view.Cib, _self) || LocalStopRules.MayWaitForEpoch(view, Context.Now));
 
     // Returns true if resources may be running on this host. While a watchdog promise is in force, that includes
     // resources that could start at any moment, because the executor may still be processing an intent.

@@ -13,7 +13,7 @@ public abstract record EpochState
     /// <summary>The node is read-only and cannot commit changes.</summary>
     /// <param name="Reason">The explanation to show to the user.</param>
     /// <param name="IsQuorate">True if the engine reports quorum, so an epoch may be about to form, or if the
-    /// connection to the engine was lost after this node had been active.</param>
+    /// engine was lost or stopped delivering messages after this node had been active.</param>
     /// <param name="Since">The time when the node became inactive, on the actors' monotonic clock.</param>
     public sealed record Inactive(string Reason, bool IsQuorate, TimeSpan Since) : EpochState
     {

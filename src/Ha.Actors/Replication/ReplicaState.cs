@@ -296,7 +296,7 @@ public sealed record ReplicaState
     };
 
     // True if the reachable daemons have at least half of the votes.
-    private bool HasVotes => Quorum is { } quorum && VoteChecks.IsAtLeastHalf(
+    private bool HasVotes => !IsSilent && Quorum is { } quorum && VoteChecks.IsAtLeastHalf(
         this, VoteChecks.Votes(this, Members.Select(member => member.NodeId).Where(quorum.Nodes.Contains).Distinct()));
 
     private bool IsQuorateNow => PhaseEpoch is EpochState.Active or EpochState.Inactive { IsQuorate: true };
@@ -306,7 +306,10 @@ public sealed record ReplicaState
         ReplicaPhase.Working { Start: { } start } =>
             new EpochState.Active(start.Epoch, start.Members.Select(member => member.Node).ToValueList(),
                 start.Coordinator),
-        ReplicaPhase.Unstable phase when IsSilent => new EpochState.Inactive(phase.Reason, false, InactiveSince),
+        // corosync delivers nothing while any node's link flaps. With fencing, the resources can wait that out.
+        ReplicaPhase.Unstable phase when IsSilent => new EpochState.Inactive(
+            phase.Reason, WasActive && Quorum is { IsQuorate: true } && Log.Cib.Configuration.IsFencingEnabled,
+            InactiveSince),
         ReplicaPhase.Unstable phase => new EpochState.Inactive(phase.Reason, Quorum?.IsQuorate ?? WasActive,
             InactiveSince),
         ReplicaPhase.Minority => new EpochState.Inactive(EpochReasons.WithoutQuorum(this), false, InactiveSince),

@@ -10,6 +10,7 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.Api;
+using Ha.Engine;
 using Ha.History;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
@@ -153,6 +154,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
             Fail = Exit,
             Watchdog = watchdog,
+            HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
             IsSendingAlerts = () => _alerts.IsFlushing,
         };
         _node = _system.ActorOf(Props.Create(() => new NodeActor(ports)), Uri.EscapeDataString(settings.Name));

@@ -11,6 +11,9 @@ internal sealed class AvailabilityWitness(SimulatedCluster cluster, string fenci
     private bool _mayStopEverywhere;
     private int _allowedFencings;
 
+    /// <summary>The time at which a fence agent was last started.</summary>
+    public TimeSpan LastFencingAt { get; private set; } = TimeSpan.FromDays(-1);
+
     /// <summary>Allows stops on the given hosts, and a number of fencings of them, until the next call.</summary>
     public void Allow(ValueList<string> hosts, int fencings, bool mayStopEverywhere = false) =>
         (_affected, _allowedFencings, _mayStopEverywhere) = (hosts, fencings, mayStopEverywhere);
@@ -26,6 +29,7 @@ internal sealed class AvailabilityWitness(SimulatedCluster cluster, string fenci
 
     public override void FencingBegins(SimulatedHost by, FenceRequest request)
     {
+        LastFencingAt = Now;
         if (!_affected.Contains(request.Target) || _allowedFencings-- <= 0)
         {
             Violate("S40", $"{by.Name} fences {request.Target} without need");

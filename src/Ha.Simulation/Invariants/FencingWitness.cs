@@ -10,10 +10,13 @@ namespace Ha.Simulation.Invariants;
 internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster)
 {
     private static readonly TimeSpan s_longestDispatch = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_bootMargin = TimeSpan.FromSeconds(1.2);
 
     private static readonly TimeSpan s_longestReport = TimeSpan.FromSeconds(6);
 
     private readonly HashSet<string> _wanted = new(StringComparer.Ordinal);
+
+    private readonly Dictionary<(string By, string Target), TimeSpan> _mayWaitUntil = [];
     private readonly Dictionary<(string By, int Program, string Target), TimeSpan> _inFlight = [];
     private readonly Dictionary<(string By, string Target), TimeSpan> _due = [];
     private readonly List<(TimeSpan At, string Target)> _splitKills = [];
@@ -95,6 +98,13 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             _done.Add((by.Name, incarnation, asked));
         }
 
+        // The agent outlived its request. The fencer then lets the target boot before it fences it again.
+        if (result.Succeeded && by.View?.Cib.Status.Fencing.Any(
+            record => record.Target == request.Target && record.State == FencingState.Pending) is false)
+        {
+            _mayWaitUntil[(by.Name, request.Target)] = Now + by.View.DetectionTime + result.Took + s_bootMargin;
+        }
+
         _inFlight.Remove((by.Name, incarnation, request.Target));
     }
 
@@ -149,7 +159,8 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         }
 
         // Without a fence device no agent is started, because the target's watchdog does the fencing.
-        if (_due.Remove((host.Name, record.Target)) && isStillWanted && FencingDevices.Attempts(
+        if (_due.Remove((host.Name, record.Target)) && isStillWanted
+            && Now > _mayWaitUntil.GetValueOrDefault((host.Name, record.Target)) && FencingDevices.Attempts(
             host.View!.Cib.Configuration, record.Target).Any(devices => !devices.Any(FencingDevices.IsWatchdog)))
         {
             Violate("L11", $"{host.Name} has not begun to fence {record.Target} {s_longestDispatch.TotalMilliseconds:0} ms after it was asked to");

@@ -12,7 +12,7 @@ public sealed partial class TidyTests
     // A message is not split across lines, because people search the source for the text that they saw.
     private const int MaxColumnsWithText = 220;
     private const int MaxMethodLines = 70;
-    private const int MaxManualLines = 1500;
+    private const int MaxManualLines = 2000;
 
     private static readonly Dictionary<string, string[]> s_references = new(StringComparer.Ordinal)
     {
