@@ -83,7 +83,8 @@ internal sealed class Lab : IDisposable
             return answer.IsSuccessStatusCode
                 ? JsonDocument.Parse(answer.Content.ReadAsStream()).RootElement : null;
         }
-        catch (Exception error) when (error is HttpRequestException or OperationCanceledException or IOException)
+        catch (Exception error) when (error is HttpRequestException or OperationCanceledException or IOException
+            or ObjectDisposedException)
         {
             return null;
         }

@@ -23,7 +23,7 @@ public sealed class AvailabilityTests
 
     [Theory]
     [InlineData(2)]
-    [InlineData(3)]
+    [InlineData(5)]
     public void A_host_that_boots_faster_than_the_fence_device_acts_is_not_reset_forever(int nodes)
     {
         using var cluster = Started(nodes, isEmbedded: true);

@@ -31,8 +31,12 @@ public static class FencingNodes
         var failures = Failures(cib, target);
         var last = cib.Status.Fencing.LastOrDefault(record => record.State == FencingState.Succeeded
             && record.Device.Split('+').Any(devices.Contains))?.Executor;
+
+        // The agent of a request that a rejoin canceled may still be running, and only its node knows that.
+        var interrupted = failures is [{ Error: FencingRecord.JoinedAgain } canceled, ..] ? canceled.Executor : null;
         return EligibleExecutors(cib, target, now)
-            .OrderBy(node => failures.Count(record => record.Executor == node))
+            .OrderBy(node => node == interrupted ? 0 : 1)
+            .ThenBy(node => failures.Count(record => record.Executor == node))
             .ThenBy(node => MonitorsDevice(cib, node, devices) ? 0 : 1)
             .ThenBy(node => node == last ? 0 : 1)
             .ThenBy(node => node == self ? 0 : 1)
