@@ -67,6 +67,7 @@ public sealed partial class AvailabilityRun : IDisposable
     // The time within which every running daemon must have noticed an outage.
     private TimeSpan NoticeTime => (_timings.Detection * 1.5) + s_monitorInterval + TimeSpan.FromSeconds(5);
 
+    // A fence agent that outlives its request can reset a host up to twice more.
     private TimeSpan RecoveryTime =>
         (_timings.Detection * 4) + _timings.Fencing + _timings.Boot + TimeSpan.FromSeconds(60);
 

@@ -22,16 +22,17 @@ public sealed class AvailabilityTests
         Assert.Empty(Problems(GateSeeds, 2000 - GateSeeds));
 
     [Theory]
-    [InlineData(2)]
-    [InlineData(5)]
-    public void A_host_that_boots_faster_than_the_fence_device_acts_is_not_reset_forever(int nodes)
+    [InlineData(2, 10)]
+    [InlineData(5, 10)]
+    [InlineData(3, 45)]
+    public void A_slow_fence_device_that_hits_a_rejoined_host_does_not_reset_it_forever(int nodes, int bootSeconds)
     {
-        using var cluster = Started(nodes, isEmbedded: true);
+        using var cluster = Started(nodes, isEmbedded: true, bootSeconds: bootSeconds);
         cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(30) };
         cluster.PowerOff("n2");
         Run(cluster, 10);
         cluster.Boot("n2");
-        Run(cluster, 120);
+        Run(cluster, 200);
         var boots = cluster["n2"].Truth.Boots;
         Run(cluster, 120);
         Assert.Equal(boots, cluster["n2"].Truth.Boots);
@@ -137,10 +138,13 @@ public sealed class AvailabilityTests
         return lines == 0 ? run.Problem : run.Explain(lines);
     }
 
-    private static SimulatedCluster Started(int nodes, bool isEmbedded, bool isQuick = false)
+    private static SimulatedCluster Started(int nodes, bool isEmbedded, bool isQuick = false, int bootSeconds = 10)
     {
         var cluster = new SimulatedCluster(
-            1, Scenario.Hosts(nodes), new Knobs { IsEmbedded = isEmbedded }, isQuick: isQuick);
+            1, Scenario.Hosts(nodes), new Knobs { IsEmbedded = isEmbedded }, isQuick: isQuick)
+        {
+            BootTime = (TimeSpan.FromSeconds(bootSeconds), TimeSpan.FromSeconds(bootSeconds)),
+        };
         cluster.Hosts.ToList().ForEach(host => cluster.Boot(host.Name));
         Run(cluster, 15);
         var configuration = Scenario.Configuration(new Random(1), nodes) with { Properties = [] };

@@ -34,9 +34,7 @@ internal static class Program
 
         if (arguments is ["incidents", var start, var seeds])
         {
-            var problems = AvailabilityTests.Problems(int.Parse(start, null), int.Parse(seeds, null));
-            Console.WriteLine(string.Join('\n', problems.Append($"{problems.Count} problems")));
-            return problems.Count == 0 ? 0 : 1;
+            return RunIncidents(int.Parse(start, null), int.Parse(seeds, null));
         }
 
         if (arguments is ["watchdogs", var dog, var dogs])
@@ -78,7 +76,21 @@ internal static class Program
             });
     }
 
-    // What is done by now is said from time to time: a long run may be ended early.
+    private static int RunIncidents(int from, int count)
+    {
+        var total = 0;
+        for (var first = from; first < from + count; first += SeedsOfLine)
+        {
+            var seeds = Math.Min(SeedsOfLine, from + count - first);
+            var problems = AvailabilityTests.Problems(first, seeds);
+            total += problems.Count;
+            Console.WriteLine(string.Join('\n', problems.Append($"{first + seeds - from} seeds, {total} problems")));
+        }
+
+        return total == 0 ? 0 : 1;
+    }
+
+    // Prints the totals from time to time, because a long run may be interrupted.
     private static int Run(int from, int count, TimeSpan life, Func<int, bool>? isWanted)
     {
         var watch = Stopwatch.StartNew();

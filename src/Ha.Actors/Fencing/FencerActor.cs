@@ -145,9 +145,11 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
     // The agent of a canceled request has hit a node that had rejoined, so that node is about to be lost again. If it
     // boots faster than the device acts, the next agent would hit it in the same way, and so on forever.
+    // If the agent had already been delayed, the node boots more slowly than that, and the next one must start at once.
     private void DelayAfterLateHit(Ended ended)
     {
-        if (ended.Result.Succeeded && _dropped.ContainsKey(ended.Target) && _view is { } view
+        if (ended.Result.Succeeded && _dropped.GetValueOrDefault(ended.Target) is { WaitedForBoot: false }
+            && _view is { } view
             && !view.Cib.Status.Fencing.Any(
                 record => record.Target == ended.Target && record.State == FencingState.Pending))
         {
@@ -299,6 +301,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         if (_notBefore.Remove(work.Target, out var notBefore) && notBefore - Context.Now > delay)
         {
             delay = notBefore - Context.Now;
+            _jobs[work.Target] = work = work with { WaitedForBoot = true };
         }
 
         if (delay == TimeSpan.Zero || work.Progress.Steps.IsEmpty)
@@ -439,6 +442,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
         /// <summary>The <see cref="ReplicaView.LogEpoch"/> when the job started.</summary>
         public long LogEpoch { get; init; }
+
+        /// <summary>True if the job was delayed to let its target boot.</summary>
+        public bool WaitedForBoot { get; init; }
 
         /// <summary>The deadline for the current device, shared by all its retries.</summary>
         public TimeSpan Until { get; init; }
