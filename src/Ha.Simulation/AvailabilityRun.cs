@@ -69,7 +69,7 @@ public sealed partial class AvailabilityRun : IDisposable
 
     // A fence agent that outlives its request can reset a host up to twice more.
     private TimeSpan RecoveryTime =>
-        (_timings.Detection * 4) + _timings.Fencing + _timings.Boot + TimeSpan.FromSeconds(60);
+        (((_timings.Detection * 2) + _timings.Fencing + _timings.Boot) * 3) + TimeSpan.FromSeconds(60);
 
     /// <summary>Runs the whole simulation.</summary>
     public AvailabilityRun Run()
