@@ -64,7 +64,8 @@ public sealed partial class AvailabilityRun
     {
         switch (_random.Next(4))
         {
-            case 0:
+            // A watchdog would reset the host before a slow device does, and the device would then hit it again.
+            case 0 when Cluster.WatchdogTimeout is not { } watchdog || _timings.Fencing < watchdog / 2:
                 Lose(host, () => Commit(new CibChange.RequestFencing(new FencingRecord
                 {
                     Id = $"manual-{_requests++}",

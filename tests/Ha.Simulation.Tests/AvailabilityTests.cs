@@ -96,6 +96,19 @@ public sealed class AvailabilityTests
     }
 
     [Fact]
+    public void A_daemon_that_restarts_alone_right_after_a_pause_stops_nothing()
+    {
+        using var cluster = Started(3, isEmbedded: true);
+        var host = cluster.Hosts.First(one => one.Truth.Running.Contains("vip"));
+        cluster.Propose("n1", "pause", new CibChange.SetProperty("maintenance-mode", "true", ""));
+        Run(cluster, 1);
+        cluster.Hosts.ToList().ForEach(one => cluster.KillDaemon(one.Name));
+        cluster.StartDaemon(host.Name);
+        Run(cluster, 60);
+        Assert.Contains("vip", host.Truth.Running);
+    }
+
+    [Fact]
     public void A_daemon_without_quorum_shuts_down_although_its_log_has_pending_operations()
     {
         using var cluster = Started(2, isEmbedded: true, isQuick: true);

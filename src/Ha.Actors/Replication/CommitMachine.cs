@@ -319,6 +319,19 @@ internal static class CommitMachine
         return state;
     }
 
+    private static bool MayChangeMaintenance(CibChange change) => change is CibChange.SetConfiguration
+        or CibChange.SetProperty { Name: "maintenance-mode" } or CibChange.SetAttribute { Name: "maintenance" }
+        or CibChange.SetMeta { Name: "maintenance" or "is-managed" };
+
+    // The commit index normally reaches the disk with the next entry. A daemon that restarts without quorum before then
+    // would miss that maintenance mode has begun, and would stop its resources.
+    private static ReplicaState SaveCommitIndex(StepContext step, ReplicaState state)
+    {
+        var meta = state.Log.Meta with { Commit = Math.Min(state.Log.CommitIndex, state.Log.IssuedIndex) };
+        step.Write(new StoreWrite.SaveMeta(meta));
+        return state with { Log = state.Log with { Meta = meta } };
+    }
+
     /// <summary>Returns the highest index above the commit index that a quorum has on disk, or 0 if there is
     /// none.</summary>
     private static long QuorumIndex(ReplicaState state)
@@ -397,6 +410,7 @@ internal static class CommitMachine
         var hasStarted = ((ReplicaPhase.Working)state.Phase).Start is null && working.Start is not null;
         // Publish the new state before answering, so that a client that gets Ok can read its own change.
         var next = state with { Log = log, Phase = working, Compared = compared, Clock = clock };
+        next = changes.Exists(committed => MayChangeMaintenance(committed.Change)) ? SaveCommitIndex(step, next) : next;
         step.PublishState(changes.ToValueList());
         foreach (var waiting in next.Waiting.Values.ToList())
         {
