@@ -135,8 +135,10 @@ public sealed partial class AvailabilityRun
         var text = _random.GetHexString(8000);
         Commit(new CibChange.SetConfiguration(_configuration, text, null, ""), others[0].Name);
 
+        // The host is fenced once it is left out, and its new daemon must then be left out again.
+        var limit = (Exclusion * 2) + FailoverTime + _timings.Boot;
         var (epoch, since) = (0L, Cluster.Scheduler.Now);
-        Expect("L13: a member that cannot follow keeps the others from working", Exclusion + FailoverTime, () =>
+        Expect("L13: a member that cannot follow keeps the others from working", limit, () =>
         {
             var current = others.Min(other => other.View?.Epoch is EpochState.Active active ? active.Number : 0);
             (epoch, since) = current == epoch && current > 0 ? (epoch, since) : (current, Cluster.Scheduler.Now);

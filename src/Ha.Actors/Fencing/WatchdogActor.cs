@@ -248,7 +248,12 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     // is none.
     private TimeSpan? PromiseInForce()
     {
-        var known = ((TimeSpan?[])[_inherited, Promised]).OfType<TimeSpan>().Concat(_proposed).ToList();
+        // A daemon that exits in maintenance mode withdraws its promise and deletes its record. The next daemon's log
+        // may not show that withdrawal as committed yet.
+        var isWithdrawn = _inherited is null && _view is { } view && view.Cib.Status.Find(_self) is { } state
+            && !IsOwn(state) && MaintenanceRules.IsNodeInMaintenance(view.Cib, _self);
+        var known = ((TimeSpan?[])[_inherited, isWithdrawn ? null : Promised]).OfType<TimeSpan>().Concat(
+            _proposed).ToList();
         return known.Count == 0 ? null : known.Min();
     }
 
