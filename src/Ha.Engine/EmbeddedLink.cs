@@ -325,7 +325,9 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
 
         _polledAt = Now;
-        _linkProblems.Update(_list.Nodes.Select(node => (node.Name, _mesh!.LinksOf(node.Id))), _list.Port, Now);
+        PeerLinks? LinksOf(uint node) => _mesh!.LinksOf(node) is { } links
+            ? links with { IsInView = state.View?.Members.Any(member => member.NodeId == node) is true } : null;
+        _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node.Id))), _list.Port, Now);
         if (_linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)) is var problems && problems != _problems)
         {
             _onEvent(new LinkEvent.ProblemsChanged(_problems = problems));

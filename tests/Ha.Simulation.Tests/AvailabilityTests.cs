@@ -102,6 +102,28 @@ public sealed class AvailabilityTests
     }
 
     [Fact]
+    public void A_peer_that_reconnects_while_its_fencing_is_delayed_is_not_fenced()
+    {
+        using var cluster = Started(2, isEmbedded: true);
+        var active = cluster.Hosts.First(one => one.Truth.Running.Contains("vip"));
+        var idle = cluster.Hosts.First(one => one != active);
+        cluster.Propose("n1", "drain", new CibChange.SetAttribute(idle.Name, "standby", "on", true, ""));
+        Run(cluster, 10);
+        var boots = active.Truth.Boots;
+        cluster.KillDaemon(active.Name);
+        Assert.True(cluster.Scheduler.RunUntil(() => !idle.View!.UnloggedFencing.IsEmpty, TimeSpan.FromSeconds(20)));
+
+        // The engine reconnects, but the daemon is too slow to form an epoch within the delay.
+        cluster.StartDaemon(active.Name);
+        Assert.True(cluster.Scheduler.RunUntil(() => idle.View!.LinkMembers.Count == 2, TimeSpan.FromSeconds(1.9)));
+        active.Daemon!.Pause();
+        Run(cluster, 3);
+        active.Daemon.Resume();
+        Run(cluster, 30);
+        Assert.Equal((true, boots), (active.Truth.IsPowered, active.Truth.Boots));
+    }
+
+    [Fact]
     public void A_daemon_that_restarts_alone_right_after_a_pause_stops_nothing()
     {
         using var cluster = Started(3, isEmbedded: true);

@@ -192,6 +192,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             EndFormationFencing();
         }
 
+        SpareReturnedPeers(changed.View);
         DropCanceled(changed.View.Cib);
         BeginPending();
 
@@ -442,6 +443,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
         /// <summary>The <see cref="ReplicaView.LogEpoch"/> when the job started.</summary>
         public long LogEpoch { get; init; }
+
+        /// <summary>True if the target's daemon was not connected when the job started.</summary>
+        public bool WasAbsent { get; init; }
 
         /// <summary>True if the job was delayed to let its target boot.</summary>
         public bool WaitedForBoot { get; init; }

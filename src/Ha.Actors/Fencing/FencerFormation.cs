@@ -61,7 +61,10 @@ public sealed partial class FencerActor
         _log.Warning($"fencing {target} ({record.Action}): {record.Reason}");
         SetUnlogged(_unlogged.With(record));
         Start(
-            new FencingJob($"epoch-{_requests++}", record, IsForEpoch: true, PlanForEpoch(view.Cib, record)),
+            new FencingJob($"epoch-{_requests++}", record, IsForEpoch: true, PlanForEpoch(view.Cib, record))
+            {
+                WasAbsent = !view.LinkMembers.Contains(target),
+            },
             DelayFor(view, target));
     }
 
@@ -92,7 +95,17 @@ public sealed partial class FencerActor
     private void EndFormationFencing()
     {
         _needed = [];
-        foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch).ToList())
+        DropFormationJobs(_ => true);
+    }
+
+    // A peer whose daemon has reconnected will be in the next epoch, which can take a moment to form. If it stays
+    // silent or is lost again, the replica requests its fencing again.
+    private void SpareReturnedPeers(ReplicaView view) => DropFormationJobs(
+        work => work.WasAbsent && view.LinkMembers.Contains(work.Target) && !_busy.Contains(work.Target));
+
+    private void DropFormationJobs(Func<FencingJob, bool> isDropped)
+    {
+        foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch && isDropped(pair.Value)).ToList())
         {
             _log.Info($"fencing of {target} is canceled, because the membership has changed");
             _jobs.Remove(target);

@@ -13,12 +13,15 @@ public sealed record PeerProblem(string Node, PeerProblemKind Kind, string Text)
 /// <summary>The kinds of <see cref="PeerProblem"/>.</summary>
 public enum PeerProblemKind
 {
-    /// <summary>One of several networks to the peer is broken, and another one works.</summary>
+    /// <summary>A path to the peer is broken, and another network or a third node carries the messages.</summary>
     LinkDown,
 
     /// <summary>The connection to the peer broke repeatedly, so the peer is left out of the cluster for a
     /// while.</summary>
     LeftOut,
+
+    /// <summary>The connection to the peer broke repeatedly, and the cluster cannot do without the peer.</summary>
+    LinkFlapping,
 
     /// <summary>The peer's daemon is running but cannot write its log, for example because its disk is full.</summary>
     LogUnwritable,

@@ -47,6 +47,7 @@ internal static class OutageEvents
     public static string CodeOf(PeerProblemKind kind) => kind switch
     {
         PeerProblemKind.LinkDown => "link-down",
+        PeerProblemKind.LinkFlapping => "link-flapping",
         PeerProblemKind.LeftOut => "left-out",
         PeerProblemKind.LogUnwritable => "log-unwritable",
         PeerProblemKind.PortClosed => "port-closed",

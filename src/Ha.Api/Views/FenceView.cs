@@ -66,7 +66,7 @@ internal static class FenceView
                     State = record.State.ToString().ToLowerInvariant(),
                     At = DateTimeOffset.FromUnixTimeSeconds(record.RequestedAt).UtcDateTime
                         .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
-                    Seconds = record.CompletedAt > 0 ? record.CompletedAt - record.RequestedAt : null,
+                    Seconds = record.CompletedAt > 0 ? Math.Max(0, record.CompletedAt - record.RequestedAt) : null,
                     Origin = record.Origin,
                     By = record.Executor,
                     Device = record.Device,

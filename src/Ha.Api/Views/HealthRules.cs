@@ -23,10 +23,12 @@ internal static class HealthRules
             !plan.Nodes.Any(node => node is { IsOnline: true, IsUnclean: false } && node.Name == record.Target)))
         .DistinctBy(record => record.Target);
 
-    /// <summary>Returns the plan's entry, corrected by what this node did without quorum.</summary>
+    /// <summary>Returns the plan's entry, corrected by this node's uncommitted results and by the failures that the
+    /// scheduler ignores in maintenance mode.</summary>
     public static ResourcePlan WithLocalResults(ReplicaView view, ResourcePlan resource, LocalFacts local) =>
-        view.IsActive || local.ResultOf(resource.Id) is not { } result ? resource
+        local.ResultOf(resource.Id) is not { } result ? WithUnmanagedFailures(view.Cib, resource)
         : result.Failure is not null ? resource with { FailedOn = [view.Self], InFlight = "" }
+        : view.IsActive ? resource
         : resource with
         {
             ActiveOn = local.HasStopped(resource.Id) ? Without(resource.ActiveOn, view.Self) : resource.ActiveOn,
@@ -34,6 +36,25 @@ internal static class HealthRules
             FailedOn = Without(resource.FailedOn, view.Self),
             InFlight = "",
         };
+
+    /// <summary>True if a local result is a failure that the CIB does not show yet. An epoch can be active and still
+    /// commit nothing, for example while its network drops large packets.</summary>
+    public static bool IsUncommittedFailure(Cib cib, CibChange.RecordResult result) =>
+        result.Failure is not null && LastEntry(cib, InstanceId.ResourceOf(result.ResourceId), result.Node) is { } last
+        && last.LastChange < result.Entry.LastChange;
+
+    private static ResourcePlan WithUnmanagedFailures(Cib cib, ResourcePlan resource) =>
+        resource.IsManaged || !resource.FailedOn.IsEmpty ? resource : resource with
+        {
+            FailedOn = resource.ActiveOn.Where(node => LastEntry(cib, resource.Id, node)
+                is { Operation: OperationName.Monitor, ExitCode: not (0 or 8) }).ToValueList(),
+        };
+
+    private static HistoryEntry? LastEntry(Cib cib, string resource, string node) => cib.Status.Find(node)?.History
+        .Where(history => InstanceId.ResourceOf(history.ResourceId) == resource)
+        .SelectMany(history => history.Entries)
+        .Where(entry => entry.Status is not (OperationStatus.Pending or OperationStatus.Cancelled))
+        .MaxBy(entry => (entry.LastChange, entry.CallId));
 
     /// <summary>True if the resource was last known to be active on a node that cannot confirm this.</summary>
     public static bool IsUnconfirmed(ReplicaView view, Plan plan, ResourcePlan resource, LocalFacts local) =>
@@ -47,7 +68,7 @@ internal static class HealthRules
         var serving = resource.PromotedOn.IsEmpty ? resource.ActiveOn : resource.PromotedOn;
         if (view.IsActive)
         {
-            return resource.IsWanted && (serving.All(name => IsLost(plan, name))
+            return resource.IsWanted && (serving.All(name => IsLost(plan, name) || resource.FailedOn.Contains(name))
                 || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
         }
 

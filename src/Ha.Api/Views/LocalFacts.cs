@@ -10,7 +10,8 @@ internal sealed record LocalFacts
     /// <summary>True if this daemon has been in an epoch, and so has probed the resources on its host.</summary>
     public bool WasActive { get; init; }
 
-    /// <summary>The last result of each resource on this node since the node left its epoch.</summary>
+    /// <summary>The last result of each resource on this node since the node left its epoch. In an epoch,
+    /// only the failures that are not committed yet.</summary>
     public ValueList<CibChange.RecordResult> Results { get; init; }
 
     /// <summary>Returns when a resource (first argument) last changed its state on a node, in Unix seconds. Unlike the

@@ -31,6 +31,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         return new WhyAnswer(
             resource switch
             {
+                { FailedOn.IsEmpty: false } => $"{PlacementText(resource)}.",
                 { ActiveOn.IsEmpty: false, AssignedTo: { } node } when resource.ActiveOn.Contains(node) =>
                     $"{PlacementText(resource)}, as wanted.",
                 { AssignedTo: { } node } => $"{PlacementText(resource)}, and goes to {node}.",
@@ -200,6 +201,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
 
     private static string PlacementText(ResourcePlan resource) => resource.ActiveOn.IsEmpty
         ? $"{resource.Id} is stopped"
+        : resource.FailedOn == resource.ActiveOn ? $"{resource.Id} has failed on {string.Join(" and ", resource.FailedOn)}"
         : $"{resource.Id} is started on {string.Join(" and ", resource.ActiveOn)}";
 
     private static CauseReply CauseOf(Reason reason, string text) =>

@@ -8,10 +8,14 @@ namespace Ha.Engine.Transport;
 /// <param name="Outbound">The number of open connections to the peer.</param>
 /// <param name="Inbound">The number of open connections from the peer.</param>
 /// <param name="Down">The peer's endpoints to which no connection is open.</param>
-internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint> Down);
+internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint> Down)
+{
+    /// <summary>True if the peer is in this node's view, which it can be through a third node.</summary>
+    public bool IsInView { get; init; }
+}
 
-/// <summary>Finds broken redundant links and blocked ports. A peer without any connection has neither: it is offline,
-/// which the membership shows.</summary>
+/// <summary>Finds broken redundant links and blocked ports. A peer that has no connection and is not in the view is
+/// offline, which the membership shows.</summary>
 internal sealed class LinkProblems
 {
     /// <summary>How long a problem must last before it is reported. A restarted peer needs up to one reconnect interval
@@ -36,6 +40,9 @@ internal sealed class LinkProblems
 
     private static IEnumerable<PeerProblem> Of(string node, PeerLinks links, int port) => links switch
     {
+        { Outbound: 0, Inbound: 0, IsInView: true } => [new PeerProblem(
+            node, PeerProblemKind.LinkDown,
+            $"This node cannot reach {node} directly, and another node relays the messages. Repair the network between them.")],
         { Outbound: 0, Inbound: 0 } => [],
         { Outbound: 0 } => [new PeerProblem(
             node, PeerProblemKind.PortClosed,

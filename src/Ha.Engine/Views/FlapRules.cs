@@ -19,6 +19,7 @@ public sealed record Flap(LinkMember Daemon, int Breaks, bool IsExcluded, TimeSp
 /// view and relays the messages.</para>
 /// <para>A daemon excludes peers only while its remaining contacts have a majority of the votes. Otherwise it deletes
 /// all records: the fault is probably on its own side, and an unreliable peer is better than no quorum.</para>
+/// <para>One node of two never excludes the other. It keeps the record, to report the problem.</para>
 /// </remarks>
 public static class FlapRules
 {
@@ -33,14 +34,27 @@ public static class FlapRules
     public static TimeSpan FirstExclusion(TimeSpan lostAfter, int nodes) =>
         TimeSpan.FromTicks(Math.Max(s_shortestExclusion.Ticks, lostAfter.Ticks * 2 * BreaksBeforeExclusion * nodes));
 
-    /// <summary>Returns one problem for each excluded peer.</summary>
-    public static IEnumerable<PeerProblem> ProblemsOf(ViewState state) =>
-        from node in state.Nodes
-        where state.Flaps.GetValueOrDefault(node.NodeId) is { IsExcluded: true }
-        select new PeerProblem(
-            node.Name, PeerProblemKind.LeftOut,
-            $"The connection to {node.Name} keeps breaking, so this node does not use it and will retry later. Check the network of {node.Name} "
-            + "for packet loss and for an MTU below 1280. To retry at once, restart ha there.");
+    /// <summary>Returns one problem for each excluded peer, and for the flapping peer of a two-node cluster.</summary>
+    public static IEnumerable<PeerProblem> ProblemsOf(ViewState state)
+    {
+        foreach (var node in state.Nodes)
+        {
+            var advice = $"Check the network of {node.Name} for packet loss and for an MTU below 1280.";
+            switch (state.Flaps.GetValueOrDefault(node.NodeId))
+            {
+                case { IsExcluded: true }:
+                    yield return new PeerProblem(
+                        node.Name, PeerProblemKind.LeftOut,
+                        $"The connection to {node.Name} keeps breaking, so this node does not use it and will retry later. {advice} To retry at once, restart ha there.");
+                    break;
+                case { Breaks: >= BreaksBeforeExclusion } when ViewMachine.IsTwoNode(state.Nodes):
+                    yield return new PeerProblem(
+                        node.Name, PeerProblemKind.LinkFlapping,
+                        $"The connection to {node.Name} keeps breaking, which can block changes and the recovery of resources. {advice}");
+                    break;
+            }
+        }
+    }
 
     /// <summary>Records the contacts that broke since <see cref="ViewState.Mutual"/> was computed, and starts and ends
     /// exclusions.</summary>
@@ -66,14 +80,15 @@ public static class FlapRules
             if (IsBroken(state, member))
             {
                 var breaks = (flaps.GetValueOrDefault(member.NodeId)?.Breaks ?? 0) + 1;
-                var factor = 1 << Math.Clamp(breaks - BreaksBeforeExclusion, 0, MaxDoublings);
+                var isExcluded = breaks >= BreaksBeforeExclusion && !ViewMachine.IsTwoNode(state.Nodes);
+                var factor = isExcluded ? 1 << Math.Min(breaks - BreaksBeforeExclusion, MaxDoublings) : 1;
                 flaps = flaps.SetItem(member.NodeId, new Flap(
-                    member, breaks, breaks >= BreaksBeforeExclusion, now + (PeriodOf(config, state) * factor)));
+                    member, breaks, isExcluded, now + (PeriodOf(config, state) * factor)));
             }
         }
 
         var next = ReferenceEquals(flaps, state.Flaps) ? state : state with { Flaps = flaps };
-        return flaps.IsEmpty || HasMajority(next) ? next : next with
+        return flaps.IsEmpty || ViewMachine.IsTwoNode(state.Nodes) || HasMajority(next) ? next : next with
         {
             Flaps = ImmutableSortedDictionary<uint, Flap>.Empty,
         };

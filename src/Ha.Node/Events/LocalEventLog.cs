@@ -42,7 +42,7 @@ internal sealed class LocalEventLog : IDisposable
         _pending = _file.Load();
     }
 
-    /// <summary>What this node did since it left its epoch.</summary>
+    /// <summary>What this node did since it left its epoch, and the failures that it has not committed yet.</summary>
     public LocalFacts Facts { get; private set; } = LocalFacts.None;
 
     /// <summary>The delivery counters of each alert.</summary>
@@ -116,7 +116,11 @@ internal sealed class LocalEventLog : IDisposable
         {
             if (view.IsActive && (!Facts.WasActive || !Facts.Results.IsEmpty))
             {
-                Facts = new LocalFacts { WasActive = true };
+                Facts = new LocalFacts
+                {
+                    WasActive = true,
+                    Results = Facts.Results.Where(one => HealthRules.IsUncommittedFailure(view.Cib, one)).ToValueList(),
+                };
             }
 
             StartLoops(view);

@@ -1,3 +1,4 @@
+using Ha.Actors.Messaging;
 using Ha.Engine.Views;
 
 namespace Ha.Tests.Engine;
@@ -55,8 +56,18 @@ public sealed class FlapTests
         Assert.True(world.IsTogether(), world.ToString());
     }
 
+    [Fact]
+    public void A_pair_reports_a_flapping_link_until_it_has_been_stable_for_a_while()
+    {
+        var world = ViewWorld.Together(2);
+        Flap(world, 3, cut => world.CutOff(2, cut));
+        Assert.True(world.IsTogether(), world.ToString());
+        Assert.Equal(PeerProblemKind.LinkFlapping, Assert.Single(FlapRules.ProblemsOf(world[1].State!)).Kind);
+        world.Run(s_second * 30);
+        Assert.Empty(FlapRules.ProblemsOf(world[1].State!));
+    }
+
     [Theory]
-    [InlineData(2)]
     [InlineData(3)]
     [InlineData(5)]
     public void A_flapping_switch_leaves_no_node_out(int nodes)

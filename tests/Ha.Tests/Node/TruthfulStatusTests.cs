@@ -108,6 +108,33 @@ public sealed class TruthfulStatusTests : IDisposable
     }
 
     [Fact]
+    public void A_failure_that_cannot_be_committed_is_shown_even_in_an_epoch()
+    {
+        Begin();
+        var failed = Result("monitor", _world.Now + 100);
+        failed = failed with { Failure = new OperationFailure(IsFatal: false) };
+        Assert.True(HealthRules.IsUncommittedFailure(_world.Cib, failed));
+        Assert.False(
+            HealthRules.IsUncommittedFailure(_world.Cib, failed with { Entry = failed.Entry with { LastChange = 0 } }));
+        var (view, local) = (Active() with { Self = "n1" }, new LocalFacts { WasActive = true, Results = [failed] });
+        var status = StatusOf(view, local);
+        Assert.Equal(("DOWN", "failed"), (status.State, status.Resources[0].State));
+        var web = HealthRules.WithLocalResults(view, Plan().Resources.First(one => one.Id == "web"), local);
+        Assert.StartsWith("web has failed on n1", WhyView.OfResource(view, web, null, []).Answer, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_resource_that_fails_in_maintenance_mode_is_down()
+    {
+        Begin();
+        _world.Do("answer monitor web on n1 rc 7", "");
+        _world.Do("monitor web on n1", "");
+        _world.Do("property maintenance-mode true", "");
+        var status = StatusOf(Active());
+        Assert.Equal(("DOWN", "failed"), (status.State, status.Resources[0].State));
+    }
+
+    [Fact]
     public void A_node_without_the_votes_is_not_quorate_even_if_the_engine_is()
     {
         Begin();
