@@ -13,9 +13,8 @@ internal interface IServerCopy
     Task Serve(CancellationToken cancel);
 
     /// <summary>Fills an empty directory with the data of the primary named in the sync record.</summary>
-    /// <returns>The position to pass to <see cref="ServerDialect.InitCopySql"/>, and an error message that is empty on
-    /// success.</returns>
-    Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel);
+    /// <returns>The position to pass to <see cref="ServerDialect.InitCopySql"/>, and the result.</returns>
+    Task<(string Position, RepairResult Result)> Fetch(SyncRecord record, string fresh, CancellationToken cancel);
 
     /// <summary>Removes leftovers of a copy that would interfere with starting the server.</summary>
     Task CleanUp(CancellationToken cancel);

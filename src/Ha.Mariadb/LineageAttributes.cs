@@ -40,13 +40,6 @@ internal sealed class LineageAttributes(MariadbServer server)
     /// null if there is none.</summary>
     public GtidSet? HeldBy(string node) => server.Facts.Record is { } record ? Published(node, HeldName, record) : null;
 
-    /// <summary>Returns a message that lists this replica's errant transactions, or empty if there are none.</summary>
-    public string ErrantTransactionsError(MariadbStatus status) =>
-        status.Sets is { } sets && server.DataDirectory.Lineage is { } lineage
-        && server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self
-        && LineageChecks.Errant(sets, lineage) is { IsEmpty: false } errant
-            ? $"it has errant transactions, which no primary wrote: {errant.Text}" : "";
-
     private Task<string> Publish(string name, SyncRecord record, GtidSet set, CancellationToken cancel) =>
         server.Facts.Publish(name, $"{EraOf(record)} {set.Text}", cancel);
 

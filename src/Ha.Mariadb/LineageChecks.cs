@@ -33,30 +33,30 @@ public static class LineageChecks
     /// <paramref name="lineage"/> includes such a write only a little later.</summary>
     public static GtidSet Errant(GtidStatus own, GtidSet lineage) => own.Logged.Without(lineage).Without(own.Received);
 
-    /// <summary>Decides whether a MySQL server may be promoted. The candidate must pass <see cref="PromotionChecks"/>.
-    /// It must also have every transaction of each synchronous standby that reported a position in the same era
-    /// (promotion number).</summary>
-    /// <param name="view">The candidate's view of the cluster.</param>
+    /// <summary>Confirms a promotion that <see cref="PromotionChecks"/> allows. A MySQL candidate must also have every
+    /// transaction of each synchronous standby that reported a position in the same era (promotion number).</summary>
     /// <param name="own">The candidate's transactions.</param>
     /// <param name="heldBy">Returns the transactions that a node had when it reported its position, or null if it did
     /// not publish them.</param>
-    public static PromotionAnswer Decide(PromotionView view, GtidSet own, Func<string, GtidSet?> heldBy)
+    public static PromotionAnswer Confirm(
+        PromotionView view, PromotionAnswer.Yes allowed, GtidSet own, Func<string, GtidSet?> heldBy)
     {
-        var answer = PromotionChecks.Decide(view);
-        if (answer is not PromotionAnswer.Yes || view.Record is not { } record || record.Primary == view.Self
-            || view.AcceptedSerial == record.Serial)
+        var cluster = view.Cluster;
+        if (cluster.Record is not { } record || cluster.IsLastPrimary || allowed.IsLossAccepted)
         {
-            return answer;
+            return allowed;
         }
 
-        var (node, lacking) = view.Reports
+        var (node, lacking) = cluster.Reports
             .Where(report => report.SystemId == record.SystemId && record.SyncStandbys.Contains(report.Node)
                 && report.Position.Timeline == view.Own.Position.Timeline)
             .OrderBy(report => report.Node, StringComparer.Ordinal)
             .Select(report => (report.Node, Lacking: heldBy(report.Node)?.Without(own)))
             .FirstOrDefault(one => one.Lacking is { IsEmpty: false });
-        return lacking is null ? answer : new PromotionAnswer.No(
-            $"{node} has transactions that it lacks ({lacking.Text})",
-            $"bring back {record.Primary}; or accept that loss: crm_attribute -n {view.AcceptLossOption} -v {record.Serial}");
+        return lacking is null ? allowed
+            : cluster.Accepted is not null ? allowed with { IsLossAccepted = true, Unchecked = [node] }
+            : new PromotionAnswer.No(
+                $"{node} has transactions that {cluster.Self} lacks ({lacking.Text})",
+                $"Start {record.Primary}. To accept the possible loss, run: {cluster.AcceptLossCommand}");
     }
 }

@@ -70,15 +70,22 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
     public Task CleanUp(CancellationToken cancel) => Task.CompletedTask;
 
     /// <inheritdoc/>
-    public async Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel)
+    public async Task<(string Position, RepairResult Result)> Fetch(
+        SyncRecord record, string fresh, CancellationToken cancel)
     {
         try
         {
             var error = await Receive(record.Primary, fresh, cancel);
             error = error.Length > 0 ? error : await Prepare(fresh, cancel);
-            return error.Length > 0 ? ("", error)
-                : server.Account.Impersonate(() => PositionIn(fresh)) is { Length: > 0 } position ? (position, "")
-                : ("", "the copy does not say where it ends in the primary's log");
+            if (error.Length > 0)
+            {
+                // A copy that the primary never began costs nothing to try again.
+                var hasBegun = server.Account.Impersonate(() => Directory.GetFileSystemEntries(fresh)).Length > 0;
+                return ("", new RepairResult(error, hasBegun));
+            }
+
+            return server.Account.Impersonate(() => PositionIn(fresh)) is { } position ? (position, RepairResult.Done)
+                : ("", new RepairResult("the copy does not record its position in the primary's binlog"));
         }
         finally
         {
@@ -105,7 +112,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             {
                 if (offer is [_, "no", var reason])
                 {
-                    return $"{primary} gives no copy: {reason}";
+                    return $"{primary} cannot send a copy: {reason}";
                 }
 
                 if (offer is [_, "yes", var known])
@@ -124,13 +131,13 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             var isComplete = await CopyLink.Receive(stream, unpack.Input, cancel);
             var error = await unpack.WaitForExit(cancel);
             return error.Length > 0 ? $"the copy cannot be written: {error}"
-                : isComplete ? "" : $"{primary} could not copy all of its data; its notes say why";
+                : isComplete ? "" : $"the backup on {primary} failed. Its log has the reason";
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"{primary} did not bring a copy within {s_connectTimeout.TotalSeconds} s; is port {server.Settings.CopyPort} open here?");
+                $"{primary} did not connect within {s_connectTimeout.TotalSeconds} s to send a copy. Check that port {server.Settings.CopyPort} is open on this host");
         }
     }
 
@@ -146,12 +153,13 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             $"mariadb-backup could not prepare the copy: {end.Errors.Trim().Split('\n')[^1]}");
     }
 
-    private static string PositionIn(string fresh) => s_positionFiles
+    // The position is empty if nothing was ever written to the binlog.
+    private static string? PositionIn(string fresh) => s_positionFiles
         .Select(name => Path.Combine(fresh, name))
         .Where(File.Exists)
         .Select(path => File.ReadAllText(path).Trim().Split('\t'))
-        .Select(fields => fields.Length > 2 ? GtidText.Normalize(fields[2]) : "")
-        .FirstOrDefault("");
+        .Select(fields => fields.Length > 2 ? GtidText.MergeAll(fields[2], "") : "")
+        .FirstOrDefault();
 
     private async Task ServeNode(string node, string wanted, CancellationToken cancel)
     {
@@ -160,15 +168,15 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
         {
             if (error.Length == 0)
             {
-                server.Log($"gives {node} a copy of its data");
+                server.Log($"sending {node} a copy of its data");
                 error = await Send(node, wanted, cancel);
-                server.Log(error.Length == 0 ? $"{node} has a copy" : error);
+                server.Log(error.Length == 0 ? $"sent a copy to {node}" : error);
             }
         }
         catch (Exception e) when (IsExpected(e) || e is OperationCanceledException)
         {
             error = SafeText.Of(e.Message);
-            server.Log($"{node} has no copy: {error}");
+            server.Log($"cannot send a copy to {node}: {error}");
         }
 
         await server.Facts.Publish(Given, error.Length == 0 ? null : $"{wanted} no {error}", CancellationToken.None);

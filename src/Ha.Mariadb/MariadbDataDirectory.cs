@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
@@ -7,12 +8,9 @@ namespace Ha.Mariadb;
 
 /// <summary>The files in a MariaDB or MySQL data directory. They are read and written with the privileges of the
 /// server's account.</summary>
-internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccount account, string node)
+internal sealed partial class MariadbDataDirectory(MariadbSettings settings, ServerAccount account, string node)
 {
-    // The InnoDB redo log is reused and does not grow, but the binlog needs more space for every row.
-    private const long MinFreeBytes = 64L << 20;
     private const long MaxLogBytes = 16L << 20;
-    private const int LastLines = 200;
     private const string MarkerFile = "ha-mark";
     private const string LineageFile = "ha-lineage";
     private const string Seed = "ha-seed";
@@ -22,7 +20,7 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     // Subdirectories that are not user databases: they are created by the server, the file system, the package or this
     // agent.
     private static readonly string[] s_systemDirectories =
-        ["mysql", "performance_schema", "sys", "test", "lost+found", StagingName, Seed, Complete, Moving];
+        ["mysql", "performance_schema", "sys", "lost+found", StagingName, Seed, Complete, Moving];
 
     /// <summary>The subdirectory in which a copy is assembled before it replaces the data.</summary>
     public const string StagingName = "ha-new";
@@ -48,9 +46,22 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     public DataKind Kind => account.Impersonate(() =>
         !Directory.Exists(PathOf("mysql")) || Directory.Exists(PathOf(Complete)) || Directory.Exists(PathOf(Moving)) ? DataKind.None
         : Marker is not null ? DataKind.Marked
-        : Directory.GetDirectories(settings.Data).Select(path => Path.GetFileName(path))
-            .Any(name => !s_systemDirectories.Contains(name) && !name.StartsWith('#') && !name.StartsWith('.'))
-            ? DataKind.Unmarked : DataKind.Fresh);
+        : UserDatabases().Count > 0 ? DataKind.Unmarked : DataKind.Fresh);
+
+    /// <summary>The names of the directories of user databases.</summary>
+    public IReadOnlyList<string> Databases => account.Impersonate(UserDatabases);
+
+    /// <summary>The host from which this MariaDB data replicated with GTIDs, according to <c>master.info</c>; null if
+    /// there is none.</summary>
+    public string? ConfiguredSource => account.Impersonate(() => File.Exists(PathOf("master.info"))
+        && File.ReadAllLines(PathOf("master.info")) is [_, _, _, { Length: > 0 } host, ..] lines
+        && lines.Any(line => line is "using_gtid=1" or "using_gtid=2") ? host : null);
+
+    /// <summary>True if a copy would contain this entry of a data directory. Logs are not copied.</summary>
+    public static bool IsCopied(string name) => name != StagingName && !LogName().IsMatch(name);
+
+    /// <summary>Forgets the cached marker, because the administrator may have replaced the files.</summary>
+    public void Forget() => (_marker, _lineage) = (default, null);
 
     /// <summary>The contents of the agent's marker file, or null if there is none.</summary>
     public MariadbMarker? Marker
@@ -115,7 +126,7 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
         // Skip the write if the file is unchanged, so that the server can start even when the disk is full.
         if (!File.Exists(PathOf(InitFile)) || File.ReadAllText(PathOf(InitFile)) != text + "\n")
         {
-            WriteTo(PathOf(InitFile), text, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            WriteTo(PathOf(InitFile), text);
         }
     });
 
@@ -123,17 +134,19 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     /// completes, the directory counts as empty and the copy stays intact.</summary>
     /// <param name="marker">The contents of the copy's marker file, or null to resume an interrupted
     /// replacement.</param>
-    public bool PutInPlace(MariadbMarker? marker)
+    /// <param name="keptName">The name for the old data; see <see cref="KeptData"/>.</param>
+    public bool PutInPlace(MariadbMarker? marker, string keptName)
     {
-        (_marker, _lineage) = (default, null);
+        Forget();
         if (marker is not null)
         {
             WriteTo(Path.Combine(PathOf(StagingName), MarkerFile), marker.Text);
             Directory.Move(PathOf(StagingName), PathOf(Complete));
         }
 
-        DataDirectorySwap.ReplaceContents(
-            settings.Data, Complete, name => !name.StartsWith("debian-", StringComparison.Ordinal), MarkerFile);
+        KeptData.Replace(settings.Data, keptName, name => DataDirectorySwap.ReplaceContents(
+            settings.Data, Complete, IsDatabaseEntry, MarkerFile, KeptData.Inside(settings.Data, name)));
+        Forget();
         return true;
     }
 
@@ -153,8 +166,8 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
         return Directory.CreateDirectory(PathOf(StagingName)).FullName;
     });
 
-    /// <summary>Returns a warning if the disk is nearly full, otherwise empty.</summary>
-    public string DiskWarning() => DiskSpace.Warning(account, settings.Data, MinFreeBytes);
+    /// <summary>Deletes an incomplete copy.</summary>
+    public void DiscardCopy() => account.Impersonate(() => DataDirectorySwap.Delete(PathOf(StagingName)));
 
     /// <summary>The file that receives the server's output unless its configuration names an error log.</summary>
     public string StartLog => PathOf("ha-start.log");
@@ -174,7 +187,7 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
     {
         try
         {
-            var lines = account.Impersonate(() => File.ReadLines(StartLog).TakeLast(LastLines).ToList());
+            var lines = account.Impersonate(() => LogFile.LastLines(StartLog));
             var at = lines.FindLastIndex(line => line.Contains(" as process ", StringComparison.Ordinal));
             var errors = lines.Skip(at + 1)
                 .Select(line => line.IndexOf("[ERROR] ", StringComparison.Ordinal) is var word and >= 0 ? line[(word + 8)..] : "")
@@ -190,16 +203,35 @@ internal sealed class MariadbDataDirectory(MariadbSettings settings, ServerAccou
 
     private string PathOf(string name) => Path.Combine(settings.Data, name);
 
-    private static void WriteTo(string path, string text, UnixFileMode? mode = null)
-    {
-        var next = path + ".new";
-        using (var file = new FileStream(
-            next, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = mode }))
-        {
-            file.Write(Encoding.UTF8.GetBytes(text + "\n"));
-            file.Flush(flushToDisk: true);
-        }
+    private static void WriteTo(string path, string text) => DurableFile.Write(path, text + "\n");
 
-        File.Move(next, path, overwrite: true);
-    }
+    // Some packages create an empty database named test. It counts as user data as soon as it has a table.
+    private List<string> UserDatabases() =>
+    [
+        .. Directory.GetDirectories(settings.Data).Select(path => Path.GetFileName(path))
+            .Where(
+                name => !s_systemDirectories.Contains(name) && name[0] is not ('#' or '.') && IsDatabaseDirectory(name)
+                && (name != "test" || Directory.GetFiles(PathOf(name)).Any(path => Path.GetFileName(path) != "db.opt")))
+            .Order(StringComparer.Ordinal),
+    ];
+
+    // MySQL keeps nothing in the directory of a database without tables.
+    private bool IsDatabaseDirectory(string name) => Directory.GetFileSystemEntries(PathOf(name)) is var entries
+        && (entries.Length == 0 || entries.Any(path => TableFile().IsMatch(path)));
+
+    // Any other entry, such as a TLS key, belongs to this host and stays when the data is replaced.
+    private bool IsDatabaseEntry(string name) => Directory.Exists(PathOf(name))
+        ? name[0] == '#' || s_systemDirectories.Contains(name) || IsDatabaseDirectory(name)
+        : LogName().IsMatch(name) || ServerFile().IsMatch(name)
+            || (File.Exists(Path.Combine(PathOf(Complete), name)) && !name.StartsWith("debian-", StringComparison.Ordinal));
+
+    [GeneratedRegex(@"(/db\.opt|\.(frm|ibd|isl|sdi|MYD|MAD|CSV|ARZ))\z")]
+    private static partial Regex TableFile();
+
+    [GeneratedRegex(@"\.(\d{6,}(\.idx)?|index|state)\z")]
+    private static partial Regex LogName();
+
+    [GeneratedRegex(@"\A(#|ib_|ibdata|ibtmp|undo_?\d|aria_log|ddl_recovery|xtrabackup_|mariadb_backup_|(multi-)?master.*\.info\z"
+        + @"|relay-log.*\.info\z|(auto|mysqld-auto|backup-my)\.cnf\z|tc\.log\z|ha-(mark|lineage)\z|.*\.ib[du]\z)")]
+    private static partial Regex ServerFile();
 }

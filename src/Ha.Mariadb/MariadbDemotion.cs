@@ -1,81 +1,54 @@
+using Ha.Resources.Database;
+
 namespace Ha.Mariadb;
 
 /// <summary>Demotes or stops a server without confirming commits that no replica has. If commits are still waiting for
 /// a replica, the server is killed, so that their clients never receive a success.</summary>
 internal sealed class MariadbDemotion(MariadbServer server)
 {
-    private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
+    private const string Threads = "select id from information_schema.processlist where";
+    private const string IsCommitting = "(state like 'Waiting for semi-sync ACK%' or state = 'Commit')";
 
-    // Commits finish within milliseconds if a replica is connected. Without a replica they would wait forever.
-    private static readonly TimeSpan s_waitTimeout = TimeSpan.FromSeconds(3);
+    // One attempt to set read_only waits a second for running statements. This is the client's timeout for it.
+    private static readonly TimeSpan s_attemptTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Publishes that this node is no longer the primary, together with its new promotion score.</summary>
-    public async Task PublishDemotion(int? score)
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(100);
+
+    // Clients can reach a demoted server until the virtual IP has moved or the load balancer has noticed.
+    private static readonly TimeSpan s_guardTime = TimeSpan.FromSeconds(30);
+
+    // An earlier daemon process may have left the guard in place.
+    private bool _mayBeGuarded = true;
+
+    /// <summary>Makes the primary read-only and disconnects its clients. Kills the server if that is not
+    /// possible.</summary>
+    public async Task<StopOutcome> Demote(TimeSpan limit)
     {
-        using var deadline = new CancellationTokenSource(s_publishTimeout, server.Time);
-        try
-        {
-            await Task.WhenAll(
-                server.Facts.PublishScore(score, deadline.Token), server.Facts.ClearPrimary(deadline.Token));
-        }
-        catch (OperationCanceledException)
-        {
-            // Timed out. The attributes are published again later.
-        }
-    }
-
-    /// <summary>Makes the primary read-only, disconnects its clients and publishes its final binlog position, so that
-    /// its successor can catch up fully. Kills the server if it cannot be made read-only.</summary>
-    /// <returns>False if the server process could not be killed.</returns>
-    public async Task<bool> Demote(TimeSpan limit)
-    {
-        if (!await MakeReadOnly(limit))
-        {
-            return await server.Terminate(isClean: false, limit / 2);
-        }
-
-        using var deadline = new CancellationTokenSource(s_publishTimeout, server.Time);
-        try
-        {
-            if (server.Facts.Record is { } record && record.Primary == server.Facts.Cluster.Self
-                && await server.GetDataReport(deadline.Token) is { } own
-                && (own.IsAtRest || server.LastStatus is { IsQuiesced: true }))
-            {
-                await server.Facts.PublishFinalPosition(record, own with { IsAtRest = true }, deadline.Token);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // Publishing timed out. The node to be promoted will ask this node for its position instead.
-        }
-
-        return true;
+        var began = server.Time.GetTimestamp();
+        var outcome = server.Process.Find() ? await MakeReadOnly(began, limit) : StopOutcome.Aborted;
+        return outcome == StopOutcome.Clean ? outcome : await server.Kill(
+            outcome, limit - server.Time.GetElapsedTime(began));
     }
 
     /// <summary>Stops the server.</summary>
-    /// <returns>False if the server process could not be killed.</returns>
-    public async Task<bool> Stop(TimeSpan limit)
+    /// <param name="isDiverged">Tells whether a status shows errant transactions.</param>
+    public async Task<StopOutcome> Stop(TimeSpan limit, Func<MariadbStatus, bool> isDiverged)
     {
-        if (!server.Process.Find())
+        var began = server.Time.GetTimestamp();
+        var status = server.Process.Find() ? await server.QueryStatus(CancellationToken.None) : null;
+        if (status is { IsReadOnly: false } or { IsWaiting: true } && await Demote(
+            limit / 2) is var demoted and not StopOutcome.Clean)
         {
-            return await server.Terminate(isClean: false, limit);
+            return demoted;
         }
 
-        var status = await server.QueryStatus(CancellationToken.None);
-        var isAtRest = status switch
-        {
-            null => false,
-            { IsReadOnly: false } or { IsWaiting: true } => await Demote(limit / 2)
-                && server.Process.IsAlive(),
-            _ => (await server.StopReceiving(CancellationToken.None)).Length == 0
-                && (await server.WaitUntilApplied(limit / 4, CancellationToken.None)).Length == 0,
-        };
+        var isAtRest = status is not null && (await server.StopReceiving(CancellationToken.None)).Length == 0
+            && (await server.WaitUntilApplied(limit / 4, CancellationToken.None)).Length == 0;
         if (isAtRest && server.IsComplete && server.DataDirectory.Marker is { } marker
-            && await server.QueryStatus(CancellationToken.None) is { } last
-            && server.Lineage.ErrantTransactionsError(last).Length == 0)
+            && await server.QueryStatus(CancellationToken.None) is { } last && !isDiverged(last))
         {
             server.DataDirectory.Write(
-                marker with { Run = MariadbMarker.Clean, Gtid = GtidText.Merge(last.Logged, last.Applied) });
+                marker with { Run = MariadbMarker.Clean, Gtid = GtidText.MergeAll(last.Logged, last.Applied) });
         }
 
         if (isAtRest)
@@ -84,26 +57,45 @@ internal sealed class MariadbDemotion(MariadbServer server)
         }
 
         // An unresponsive replica may be in crash recovery, so it is shut down cleanly to avoid repeating the recovery.
-        // A primary is killed instead, because a clean shutdown would complete commits that are still waiting for a
-        // replica.
-        var isClean = isAtRest || (status is null ? server.Facts.Record?.Primary != server.Facts.Cluster.Self
-            : status is { IsReadOnly: true, IsWaiting: false });
-        return await server.Terminate(isClean, limit / 2);
+        // An unresponsive primary is killed, because a clean shutdown would complete commits that wait for a replica.
+        var isClean = status is not null || server.Facts.Record?.Primary != server.Facts.Cluster.Self;
+        return await server.Terminate(isClean, limit - server.Time.GetElapsedTime(began));
     }
 
-    private async Task<bool> MakeReadOnly(TimeSpan limit)
+    /// <summary>Ends the guard that a demotion sets up against accounts that ignore <c>read_only</c>. It does not stay,
+    /// because it also forbids temporary tables.</summary>
+    public async Task AllowPrivilegedWritesWhenDue(CancellationToken cancel)
     {
-        var timeout = limit / 3 < s_waitTimeout ? limit / 3 : s_waitTimeout;
-        if (!server.Process.Find())
+        if ((server.GuardedAt is { } at ? server.Time.GetElapsedTime(at) > s_guardTime : _mayBeGuarded)
+            && (await server.Execute("set global transaction read write", cancel)).Length == 0)
         {
-            return false;
+            (server.GuardedAt, _mayBeGuarded) = (null, false);
+        }
+    }
+
+    private async Task<StopOutcome> MakeReadOnly(long began, TimeSpan limit)
+    {
+        // MariaDB's read_only does not stop privileged accounts, but a default of read-only transactions does.
+        server.GuardedAt = server.LastStatus is { Dialect.ReadOnlyBlocksAll: true } ? null : server.Time.GetTimestamp();
+        var error = await server.Execute(
+            sql => "set session lock_wait_timeout = 1" + (sql.ReadOnlyBlocksAll ? "" : "; set global transaction read only")
+                + (server.LastStatus is { IsSchedulerOn: true } ? "; set global event_scheduler = OFF" : ""),
+            CancellationToken.None);
+        if (error.Length > 0)
+        {
+            server.Log($"killing the server, because it does not respond: {error}");
+            return StopOutcome.Aborted;
         }
 
-        if (await server.Execute(sql => sql.ReadOnlySql, timeout, CancellationToken.None)
-            is { Length: > 0 })
+        while ((await server.Execute(
+            sql => $"set session lock_wait_timeout = 1; {sql.ReadOnlySql}", s_attemptTimeout, CancellationToken.None)).Length > 0)
         {
-            server.Log("the server does not end its writes in time: it is killed");
-            return false;
+            if (await EndStatements(server.Time.GetElapsedTime(began), limit) is var outcome and not StopOutcome.Clean)
+            {
+                return outcome;
+            }
+
+            await Task.Delay(s_retryInterval, server.Time);
         }
 
         // Disconnect the clients so that they notice the demotion immediately rather than at their next write.
@@ -111,7 +103,34 @@ internal sealed class MariadbDemotion(MariadbServer server)
 
         // MySQL takes a second to disable semi-sync while replicas are connected, so that is left to the next reconcile
         // pass.
-        return server.LastStatus is { Dialect.ReadOnlyBlocksAll: true }
-            || (await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 0", CancellationToken.None)).Length == 0;
+        error = await server.Execute(
+            sql => "set session lock_wait_timeout = default" + (sql.ReadOnlyBlocksAll ? "" : $"; set global {sql.SemiSyncPrimary} = 0"),
+            CancellationToken.None);
+        return error.Length == 0 ? StopOutcome.Clean : StopOutcome.Aborted;
+    }
+
+    // Deals with whatever keeps the server from becoming read-only. InnoDB statements are ended at once, because they
+    // roll back. Others get half of the time, because ending them can leave a table partly changed. A connection that
+    // is committing is never killed: that would confirm the other commits of its group.
+    private async Task<StopOutcome> EndStatements(TimeSpan elapsed, TimeSpan limit)
+    {
+        if (server.DiskWarning().Length > 0 || await server.QueryColumn(
+            $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2", CancellationToken.None) is not [])
+        {
+            server.Log("killing the server, because it has commits that cannot complete");
+            return StopOutcome.Aborted;
+        }
+
+        if (elapsed + s_attemptTimeout > MonitorRules.GraceOf(limit))
+        {
+            server.Log($"killing the server, because its statements did not end within {elapsed.TotalSeconds:0} s");
+            return StopOutcome.TimedOut;
+        }
+
+        await server.DisconnectClients(
+            CancellationToken.None,
+            spared: elapsed > limit / 2 ? IsCommitting
+                : $"{IsCommitting} or time < 1 or id not in (select trx_mysql_thread_id from information_schema.innodb_trx)");
+        return StopOutcome.Clean;
     }
 }

@@ -1,3 +1,4 @@
+using Ha.Resources.Database;
 using static Ha.Mariadb.MariadbPrograms;
 using static Ha.Mariadb.MariadbSession;
 
@@ -6,6 +7,16 @@ namespace Ha.Mariadb;
 /// <summary>The SQL statements and server options for MariaDB 10.5 and later.</summary>
 internal sealed class MariadbDialect : ServerDialect
 {
+    // The longest password that CHANGE MASTER accepts.
+    private const int MaxPasswordBytes = 96;
+
+    public override IReadOnlyList<(string Name, string Value)> RequiredSettings { get; } =
+    [
+        ("rpl_semi_sync_master_timeout", "4294967295"), ("rpl_semi_sync_master_wait_no_slave", "1"),
+        ("rpl_semi_sync_master_wait_point", "AFTER_SYNC"), ("sync_binlog", "1"), ("innodb_flush_log_at_trx_commit", "1"),
+        ("gtid_strict_mode", "1"), ("gtid_domain_id", "0"),
+    ];
+
     public override string Replica => "slave";
 
     public override string SemiSyncReplica => "rpl_semi_sync_slave_enabled";
@@ -18,7 +29,8 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string StatusSql =>
         "select @@global.read_only closed, @@global.gtid_binlog_pos logged, @@global.gtid_slave_pos applied, "
-        + $"@@global.{SemiSyncReplica} acknowledging, @@global.{SemiSyncPrimary} waiting, @@global.pid_file pid; show slave status";
+        + $"@@global.{SemiSyncReplica} acknowledging, @@global.{SemiSyncPrimary} waiting, @@global.pid_file pid, "
+        + $"{SettingColumns}; show slave status";
 
     public override string CommitCountSql =>
         "select concat_ws(' ', (select count(*) from information_schema.processlist "
@@ -31,19 +43,29 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string WaitFunction => "master_gtid_wait";
 
-    public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns) => new(
-        this, IsOn(columns["closed"]), IsOn(columns["closed"]), columns["logged"], columns["applied"], IsOn(columns["acknowledging"]),
-        IsOn(columns["waiting"]),
-        !columns.TryGetValue("Master_Host", out var host) ? null : new ReplicaThreadStatus(
-            host, columns["Slave_IO_Running"], columns["Slave_SQL_Running"], columns["Gtid_IO_Pos"], ErrorOf(columns, "IO"), ErrorOf(columns, "SQL")),
-        columns["pid"].EndsWith(PidFile, StringComparison.Ordinal), Sets: null);
+    public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns) => WithSettings(
+        new MariadbStatus(
+            this, IsOn(columns["closed"]), IsOn(columns["closed"]), columns["logged"], columns["applied"], IsOn(columns["acknowledging"]),
+            IsOn(columns["waiting"]),
+            !columns.TryGetValue("Master_Host", out var host) ? null : new ReplicaThreadStatus(
+                host, columns["Slave_IO_Running"], columns["Slave_SQL_Running"], columns["Gtid_IO_Pos"], ErrorOf(columns, "IO"), ErrorOf(columns, "SQL"))
+            {
+                Filters = FiltersOf(columns),
+            },
+            columns["pid"].EndsWith(PidFile, StringComparison.Ordinal), Sets: null),
+        columns);
 
+    // With master_ssl and no certificate authority, the replica uses TLS if the primary offers it.
     public override string ChangeSourceSql(MariadbSettings settings, string address, MariadbStatus status) =>
-        (GtidText.NumberOf(status.Logged) > GtidText.NumberOf(status.Applied)
-            ? "set global gtid_slave_pos = @@global.gtid_binlog_pos; " : "")
+        (GtidText.MergeAll(status.Applied, status.Logged) is var position && position != GtidText.MergeAll(status.Applied, "")
+            ? $"set global gtid_slave_pos = {Quoted(position)}; " : "")
         + $"change master to master_host = {Quoted(address)}, master_port = {settings.Port}, "
         + $"master_user = {Quoted(settings.ReplicationUser)}, master_password = {Quoted(settings.ReplicationPassword ?? "")}, "
+        + $"master_ssl = 1, master_ssl_ca = {Quoted(settings.TlsAuthority ?? "")}, "
+        + $"master_ssl_verify_server_cert = {(settings.TlsAuthority is null ? 0 : 1)}, "
         + "master_use_gtid = slave_pos, master_connect_retry = 1, master_heartbeat_period = 2";
+
+    public override bool RunsEvents(IReadOnlyList<string> configured) => SchedulerOption(configured) ?? false;
 
     public override string CreateUserSql(MariadbSettings settings, uint primaryId) =>
         $"set session server_id = {primaryId}; {CreateUserWithGrantsSql(settings, "replication slave")}";
@@ -51,14 +73,19 @@ internal sealed class MariadbDialect : ServerDialect
     public override string InitCopySql(string position) =>
         $"reset master; set global gtid_binlog_state = {Quoted(position)}; set global gtid_slave_pos = {Quoted(position)}";
 
-    public override string? InitFileSql(MariadbSettings settings) => null;
+    // Creates the agent's user, which is missing in data from old packages. This grants nothing new, because that
+    // account already owns the data files.
+    public override string? InitFileSql(MariadbSettings settings, bool isManaged) => isManaged ? null
+        : "set session sql_log_bin = 0;\n"
+            + $"create user if not exists {Quoted(settings.User)}@localhost identified via unix_socket;\n"
+            + $"grant all on *.* to {Quoted(settings.User)}@localhost with grant option;\nset session sql_log_bin = 1;\n";
 
     public override IEnumerable<string> Options(
         MariadbSettings settings, bool keepsBinlog, IReadOnlyList<string> configured) =>
     [
         "--skip-slave-start=1", "--log-slave-updates=1", "--gtid-domain-id=0", "--gtid-strict-mode=1",
         $"--slave-parallel-threads={ThreadsOf(ValueOf(configured, "slave-parallel-threads"))}", "--slave-net-timeout=10",
-        "--rpl-semi-sync-slave-kill-conn-timeout=1",
+        "--rpl-semi-sync-slave-kill-conn-timeout=1", $"--ignore-db-dirs={KeptData.Name}", .. SchedulerOff(configured),
         // Semi-sync starts disabled: the agent enables it when a replica may acknowledge or a server is promoted. The
         // primary then waits for one replica and never falls back to asynchronous replication.
         "--rpl-semi-sync-slave-enabled=0", "--rpl-semi-sync-master-enabled=0",
@@ -69,9 +96,12 @@ internal sealed class MariadbDialect : ServerDialect
     ];
 
     public override string CheckVersion(Version version, MariadbSettings settings) =>
-        MariadbVersions.CheckVersion(version);
+        System.Text.Encoding.UTF8.GetByteCount(settings.ReplicationPassword ?? "") > MaxPasswordBytes
+            ? $"MariaDB limits replication passwords to {MaxPasswordBytes} bytes; set a shorter replication_password"
+            : MariadbVersions.CheckVersion(version);
 
-    public override string CheckCopySupport(IReadOnlyList<string> configured) => MariadbCopy.CheckInstalled();
+    public override string CheckCopySupport(MariadbSettings settings, IReadOnlyList<string> configured) =>
+        MariadbCopy.CheckInstalled() is { Length: > 0 } missing ? missing : base.CheckCopySupport(settings, configured);
 
     public override IServerCopy CopyFor(MariadbServer server) => new MariadbCopy(server);
 }

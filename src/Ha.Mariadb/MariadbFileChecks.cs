@@ -15,8 +15,23 @@ internal static class MariadbFileChecks
             if (primitive.Parameters.FindFirst("replication_password") is null)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2163", primitive.Origin, $"'{primitive.Id}': replicas come without a password: whoever reaches the server can read "
-                    + "all that is written", "ha secret set replicator, and replication_password = \"secret://replicator\"", diagnostics);
+                    "HA2163", primitive.Origin, $"'{primitive.Id}': the replication user has no password, so anyone who can connect to "
+                    + "the server can read all changes", "ha secret set replicator, and replication_password = \"secret://replicator\"", diagnostics);
+            }
+
+            if (primitive.Parameters.FindFirst("when_alone") is not { } alone)
+            {
+                if (configuration.Nodes.Count == 2)
+                {
+                    DatabaseFileChecks.Warn(
+                        "HA2165", primitive.Origin, $"'{primitive.Id}': with two nodes, every commit is blocked while one of them is down",
+                        "set when_alone = go-on to continue without a replica, or when_alone = wait to confirm this", diagnostics);
+                }
+            }
+            else if (alone.Value == "go-on")
+            {
+                DatabaseFileChecks.Warn(
+                    "HA2132", alone.Origin, $"'{primitive.Id}': while no replica is connected, commits exist only on the primary", "", diagnostics);
             }
 
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);

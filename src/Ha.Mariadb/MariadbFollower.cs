@@ -1,5 +1,4 @@
 using System.Globalization;
-using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
@@ -8,180 +7,75 @@ namespace Ha.Mariadb;
 /// acknowledges commits.</summary>
 internal sealed class MariadbFollower(MariadbServer server)
 {
-    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(5);
-
-    // How long a former primary delays its restart, to give a replica time to be promoted instead.
-    private static readonly TimeSpan s_successorTimeout = TimeSpan.FromSeconds(5);
-
     // The server process is found by its working directory. On a busy host, a new process can take seconds to change
     // into the data directory.
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
-
     // A replication failure that lasts this long is not expected to clear by itself.
     private static readonly TimeSpan s_divergedAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_applyTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(30);
 
-    private long _begunAt;
-    private long _failedAt;
     private long _healthyAt;
-    private bool _isDiverged;
-    private bool _wasStarted;
-    private string _divergedReason = "";
-    private string _error = "";
+    private bool _truncatesBinlog;
     private string _followed = "";
     private long? _notAckingSerial;
     private bool _isFollowing;
     private WalPosition _reachedPoint;
     private WalPosition _requiredPoint;
 
-    /// <summary>Resets the timers and the detected divergence. Called after a start or a demotion.</summary>
-    public void Reset() => (_begunAt, _healthyAt, _failedAt, _isDiverged, _wasStarted, _followed) =
-        (server.Time.GetTimestamp(), server.Time.GetTimestamp(), 0, false, false, "");
+    /// <summary>Detects transactions that were written directly on this replica.</summary>
+    public ErrantTransactions Errant { get; } = new(server);
 
-    /// <summary>The reason why the server cannot replicate, or a warning such as a nearly full disk. Empty if there is
-    /// no problem.</summary>
-    public string Error => _error.Length > 0 ? _error : server.DataDirectory.DiskWarning();
+    /// <summary>The reason why the server does not replicate; empty if none is known.</summary>
+    public string Error { get; private set; } = "";
+
+    /// <summary>Set if the data cannot replicate from the primary.</summary>
+    public Divergence? Divergence { get; private set; }
 
     /// <summary>True if another node was promoted and the server does not replicate from it yet.</summary>
     public bool NeedsRepoint => server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self
-        && !server.MustStayDetached && _followed.Length > 0 && _followed != PromotionIdOf(record);
+        && !server.MustStayDetached && _followed.Length > 0 && _followed != record.PromotionId && Error.Length == 0;
 
-    /// <summary>Returns the next step toward running as a replica (start, wait, copy or refuse), without performing
-    /// it.</summary>
-    public MariadbJoinStep NextJoinStep()
+    /// <summary>Resets the timers and findings. Called after a start, a demotion or a copy.</summary>
+    public void Reset()
     {
-        var (record, marker) = (server.Facts.Record, server.DataDirectory.Marker);
-        return MariadbJoinMachine.Next(new MariadbJoinView(
-            server.Facts.Cluster.Self, record, server.DataDirectory.Kind, marker?.Identity ?? 0,
-            IsPrimaryUp: record is not null && server.Facts.PrimaryAt(record.Primary) is not null, _isDiverged,
-            server.Facts.HasSuccessors && server.Time.GetElapsedTime(_begunAt) < s_successorTimeout));
-    }
-
-    /// <summary>Runs one reconcile pass for a server that is not running: starts it, or first copies the primary's
-    /// data.</summary>
-    /// <returns>An error message, or empty on success.</returns>
-    public async Task<string> Step(CancellationToken cancel)
-    {
-        if (_failedAt != 0 && server.Time.GetElapsedTime(_failedAt) < s_retryInterval)
+        (_healthyAt, _truncatesBinlog, _followed, Error, Divergence) = (server.Time.GetTimestamp(), false, "", "", null);
+        Errant.Reset();
+        if (!server.Process.IsAlive())
         {
-            return _error;
-        }
-
-        var step = _wasStarted && DetectTruncateFailure() ? MariadbJoinStep.Wait : NextJoinStep();
-        _wasStarted = step == MariadbJoinStep.StartToFollow;
-        _error = step switch
-        {
-            MariadbJoinStep.StartWhole => await Start(keepsBinlog: true, cancel),
-            MariadbJoinStep.StartToFollow => await Start(keepsBinlog: false, cancel),
-            MariadbJoinStep.Clone => await Clone(cancel),
-            MariadbJoinStep.Wait => "waits for a primary",
-            _ => ForeignDataError,
-        };
-        _failedAt = _error.Length > 0 && step != MariadbJoinStep.Wait ? server.Time.GetTimestamp() : 0;
-        return _error;
-    }
-
-    /// <summary>Runs one reconcile pass for a running replica.</summary>
-    /// <returns>True if the server was stopped because it cannot replicate with its current data.</returns>
-    public async Task<bool> Follow(MariadbStatus status, CancellationToken cancel)
-    {
-        var (record, marker) = (server.Facts.Record, server.DataDirectory.Marker);
-        if (marker?.Run == MariadbMarker.Copy)
-        {
-            await BeginCopy(marker, cancel);
-            return false;
-        }
-
-        if (record is null || record.Primary == server.Facts.Cluster.Self || server.MustStayDetached)
-        {
-            _healthyAt = server.Time.GetTimestamp();
-            return false;
-        }
-
-        var step = NextJoinStep();
-        if (step is MariadbJoinStep.Refuse or MariadbJoinStep.Clone or MariadbJoinStep.Wait)
-        {
-            _error = step == MariadbJoinStep.Refuse ? ForeignDataError : "waits for a primary, to have a copy of its data";
-            return step == MariadbJoinStep.Clone && await GiveUp(_isDiverged ? _divergedReason : "its data is none of this cluster's");
-        }
-
-        if (_followed != PromotionIdOf(record))
-        {
-            var host = server.Facts.Cluster.AddressOf(record.Primary);
-            if (_followed.Length > 0 || status.Source is not { IsRunning: true } || status.Source.Host != host
-                || marker!.Era != record.Reached.Timeline || marker.Run != server.RunId)
-            {
-                return await Repoint(record, marker!, status, cancel);
-            }
-
-            // The daemon was restarted, and the server kept replicating from the right primary meanwhile.
-            _followed = PromotionIdOf(record);
-            _notAckingSerial = status.MayAcknowledge ? null : record.Serial;
-        }
-
-        return await Maintain(record, marker!, status, cancel);
-    }
-
-    /// <summary>Checks whether the server exited at startup because it could not truncate its binlog. Crash recovery
-    /// must remove unacknowledged transactions from the binlog, and MariaDB cannot do so if a non-transactional
-    /// statement follows them.</summary>
-    /// <returns>True if that is the cause. The data then counts as diverged and must be replaced by a fresh
-    /// copy.</returns>
-    public bool DetectTruncateFailure()
-    {
-        if (NextJoinStep() != MariadbJoinStep.StartToFollow
-            || !server.DataDirectory.ReadLastError().Contains("Cannot truncate the binary log", StringComparison.Ordinal))
-        {
-            return false;
-        }
-
-        _isDiverged = true;
-        _error = _divergedReason = "it cannot take back what it never acknowledged";
-        server.Log($"cannot follow the primary with its data: {_divergedReason}");
-        return true;
-    }
-
-    /// <summary>Publishes that this node acknowledges no commits, because its server is not running or is about to be
-    /// stopped.</summary>
-    public async Task PublishNotAcking(CancellationToken cancel)
-    {
-        if (server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self)
-        {
-            _isFollowing = false;
-            _notAckingSerial = record.SyncStandbys.Contains(
-                server.Facts.Cluster.Self) ? record.Serial : _notAckingSerial ?? 0;
-            await PublishState(cancel);
+            server.DataDirectory.Forget();
         }
     }
 
-    private string ForeignDataError => "its data is another database's than the cluster's; "
-        + $"keep what you need of it, then empty {server.Settings.Data}: it is copied";
+    /// <summary>True if the server receives the binlog of the current primary.</summary>
+    public bool IsReplicating(MariadbStatus status) =>
+        status.Source is { IsConnected: true } && _followed == server.Facts.Record?.PromotionId;
 
-    private static string PromotionIdOf(SyncRecord record) =>
-        string.Create(CultureInfo.InvariantCulture, $"{record.Primary} {record.Reached.Timeline}");
+    /// <summary>Returns the divergence of a server that does not respond. Crash recovery must remove unacknowledged
+    /// transactions from the binlog, and MariaDB exits if a non-transactional statement follows them.</summary>
+    /// <param name="lastError">The errors in the log of a server that has exited.</param>
+    public Divergence? DivergenceWhileDown(string lastError) => Divergence ??=
+        _truncatesBinlog && lastError.Contains("Cannot truncate the binary log", StringComparison.Ordinal)
+            ? new Divergence("crash recovery cannot remove the unacknowledged transactions from the binlog") : null;
 
-    private async Task<string> Start(bool keepsBinlog, CancellationToken cancel)
+    /// <summary>Starts the server. Returns an error message, or empty on success.</summary>
+    public async Task<string> Launch(CancellationToken cancel)
     {
         if (await server.Programs.CheckInstalled(cancel) is { Length: > 0 } missing)
         {
             return missing;
         }
 
+        // A server that may continue as the primary must keep its whole binlog.
+        var (record, self) = (server.Facts.Record, server.Facts.Cluster.Self);
+        _truncatesBinlog = record is not null && record.Primary != self && server.Facts.AcceptedLoss?.Node != self
+            && UncheckedNodes.PositionOf(server.Facts.Option(DatabaseNames.Unchecked), self) is null;
         server.ClearStatus();
+        server.GuardedAt = null;
         await server.Programs.Dialect.CopyFor(server).CleanUp(cancel);
-        var era = server.Facts.Record?.Reached.Timeline ?? 0;
-        var error = await server.Programs.Start(keepsBinlog, era, cancel);
-        var began = server.Time.GetTimestamp();
-        while (error.Length == 0 && !server.Process.Find())
+        var error = await server.Programs.Start(!_truncatesBinlog, record?.Reached.Timeline ?? 0, cancel);
+        if (error.Length == 0 && !await server.WaitForProcess(s_appearTimeout))
         {
-            if (server.Time.GetElapsedTime(began) > s_appearTimeout)
-            {
-                return $"the server ended as it started: {server.DataDirectory.ReadLastError()}";
-            }
-
-            await Task.Delay(s_pollInterval, server.Time, CancellationToken.None);
+            return $"the server exited during startup: {server.DataDirectory.ReadLastError()}";
         }
 
         (_followed, _notAckingSerial, _isFollowing) = ("", server.Facts.Record?.Serial ?? 0, false);
@@ -189,80 +83,81 @@ internal sealed class MariadbFollower(MariadbServer server)
         return error;
     }
 
-    private async Task<string> Clone(CancellationToken cancel)
+    /// <summary>Runs one reconcile pass for a running replica.</summary>
+    public async Task Follow(MariadbStatus status, CancellationToken cancel)
     {
-        if (!server.Settings.AutoClone && server.DataDirectory.Kind == DataKind.Marked)
+        if (status is { IsQuiesced: true, IsWaiting: true })
         {
-            return $"its data cannot follow the primary; empty {server.Settings.Data} to have it copied (rejoin = none)";
+            await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 0", cancel);
         }
 
-        await PublishNotAcking(cancel);
-        var record = server.Facts.Record!;
-        server.Log($"takes a fresh copy of {record.Primary}");
-        var error = await TakeCopy(record, cancel);
-        if (error.Length > 0)
+        if (server.Facts.Record is not { } record || record.Primary == server.Facts.Cluster.Self
+            || server.MustStayDetached)
         {
-            server.Log(error);
-            return error;
+            _healthyAt = server.Time.GetTimestamp();
+            return;
         }
 
-        (_isDiverged, _divergedReason) = (false, "");
-        return await Start(keepsBinlog: false, cancel);
+        if (server.DataDirectory.Marker is not { } marker)
+        {
+            // The data replicated from the primary before the cluster managed it. Its relay log has another name.
+            server.DataDirectory.Write(new MariadbMarker(record.SystemId, Era: 0, Run: "", Gtid: ""));
+            Error = await server.Execute(sql => $"stop {sql.Replica}; reset {sql.Replica} all", cancel);
+            return;
+        }
+
+        var isPointed = status.Source?.Host == server.Facts.Cluster.AddressOf(record.Primary);
+        if (_followed.Length == 0 && isPointed && status.Source!.IsConnected && marker.Era == record.Reached.Timeline
+            && marker.Run == server.RunId)
+        {
+            // The daemon was restarted, and the server kept replicating from the right primary meanwhile.
+            _followed = record.PromotionId;
+            _notAckingSerial = status.MayAcknowledge ? null : record.Serial;
+        }
+
+        await (_followed == record.PromotionId && isPointed
+            ? Maintain(record, marker, status, cancel) : Repoint(record, marker, status, cancel));
     }
 
-    // Takes a fresh copy of the primary and replaces the local data with it.
-    private async Task<string> TakeCopy(SyncRecord record, CancellationToken cancel)
+    /// <summary>Stops receiving, and publishes that this node acknowledges no commits. MySQL would otherwise keep
+    /// acknowledging, although its diverged data makes it ineligible for promotion.</summary>
+    public async Task Hold(CancellationToken cancel)
     {
-        var programs = server.Programs;
-        var missing = await programs.CheckInstalled(cancel);
-        missing = missing.Length > 0 ? missing
-            : programs.Dialect.CheckCopySupport(await programs.ConfiguredOptions(cancel));
-        if (missing.Length > 0)
+        if (server.Facts.Record is not { } record || record.Primary == server.Facts.Cluster.Self
+            || (server.Process.IsAlive() && server.LastStatus?.Source is { Receiving: not "No" }
+                && (await server.StopReceiving(cancel)).Length > 0))
         {
-            return missing;
+            return;
         }
 
-        try
-        {
-            MariadbMarker? marker = null;
-            if (!server.DataDirectory.HasCopy)
-            {
-                server.Account.CreateDirectory(server.Settings.Data, (UnixFileMode)0b111_000_000);
-                var (position, error) = await programs.Dialect.CopyFor(server)
-                    .Fetch(record, server.DataDirectory.BeginCopy(), cancel);
-                if (error.Length > 0)
-                {
-                    return error;
-                }
-
-                // The copy belongs to this era (promotion number) only if no other promotion happened while it was
-                // being taken.
-                var era = server.Facts.Record is { } now && PromotionIdOf(now) == PromotionIdOf(
-                    record) ? record.Reached.Timeline : 0;
-                marker = new MariadbMarker(record.SystemId, era, MariadbMarker.Copy, position);
-            }
-
-            await server.Account.ImpersonateAsync(() => server.DataDirectory.PutInPlace(marker));
-            return "";
-        }
-        catch (Exception e) when (MariadbCopy.IsExpected(e))
-        {
-            return SafeText.Of($"no copy of {record.Primary}: {e.Message}");
-        }
+        (_isFollowing, _followed) = (false, "");
+        _notAckingSerial = record.SyncStandbys.Contains(server.Facts.Cluster.Self) ? record.Serial : _notAckingSerial
+            ?? 0;
+        await PublishState(cancel);
     }
 
-    // Starts the binlog of a fresh copy at the position that the primary had when it was copied.
-    private async Task BeginCopy(MariadbMarker marker, CancellationToken cancel)
+    /// <summary>Removes errant transactions that changed no data, by restarting the binlog at the applied position.
+    /// Returns an error message, or empty on success.</summary>
+    public async Task<string> DropHarmlessTransactions(CancellationToken cancel)
     {
-        _error = await server.Execute(sql => sql.InitCopySql(marker.Gtid), cancel);
-        if (_error.Length == 0)
+        await Hold(cancel);
+        var error = await server.StopApplying(cancel);
+        if (error.Length > 0 || await server.QueryStatus(cancel) is not { } status || !Errant.IsHarmless(status))
         {
-            server.DataDirectory.Write(marker with { Run = MariadbMarker.Clean });
+            return error.Length > 0 ? error : "the binlog has changed";
         }
+
+        // The next errant transaction can get the same GTID, so the result of the examination must not outlive these.
+        Errant.Reset();
+        error = await server.Execute(sql => sql.InitCopySql(GtidText.MergeAll(status.Applied, "")), cancel);
+        await server.QueryStatus(cancel);
+        return error;
     }
+
+    private bool IsEligible => !server.Facts.IsMarked(server.Facts.Cluster.Self, DatabaseNames.NoSync);
 
     // Points the server at a new primary, after it has applied everything that it received from the previous one.
-    private async Task<bool> Repoint(
+    private async Task Repoint(
         SyncRecord record, MariadbMarker marker, MariadbStatus status, CancellationToken cancel)
     {
         var (era, self) = (record.Reached.Timeline, server.Facts.Cluster.Self);
@@ -270,39 +165,42 @@ internal sealed class MariadbFollower(MariadbServer server)
         var isBeginning = SyncStandbyMachine.IsPrefix(record, own);
         if (!isBeginning && marker.Era >= era - 1)
         {
-            _isDiverged = true;
-            return await GiveUp($"it has transactions up to {status.Number} that {record.Primary}, promoted at {record.Reached.Lsn}, never had");
+            Divergence = new Divergence(
+                $"the server has transactions up to {status.Number}, but {record.Primary} was promoted at {record.Reached.Lsn}");
+            return;
         }
 
         if (status.Sets is { } sets)
         {
             if (server.Lineage.LineageOf(record) is not { } lineage)
             {
-                return false;
+                return;
             }
 
             if (LineageChecks.Foreign(sets, lineage) is { IsEmpty: false } foreign)
             {
-                return await StopDiverged($"it has transactions that {record.Primary} never had: {foreign.Text}", cancel);
+                Divergence = new Divergence($"the server has transactions that {record.Primary} never had ({foreign.Text})");
+                return;
             }
 
             server.DataDirectory.Write(lineage);
         }
 
-        _error = await server.StopReceiving(cancel);
-        if (_error.Length == 0 && status.Source?.Applying == "Yes")
+        Error = await server.StopReceiving(cancel);
+        status = server.LastStatus ?? status;
+        if (Error.Length == 0 && status.Source?.Applying == "Yes")
         {
-            _error = await server.WaitUntilApplied(s_applyTimeout, cancel);
+            Error = await server.WaitUntilApplied(s_applyTimeout, cancel);
         }
 
-        if (_error.Length > 0)
+        if (Error.Length > 0)
         {
-            return false;
+            return;
         }
 
         // Repointing discards transactions that were received but cannot be applied. The primary still has them.
         var isComplete = server.IsComplete && (marker.Run == MariadbMarker.Clean || status.Source is { Applying: "Yes" });
-        var mayAcknowledge = isBeginning && SyncStandbyMachine.MayAcknowledge(
+        var mayAcknowledge = isBeginning && IsEligible && SyncStandbyMachine.MayAcknowledge(
             record, self, isComplete, _notAckingSerial);
         _notAckingSerial = mayAcknowledge ? null : record.Serial;
         if (!mayAcknowledge)
@@ -313,39 +211,25 @@ internal sealed class MariadbFollower(MariadbServer server)
         _isFollowing = true;
         await PublishState(cancel);
         server.DataDirectory.Write(new MariadbMarker(marker.Identity, isBeginning ? era : marker.Era, isComplete ? server.RunId : "", ""));
-        _error = await server.StopApplying(cancel);
-        _error = _error.Length > 0 ? _error : await server.Execute(
+        Error = await server.StopApplying(cancel);
+
+        // The position must be read while nothing is being applied.
+        status = status.Source is null ? status : await server.QueryStatus(cancel) ?? status;
+        Error = Error.Length > 0 ? Error : await server.Execute(
             sql => $"{sql.ChangeSourceSql(server.Settings, server.Facts.Cluster.AddressOf(record.Primary), status)}; set global {sql.SemiSyncPrimary} = 0; "
             + $"set global server_id = {MariadbPrograms.ReplicaIdOf(self, era)}; "
-            + $"set global {sql.SemiSyncReplica} = {(mayAcknowledge ? 1 : 0)}; start {sql.Replica}", cancel);
-        if (_error.Length == 0)
+            + $"set global {sql.SemiSyncReplica} = {(mayAcknowledge ? 1 : 0)}; {server.StartSql(sql)}", cancel);
+        if (Error.Length == 0)
         {
-            server.Log($"follows {record.Primary}{(mayAcknowledge ? "" : ", and acknowledges nothing yet")}");
-            (_followed, _healthyAt) = (PromotionIdOf(record), server.Time.GetTimestamp());
+            server.Log($"replicating from {record.Primary}{(mayAcknowledge ? "" : ", without acknowledging commits yet")}");
+            (_followed, _healthyAt) = (record.PromotionId, server.Time.GetTimestamp());
         }
-
-        return false;
-    }
-
-    // Stops replication explicitly. MySQL would otherwise keep replicating and acknowledging commits, although its
-    // diverged data makes it ineligible for promotion.
-    private async Task<bool> StopDiverged(string why, CancellationToken cancel)
-    {
-        _error = await server.StopReceiving(cancel);
-        if (_error.Length > 0)
-        {
-            return false;
-        }
-
-        _isDiverged = true;
-        await PublishNotAcking(cancel);
-        return await GiveUp(why);
     }
 
     private Task<string> SetAcknowledging(bool isOn, CancellationToken cancel) => server.Execute(
         sql => $"stop {sql.Replica} io_thread; set global {sql.SemiSyncReplica} = {(isOn ? 1 : 0)}; start {sql.Replica} io_thread", cancel);
 
-    private async Task<bool> Maintain(
+    private async Task Maintain(
         SyncRecord record, MariadbMarker marker, MariadbStatus status, CancellationToken cancel)
     {
         if (server.Lineage.LineageOf(record) is { } lineage)
@@ -353,18 +237,23 @@ internal sealed class MariadbFollower(MariadbServer server)
             server.DataDirectory.Write(lineage);
         }
 
-        if (server.Lineage.ErrantTransactionsError(status) is { Length: > 0 } errant)
-        {
-            return await StopDiverged(errant, cancel);
-        }
-
-        _isFollowing = status.Source is { IsRunning: true };
+        _isFollowing = status.Source is { IsConnected: true };
         if (!_isFollowing)
         {
-            return await HandleBrokenReplication(record, marker, status, cancel);
+            await HandleBrokenReplication(record, marker, status, cancel);
+            return;
         }
 
-        (_healthyAt, _error) = (server.Time.GetTimestamp(), "");
+        _healthyAt = server.Time.GetTimestamp();
+        Error = status.Source!.IsPaused
+            ? $"the SQL thread was stopped outside the cluster. To resume it, run: start {status.Dialect.Replica} sql_thread" : "";
+        if (status.Source.IsPaused)
+        {
+            // Changing whether the server acknowledges restarts the I/O thread, which would discard the relay log.
+            await PublishState(cancel);
+            return;
+        }
+
         if (PointOf(server.Facts, record) is { } point && status.Number >= point.Number)
         {
             _reachedPoint = point.Name;
@@ -378,7 +267,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         }
 
         var isSyncStandby = record.SyncStandbys.Contains(server.Facts.Cluster.Self);
-        if (!status.MayAcknowledge && _notAckingSerial is not null
+        if (!status.MayAcknowledge && _notAckingSerial is not null && IsEligible
             && SyncStandbyMachine.MayAcknowledge(
                 record, server.Facts.Cluster.Self, server.IsComplete, _notAckingSerial))
         {
@@ -386,13 +275,13 @@ internal sealed class MariadbFollower(MariadbServer server)
             // restarts, or the server would discard its relay log.
             _notAckingSerial = null;
             await PublishState(cancel);
-            _error = await SetAcknowledging(isOn: true, cancel);
-            return false;
+            Error = await SetAcknowledging(isOn: true, cancel);
+            return;
         }
 
-        if (status.MayAcknowledge && !isSyncStandby)
+        if (status.MayAcknowledge && !(isSyncStandby && IsEligible))
         {
-            _error = await SetAcknowledging(isOn: false, cancel);
+            Error = await SetAcknowledging(isOn: false, cancel);
         }
         else if (!status.MayAcknowledge)
         {
@@ -400,72 +289,44 @@ internal sealed class MariadbFollower(MariadbServer server)
         }
 
         await PublishState(cancel);
-        return false;
     }
 
     // Handles a replica that is not replicating. The cause may be transient, may need an administrator, or may be data
     // that has diverged from the primary.
-    private async Task<bool> HandleBrokenReplication(
+    private async Task HandleBrokenReplication(
         SyncRecord record, MariadbMarker marker, MariadbStatus status, CancellationToken cancel)
     {
         await PublishState(cancel);
         var isUp = server.Facts.PrimaryAt(record.Primary) is not null
             && server.Facts.Cluster.Members.Contains(record.Primary);
-        if (!isUp || server.DataDirectory.DiskWarning().Length > 0)
+        if (!isUp || server.DiskWarning().Length > 0 || status.Source is not { } source)
         {
-            // Do not discard the data: if the primary is lost, it may be the only remaining copy.
             _healthyAt = server.Time.GetTimestamp();
-            return false;
-        }
-
-        if (status.Source is not { } source)
-        {
-            return await Repoint(record, marker, status, cancel);
+            return;
         }
 
         var (cannotReceive, cannotApply) = (source.HasNoPosition, source.ApplyError.Number != 0);
-        _error = cannotApply ? $"cannot apply what {record.Primary} has: {source.ApplyError.Text}"
-            : source.ReceiveError.Number != 0 ? $"does not receive from {record.Primary}: {source.ReceiveError.Text}" : _error;
+        Error = cannotApply ? $"the server cannot apply a transaction ({source.ApplyError.Text})"
+            : source.ReceiveError.Number != 0 ? $"the server cannot receive from the primary ({source.ReceiveError.Text})" : Error;
         if (server.Time.GetElapsedTime(_healthyAt) < s_divergedAfter)
         {
-            return false;
+            return;
         }
 
-        if (!cannotReceive && !cannotApply)
+        if (cannotReceive || cannotApply)
         {
-            // There is no fatal error, so replication was stopped manually or ran out of connection retries. Restart
-            // it.
-            _healthyAt = server.Time.GetTimestamp();
-            return (source.Receiving == "No" || source.Applying == "No")
-                && await Repoint(record, marker, status, cancel);
+            Divergence = new Divergence(Error);
+            return;
         }
 
-        _isDiverged = true;
-        return await GiveUp(_error);
-    }
-
-    private async Task<bool> GiveUp(string why)
-    {
-        if (why != _divergedReason)
+        // There is no fatal error. Replication was stopped manually, ran out of retries, or has an outdated password.
+        _healthyAt = server.Time.GetTimestamp();
+        if (source.Receiving == "No" || source.IsDenied)
         {
-            server.Log($"cannot follow the primary with its data: {why}");
+            server.Log(source.IsDenied ? "reconnecting with the current replication_password"
+                : "restarting replication, because the I/O thread was stopped. To keep it stopped, use ha pause or stop only the SQL thread");
+            await Repoint(record, marker, status, cancel);
         }
-
-        _error = _divergedReason = why;
-        if (!server.Settings.AutoClone)
-        {
-            _error = $"{why}; empty {server.Settings.Data} to have it copied (rejoin = none)";
-            return false;
-        }
-
-        if (server.Facts.Record is not { } record || server.Facts.PrimaryAt(record.Primary) is null)
-        {
-            return false;
-        }
-
-        await server.Terminate(isClean: false, s_endTimeout);
-        await PublishNotAcking(CancellationToken.None);
-        return true;
     }
 
     private Task<string> PublishState(CancellationToken cancel) =>

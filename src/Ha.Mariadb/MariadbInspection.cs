@@ -32,6 +32,31 @@ public static class MariadbInspection
     /// <summary>Diagnostic code: data cannot be copied to or from this host.</summary>
     public const string NoCopy = "HA2164";
 
+    /// <summary>Diagnostic code: the server's configuration names a different data directory than the
+    /// resource.</summary>
+    public const string OtherDirectory = "HA2166";
+
+    /// <summary>Diagnostic code: a filter keeps some changes from the replicas.</summary>
+    public const string Filtered = "HA2167";
+
+    /// <summary>Diagnostic code: a remote account can write to a read-only server.</summary>
+    public const string PrivilegedAccount = "HA2168";
+
+    /// <summary>Diagnostic code: the server rejects the agent's local login.</summary>
+    public const string NoLogin = "HA2169";
+
+    /// <summary>A query for the MariaDB accounts that can connect from other hosts and ignore
+    /// <c>read_only</c>.</summary>
+    internal const string PrivilegedAccountsSql =
+        "select distinct grantee from information_schema.user_privileges where privilege_type = 'READ_ONLY ADMIN' "
+        + "and grantee not regexp '@''(localhost|127[.]0[.]0[.]1|::1)''$' order by 1 limit 3";
+
+    private static readonly string[] s_replicaFilters =
+    [
+        "replicate-do-db", "replicate-ignore-db", "replicate-do-table", "replicate-ignore-table", "replicate-wild-do-table",
+        "replicate-wild-ignore-table",
+    ];
+
     private const string UnitDirectory = "/etc/systemd/system";
 
     private static readonly string[] s_units = ["mariadb.socket", "mariadb.service", "mysql.service", "mysqld.service"];
@@ -59,23 +84,75 @@ public static class MariadbInspection
 
         var findings = new List<HostFinding>();
         var configured = await programs.ConfiguredOptions(cancel);
-        if (programs.Dialect.CheckCopySupport(configured) is { Length: > 0 } noCopy)
+        if (programs.Dialect.CheckCopySupport(settings, configured) is { Length: > 0 } noCopy)
         {
-            findings.Add(new HostFinding(NoCopy, $"no data can be copied from or to this host: {noCopy}", ""));
+            findings.Add(new HostFinding(NoCopy, $"data cannot be copied from or to this host: {noCopy}", ""));
         }
 
         findings.AddRange(Units());
         findings.AddRange(Address(configured));
+        findings.AddRange(Options(settings, configured));
         if (Directory.Exists(settings.Data) && account.Owns(settings.Data) == false)
         {
             findings.Add(new HostFinding(
-                BadDataDirectory, $"{settings.Data} is not {account.Name}'s: the server does not start", $"chown -R {account.Name}: {settings.Data}"));
+                BadDataDirectory, $"{settings.Data} is not owned by {account.Name}, so the server cannot start", $"chown -R {account.Name}: {settings.Data}"));
         }
 
         findings.AddRange(await Tables(settings, account, cancel));
         var refusals = await Task.WhenAll(nodes.Select(node => CheckLogin(settings, node, cancel)));
         return findings.Concat(refusals.OfType<HostFinding>()).ToValueList();
     }
+
+    /// <summary>Describes what the cluster will do with data that it has not managed yet; empty for managed
+    /// data.</summary>
+    public static string DescribeData(ValueMap<string> parameters)
+    {
+        if (MariadbSettings.Read(parameters).Settings is not { } settings
+            || ServerAccount.Find(settings.User).Account is not { } account)
+        {
+            return "";
+        }
+
+        var files = new MariadbDataDirectory(settings, account, "");
+        return files.Kind switch
+        {
+            DataKind.Marked => "",
+            DataKind.Unmarked => files.ConfiguredSource is { } source
+                ? DataPlans.Replica(settings.Data, SafeText.Of(source))
+                : DataPlans.Filled(settings.Data, $"the databases {SafeText.Of(string.Join(", ", files.Databases.Take(5)))}"),
+            _ => DataPlans.Empty(settings.Data),
+        };
+    }
+
+    /// <summary>Returns a warning if the server's configuration has its data in another directory than the resource,
+    /// otherwise empty.</summary>
+    internal static string OtherDataDirectory(MariadbSettings settings, IReadOnlyList<string> configured) =>
+        MariadbPrograms.ValueOf(configured, "datadir") is ['/', ..] other && Directory.Exists(Path.Combine(other, "mysql"))
+        && FileStatus.Of(other) is { } found && FileStatus.Of(settings.Data)?.IsSameAs(found) != true
+            ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the parameter datadir"
+            : "";
+
+    /// <summary>Returns a warning if some changes are not written to the binlog, otherwise empty.</summary>
+    internal static string BinlogFilter(IReadOnlyList<string> configured) =>
+        Array.Find(["binlog-do-db", "binlog-ignore-db"], name => MariadbPrograms.ValueOf(configured, name) is not null) is { } filter
+            ? $"{filter.Replace('-', '_')} keeps some changes from the replicas, so a failover loses them. Remove that option" : "";
+
+    /// <summary>Returns the warning for the result of <see cref="PrivilegedAccountsSql"/>.</summary>
+    internal static string PrivilegedAccountsText(IReadOnlyList<string> accounts) => SafeText.Of(
+        $"{string.Join(", ", accounts)} can write to a replica, where the change is lost. Run: revoke read_only admin on *.* from {accounts[0]}");
+
+    /// <summary>Returns findings for server options that make the cluster serve other data or lose changes.</summary>
+    internal static IEnumerable<HostFinding> Options(MariadbSettings settings, IReadOnlyList<string> configured) =>
+        new HostFinding[]
+    {
+        new(OtherDirectory, OtherDataDirectory(settings, configured), ""),
+        new(Filtered, BinlogFilter(configured), ""),
+        new(
+            Filtered,
+            Array.Find(s_replicaFilters, name => MariadbPrograms.ValueOf(configured, name) is not null) is { } filter
+                ? $"{filter.Replace('-', '_')} makes this replica skip changes, so a failover to it loses them. Remove that option" : "",
+            ""),
+    }.Where(finding => finding.Text.Length > 0);
 
     /// <summary>Returns findings for server options that prevent remote connections (<c>skip-networking</c>, or a
     /// loopback <c>bind-address</c>).</summary>
@@ -84,13 +161,13 @@ public static class MariadbInspection
         var address = MariadbPrograms.ValueOf(configured, "bind-address") ?? "*";
         if (MariadbPrograms.ValueOf(configured, "skip-networking") is "" or "1" or "ON")
         {
-            yield return new HostFinding(Unreachable, "the server has skip-networking: nobody can follow it", "take that out of its configuration");
+            yield return new HostFinding(Unreachable, "the server has skip-networking, so no replica can connect", "remove that option");
         }
         else if (address.StartsWith("127.", StringComparison.Ordinal) || address is "localhost" or "::1")
         {
             yield return new HostFinding(
-                Unreachable, $"the server listens at {address} alone: neither replicas nor clients of the cluster's address reach it",
-                "set bind-address = * (Debian: /etc/mysql/mariadb.conf.d/50-server.cnf, or mysql.conf.d/mysqld.cnf), and let a firewall say who may come");
+                Unreachable, $"the server listens only on {address}, so replicas and clients of the virtual IP cannot connect",
+                "set bind-address = * (Debian: /etc/mysql/mariadb.conf.d/50-server.cnf, or mysql.conf.d/mysqld.cnf), and restrict access with a firewall");
         }
     }
 
@@ -103,7 +180,7 @@ public static class MariadbInspection
         if (enabled.Count > 0)
         {
             yield return new HostFinding(
-                OtherStarter, $"systemd starts {string.Join(" and ", enabled)}, whatever the cluster wants: a second server that accepts writes",
+                OtherStarter, $"systemd starts {string.Join(" and ", enabled)}outside the cluster, and that server would accept writes",
                 $"systemctl disable --now {string.Join(' ', enabled)}");
         }
     }
@@ -119,11 +196,24 @@ public static class MariadbInspection
                 "select concat(table_schema, '.', table_name) from information_schema.tables where table_type = 'BASE TABLE' and "
                 + "engine <> 'InnoDB' and table_schema not in ('mysql', 'sys', 'performance_schema', 'information_schema') order by 1 limit 5",
                 cancel);
-            return tables.Count == 0 ? [] :
+            var accounts = session is null || session.Dialect.ReadOnlyBlocksAll ? []
+                : await session.QueryColumn(PrivilegedAccountsSql, cancel);
+            HostFinding[] privileged = accounts.Count == 0 ? [] : [new(PrivilegedAccount, PrivilegedAccountsText(accounts), "")];
+            return tables.Count == 0 ? privileged :
+            [
+                .. privileged,
+                new HostFinding(
+                    UnsafeTables, $"{SafeText.Of(string.Join(", ", tables))} are not InnoDB tables, so a crash can lose their rows or leave the replicas different",
+                    "alter table ... engine = InnoDB"),
+            ];
+        }
+        catch (MySqlException e) when (e.Number is 1045 or 1698)
+        {
+            return
             [
                 new HostFinding(
-                    UnsafeTables, $"{SafeText.Of(string.Join(", ", tables))} are no InnoDB tables: a crash can lose their rows, or leave them different",
-                    "alter table ... engine = InnoDB"),
+                    NoLogin, $"the server rejects the agent's login ({SafeText.Of(e.Message)})",
+                    $"the agent creates {settings.User}@localhost if it is missing. If that user exists, make it use socket authentication"),
             ];
         }
         catch (Exception e) when (MariadbServer.IsExpected(e))
@@ -133,11 +223,20 @@ public static class MariadbInspection
     }
 
     private static async Task<HostFinding?> CheckLogin(
-        MariadbSettings settings, (string Node, string Address) node, CancellationToken cancel)
+        MariadbSettings settings, (string Node, string Address) node, CancellationToken cancel) =>
+        await LoginError(settings, node.Address, cancel) is not { Length: > 0 } error ? null : new HostFinding(
+            NoReplica, $"{node.Node} rejects the replication user '{settings.ReplicationUser}': {error}",
+            "set replication_password to that user's password (ha secret set), or on that server run: "
+            + $"create user if not exists {settings.ReplicationUser}; alter user {settings.ReplicationUser} identified by '...'; "
+            + $"grant replication slave on *.* to {settings.ReplicationUser}");
+
+    /// <summary>Returns the error with which a server rejects the replication user. Returns empty if it accepts the
+    /// user or cannot be reached.</summary>
+    internal static async Task<string> LoginError(MariadbSettings settings, string address, CancellationToken cancel)
     {
         using var connection = new MySqlConnection(new MySqlConnectionStringBuilder
         {
-            Server = node.Address,
+            Server = address,
             Port = (uint)settings.Port,
             UserID = settings.ReplicationUser,
             Password = settings.ReplicationPassword,
@@ -149,20 +248,12 @@ public static class MariadbInspection
         try
         {
             await connection.OpenAsync(cancel);
-            return null;
-        }
-        catch (MySqlException e) when (e.ErrorCode is MySqlErrorCode.AccessDenied or MySqlErrorCode.HostNotPrivileged)
-        {
-            return new HostFinding(
-                NoReplica, $"{node.Node} lets no replica in as '{settings.ReplicationUser}': {SafeText.Of(e.Message)}",
-                "give replication_password the password that this user has there (ha secret set), or there: "
-                + $"create user if not exists {settings.ReplicationUser}; alter user {settings.ReplicationUser} identified by '...'; "
-                + $"grant replication slave on *.* to {settings.ReplicationUser}");
+            return "";
         }
         catch (Exception e) when (MariadbServer.IsExpected(e))
         {
-            // The server on that node is not running or is still starting, which is not a finding.
-            return null;
+            return e is MySqlException { ErrorCode: MySqlErrorCode.AccessDenied or MySqlErrorCode.HostNotPrivileged }
+                ? SafeText.Of(e.Message) : "";
         }
     }
 }

@@ -8,8 +8,8 @@ namespace Ha.Mariadb;
 /// standbys), serves data copies, and produces warnings for the administrator.</summary>
 internal sealed class MariadbPrimaryLoop(MariadbServer server)
 {
-    // Background work pauses for this long after a promotion, so that reconnecting clients are served first.
-    private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
+    // With when_alone = go-on, commits stop waiting after this time without a replica. A reconnect takes less.
+    private static readonly TimeSpan s_aloneAfter = TimeSpan.FromSeconds(2);
 
     // The set of synchronous standbys is left unchanged for this long after a promotion, because the old primary often
     // returns quickly.
@@ -23,6 +23,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     private IServerCopy? _copy;
     private long? _promotedAt;
     private long _point;
+    private long _hadCopyAt;
+    private long? _waitingSince;
     private (string Release, long Point, ulong Number)? _stuck;
     private long _pushedAt;
     private Task _pushing = Task.CompletedTask;
@@ -31,12 +33,9 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     public void Reset(bool isPromoted)
     {
         _notAckingSince.Clear();
-        _stuck = null;
+        (_stuck, _waitingSince, _hadCopyAt) = (null, null, server.Time.GetTimestamp());
         (_promotedAt, _point) = (isPromoted ? server.Time.GetTimestamp() : null, 0);
     }
-
-    /// <summary>True shortly after a promotion, while clients are reconnecting.</summary>
-    public bool IsJustPromoted => IsWithin(s_clientGracePeriod);
 
     /// <summary>Runs one reconcile pass on the primary.</summary>
     /// <returns>Warnings for the administrator, or empty if there are none.</returns>
@@ -54,29 +53,47 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         _copy ??= status.Dialect.CopyFor(server);
         var wasHolding = _copy.IsHoldingWrites;
         await _copy.Serve(CancellationToken.None);
+        var view = ViewOf(record);
         var notes = (string[])
         [
-            IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(record, cancel),
-            lineageError.Length > 0 ? $"no replica can begin to follow: {lineageError}" : "",
+            await SetWaiting(view, status, cancel),
+            IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
+            lineageError.Length > 0 ? $"replicas cannot connect, because the primary could not publish its GTIDs: {lineageError}" : "",
             wasHolding ? "the primary refuses writes until a replica has a copy of its data"
-                : status.IsReadOnly ? "somebody made the primary read_only: it refuses writes (set global read_only = 0)" : "",
-            status.IsWaiting ? "" : $"ACKNOWLEDGES WITHOUT A COPY: somebody set {status.Dialect.SemiSyncPrimary} to 0",
+                : status.IsReadOnly ? "the primary was made read-only outside the cluster. To allow writes, run: set global read_only = 0" : "",
         ];
-        if (!status.IsWaiting)
+        return string.Join("; ", notes.Where(note => note.Length > 0));
+    }
+
+    // Commits wait for a replica unless the committed record says that they need not.
+    private async Task<string> SetWaiting(SyncStandbyView view, MariadbStatus status, CancellationToken cancel)
+    {
+        var mustWait = view.Record.Needed > 0 || view.HasCopy || !server.Settings.ContinuesWithoutReplicas
+            || (status.IsWaiting && !view.MayRunAlone);
+        _waitingSince = mustWait && status.IsWaiting ? _waitingSince ?? _point : null;
+        if (mustWait == status.IsWaiting)
         {
-            await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 1", cancel);
+            return "";
         }
 
-        return string.Join("; ", notes.Where(note => note.Length > 0));
+        await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = {(mustWait ? 1 : 0)}", cancel);
+        if (view.Record.Needed == 0)
+        {
+            server.Log(mustWait ? "commits wait for a replica again" : "commits no longer wait, because no replica is connected");
+            return "";
+        }
+
+        var warning = $"{status.Dialect.SemiSyncPrimary} was set to 0 outside the cluster, so commits did not wait for a replica";
+        server.Log(warning);
+        return warning;
     }
 
     private bool IsWithin(TimeSpan time) => _promotedAt is { } at && server.Time.GetElapsedTime(at) < time;
 
-    private async Task<string> UpdateSyncStandbys(SyncRecord record, CancellationToken cancel)
+    private async Task<string> UpdateSyncStandbys(SyncStandbyView view, CancellationToken cancel)
     {
-        var view = ViewOf(record);
-        if (view.Others.Any(one =>
-            one is { IsFollowing: true, NotAckingSince: null } && record.SyncStandbys.Contains(one.Node)))
+        var record = view.Record;
+        if (view.HasCopy)
         {
             await TriggerAck(cancel);
         }
@@ -87,10 +104,10 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length == 0)
                 {
-                    server.Log($"each commit is on one of {string.Join(", ", commit.Record.SyncStandbys)}, too");
+                    server.Log($"synchronous replicas: {PromotionChecks.Names(commit.Record.SyncStandbys)}");
                 }
 
-                return error.Length > 0 ? $"the voters could not be committed: {error}" : "";
+                return error.Length > 0 ? $"the list of synchronous replicas could not be committed: {error}" : "";
             case SyncStandbyStep.NewPoint point:
                 await PublishPoint(record, point.Number, cancel);
                 return "";
@@ -145,7 +162,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
         else if (voters.Find(one => one.ReachedPoint >= stuck.Point) is { } voter)
         {
-            server.Log($"lets a commit through that {voter.Node} has, and did not answer for");
+            server.Log($"releasing a commit that {voter.Node} has received but not acknowledged");
             await server.Execute(release, cancel);
         }
     }
@@ -207,12 +224,20 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             }
         }
 
-        return new SyncStandbyView(
+        var view = new SyncStandbyView(
             cluster.Self, record, _point,
             replicas.Select(one => new MariadbReplicaView(
-                one.Node, one.Word is { IsFollowing: true } && cluster.Members.Contains(one.Node),
+                one.Node,
+                one.Word is { IsFollowing: true } && cluster.Members.Contains(one.Node)
+                    && !server.Facts.IsMarked(one.Node, DatabaseNames.NoSync),
                 _notAckingSince.TryGetValue(one.Node, out var since) ? since : null, NumberOf(one.Word?.ReachedPoint),
                     NumberOf(one.Word?.RequiredPoint)))
                 .ToValueList());
+        _hadCopyAt = view.HasCopy ? server.Time.GetTimestamp() : _hadCopyAt;
+        return view with
+        {
+            MayRunAlone = server.Settings.ContinuesWithoutReplicas && server.Time.GetElapsedTime(
+                _hadCopyAt) > s_aloneAfter,
+        };
     }
 }

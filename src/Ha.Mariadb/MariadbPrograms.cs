@@ -33,6 +33,10 @@ internal sealed class MariadbPrograms(
     /// run.</summary>
     public ServerDialect Dialect { get; private set; } = ServerDialect.Mariadb;
 
+    /// <summary>The configured options at the time when this object last started the server; null if it has
+    /// not.</summary>
+    public IReadOnlyList<string>? StartedWith { get; private set; }
+
     /// <summary>The path of the server binary, or null if it does not exist.</summary>
     public string? ServerPath => settings.Binary is { } named ? (File.Exists(named) ? named : null)
         : Array.Find(s_defaultPaths, File.Exists);
@@ -52,7 +56,7 @@ internal sealed class MariadbPrograms(
             var end = await account.Run(server, ["--version"], s_noEnvironment, s_runTimeout, cancel);
             if (!end.Output.Contains(" Ver ", StringComparison.Ordinal) || MariadbVersions.Parse(end.Output) is not { } version)
             {
-                return $"{server} is neither MariaDB nor MySQL: it says '{SafeText.Of(end.Output.Trim())}'";
+                return $"{server} is neither MariaDB nor MySQL. Its version is '{SafeText.Of(end.Output.Trim())}'";
             }
 
             Dialect = end.Output.Contains("-MariaDB", StringComparison.Ordinal) ? ServerDialect.Mariadb : ServerDialect.Mysql;
@@ -76,9 +80,12 @@ internal sealed class MariadbPrograms(
         dataDirectory.RotateLog();
         var configured = await ConfiguredOptions(cancel);
         cancel.ThrowIfCancellationRequested();
-        if (Dialect.InitFileSql(settings) is { } statements)
+        StartedWith = configured;
+        var arguments = Arguments(Dialect, settings, ReplicaIdOf(node, era), keepsBinlog, configured);
+        if (Dialect.InitFileSql(settings, isManaged: dataDirectory.Marker is not null) is { } statements)
         {
             dataDirectory.WriteInitFile(statements, ValueOf(configured, "init-file"));
+            arguments = [.. arguments, $"--init-file={settings.Data}/{MariadbDataDirectory.InitFile}"];
         }
 
         // The launch is not cancelable: the server would keep starting while the agent cannot yet find its process.
@@ -86,7 +93,7 @@ internal sealed class MariadbPrograms(
             CultureInfo.InvariantCulture,
             $"ulimit -n {OpenFiles} 2> /dev/null; exec /usr/bin/setsid -f \"$@\" >> \"$0\" 2>&1 < /dev/null");
         var end = await account.Run(
-            "/bin/sh", ["-c", script, dataDirectory.StartLog, ServerPath!, .. Arguments(Dialect, settings, ReplicaIdOf(node, era), keepsBinlog, configured)],
+            "/bin/sh", ["-c", script, dataDirectory.StartLog, ServerPath!, .. arguments],
             s_noEnvironment, s_runTimeout, CancellationToken.None);
         return end is { ExitCode: 0 } ? "" : SafeText.Of($"{ServerPath} could not be started: {end.Errors.Trim()}");
     }
@@ -105,7 +112,7 @@ internal sealed class MariadbPrograms(
     /// names are equivalent.</summary>
     public static string? ValueOf(IReadOnlyList<string> options, string name) => options
         .Select(option => option[2..].Split('=', 2))
-        .Where(pair => pair[0].Replace('_', '-') == name)
+        .Where(pair => pair[0].Replace('_', '-') is var key && (key == name || key == $"loose-{name}"))
         .Select(pair => pair.Length > 1 ? pair[1] : "")
         .LastOrDefault();
 

@@ -11,10 +11,9 @@ namespace Ha.Mariadb;
 
 /// <summary>The local MariaDB or MySQL server: its settings, process, data directory and SQL connection, and the basic
 /// operations on them.</summary>
-internal sealed class MariadbServer : IDisposable
+internal sealed class MariadbServer : DatabaseServer
 {
     private static readonly TimeSpan s_quickTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(2);
     private static readonly string s_boot = BootOf();
 
     // A replication thread that is not blocked stops within this time.
@@ -22,58 +21,33 @@ internal sealed class MariadbServer : IDisposable
 
     private readonly SemaphoreSlim _opening = new(1, 1);
     private MariadbSession? _session;
-    private long _polledAt;
 
-    public MariadbServer(
-        MariadbSettings settings, ServerAccount account, InstanceFacts facts, TimeProvider time, Action<string> log)
+    public MariadbServer(MariadbSettings settings, ServerContext context)
+        : base(context, settings.Data, MariadbPrograms.ProcessNames)
     {
-        (Account, Facts, Time, Log) = (account, facts, time, log);
-        Process = new ServerProcess(settings.Data, account, MariadbPrograms.ProcessNames);
-        Promise = new StandbyPromise(time);
         Lineage = new LineageAttributes(this);
         UpdateSettings(settings);
-        _polledAt = time.GetTimestamp();
     }
 
     public MariadbSettings Settings { get; private set; }
-
-    public ServerAccount Account { get; }
-
-    public InstanceFacts Facts { get; }
-
-    public TimeProvider Time { get; }
-
-    public Action<string> Log { get; }
 
     public MariadbDataDirectory DataDirectory { get; private set; }
 
     public MariadbPrograms Programs { get; private set; }
 
-    public ServerProcess Process { get; }
-
     public LineageAttributes Lineage { get; }
-
-    /// <summary>Tracks how long this replica must stay disconnected from the old primary after it has reported its
-    /// position for a promotion.</summary>
-    public StandbyPromise Promise { get; }
-
-    /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
-    /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
-    public bool MustStayDetached => Promise.IsInEffect(PromotionId);
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
     /// stopped.</summary>
     public MariadbStatus? LastStatus { get; private set; }
 
-    /// <summary>The time since the server last responded to a status query.</summary>
-    public TimeSpan SinceLastReply => Time.GetElapsedTime(_polledAt);
+    /// <summary>When a demotion made transactions read-only by default, which stops the accounts that ignore
+    /// <c>read_only</c>. Null if that guard is not in place.</summary>
+    public long? GuardedAt { get; set; }
 
-    /// <summary>The reason why the most recent failed request to the server failed.</summary>
-    public string LastError { get; private set; } = "the server does not answer";
-
-    // Identifies the current promotion. It changes even if the same node is promoted again.
-    private string? PromotionId => Facts.Record is { } record
-        ? string.Create(CultureInfo.InvariantCulture, $"{record.Primary} {record.Reached.Timeline}") : null;
+    /// <summary>Returns the statements that start replication. The SQL threads must not inherit the guard.</summary>
+    public string StartSql(ServerDialect sql, string thread = "") =>
+        $"set global transaction read write; start {sql.Replica} {thread}" + (GuardedAt is null ? "" : "; set global transaction read only");
 
     /// <summary>Identifies the current run of the server by boot ID, PID and process start time.</summary>
     public string RunId => string.Create(CultureInfo.InvariantCulture, $"{s_boot}.{Process.Id}.{ProcessStat.Find(Process.Id)?.StartedAt}");
@@ -103,7 +77,8 @@ internal sealed class MariadbServer : IDisposable
             return null;
         }
 
-        (LastStatus, _polledAt) = (status, Time.GetTimestamp());
+        LastStatus = status;
+        MarkReplied();
         return status;
     }
 
@@ -136,6 +111,10 @@ internal sealed class MariadbServer : IDisposable
     public Task<IReadOnlyList<string>?> QueryColumn(string text, CancellationToken cancel) =>
         WithSession(session => session.QueryColumn(text, cancel), cancel);
 
+    /// <summary>Runs a query and returns its rows, or null if the query fails.</summary>
+    public Task<IReadOnlyList<string[]>?> QueryRows(string text, CancellationToken cancel) =>
+        WithSession(session => session.QueryRows(text, cancel), cancel);
+
     /// <summary>Kills all client connections except those of this agent and of replicas. A replica that is killed while
     /// sending its start position would reconnect and start from an arbitrary position.</summary>
     /// <param name="spared">An SQL condition on the process list that selects further connections to keep.</param>
@@ -157,54 +136,78 @@ internal sealed class MariadbServer : IDisposable
         return areGone;
     }
 
-    /// <summary>Closes the connection and discards the cached status, because the server has exited or is being
-    /// restarted.</summary>
-    public void ClearStatus()
+    /// <inheritdoc/>
+    public override void ClearStatus()
     {
         CloseSession();
-        (LastStatus, _polledAt) = (null, Time.GetTimestamp());
+        LastStatus = null;
+        base.ClearStatus();
     }
 
-    /// <summary>Returns this node's replication position for a promotion poll. Returns null if the position is unknown
-    /// or unreliable, such as when acknowledged rows may be missing.</summary>
-    public async Task<DataReport?> GetDataReport(CancellationToken cancel)
+    /// <summary>Returns the identifier of the local database, which is 0 if there is no user data. Data that the
+    /// cluster has not managed yet takes the identifier of the node that it replicated from, if any.</summary>
+    /// <returns>The identifier, and false if the data is such a replica's.</returns>
+    public (ulong Identity, bool IsOwn) Identify()
     {
-        var self = Facts.Cluster.Self;
-        var (kind, marker) = (DataDirectory.Kind, DataDirectory.Marker);
-        if (kind is DataKind.None or DataKind.Fresh)
+        if (DataDirectory.Kind is var kind and not DataKind.Unmarked)
+        {
+            return (kind == DataKind.Marked ? DataDirectory.Marker!.Identity : 0, true);
+        }
+
+        if (FormerSource is not { } source)
+        {
+            return (DataDirectory.OwnIdentity, true);
+        }
+
+        var inherited = Facts.Record is { } record
+            ? record.Primary == source && record.Reached.Timeline == 1 ? record.SystemId : 0
+            : Facts.Reports(null).FirstOrDefault(report => report.Node == source)?.SystemId ?? 0;
+        return (inherited != 0 ? inherited : DataDirectory.OwnIdentity, false);
+    }
+
+    /// <summary>Returns the position of the local data, given its latest transaction number.</summary>
+    public WalPosition PositionAt(ulong number) =>
+        new WalPosition(DataDirectory.Marker?.Era ?? 0, number) is var position
+        && Facts.Record is { } record ? record.Comparable(position) : position;
+
+    /// <summary>Returns this node's replication position for a promotion, or null if it is unknown.</summary>
+    /// <param name="isDiverged">Tells whether a status shows errant transactions. Such data is reported as a database
+    /// of its own, so that no candidate takes anything from it.</param>
+    public async Task<DataReport?> GetDataReport(Func<MariadbStatus, bool> isDiverged, CancellationToken cancel)
+    {
+        var (self, marker, (identity, isOwn)) = (Facts.Cluster.Self, DataDirectory.Marker, Identify());
+        if (identity == 0)
         {
             return new DataReport(self, 0, default, IsAtRest: true);
         }
 
-        var identity = marker?.Identity ?? DataDirectory.OwnIdentity;
         if (!Process.IsAlive())
         {
             return marker is { Run: MariadbMarker.Clean, Gtid.Length: > 0 }
-                ? new DataReport(self, identity, new WalPosition(marker.Era, GtidText.NumberOf(marker.Gtid)),
-                    IsAtRest: true) : null;
+                ? new DataReport(self, identity, PositionAt(GtidText.NumberOf(marker.Gtid)), true) : null;
         }
 
-        if (await QueryStatus(cancel) is not { } status)
+        if ((!isOwn && Facts.Record is null && Facts.Reports(null).All(report => report.Node != FormerSource))
+            || await QueryStatus(cancel) is not { } status)
         {
-            return null;
-        }
-
-        if (marker is not null && !IsComplete)
-        {
-            LastError = "the server ended with rows that it had acknowledged and not applied; a primary must give them to it again";
-            return null;
-        }
-
-        if (Lineage.ErrantTransactionsError(status) is { Length: > 0 } errant)
-        {
-            LastError = errant;
             return null;
         }
 
         return new DataReport(
-            self, identity, new WalPosition(marker?.Era ?? 0, status.Number),
-                IsAtRest: status is { IsReadOnly: true, IsWaiting: false });
+            self, isDiverged(status) ? DataDirectory.OwnIdentity ^ 2 : identity, PositionAt(status.Number),
+            IsAtRest: status is { IsReadOnly: true, IsWaiting: false } or { IsQuiesced: true })
+        {
+            Trust = (marker is null ? isOwn : IsComplete) ? DataTrust.Complete : DataTrust.Partial,
+        };
     }
+
+    // The node from which unmanaged data replicated with GTIDs. It is ignored once the administrator has chosen this
+    // node's data.
+    private string? FormerSource =>
+        DataDirectory.ConfiguredSource is { } host && Facts.AcceptedLoss?.Node != Facts.Cluster.Self
+        ? Facts.Cluster.Nodes.FirstOrDefault(node => node != Facts.Cluster.Self
+            && (host == Facts.Cluster.AddressOf(node) || host == node || host.StartsWith($"{node}.", StringComparison.Ordinal)))
+        : null;
 
     /// <summary>Disconnects a running replica from its primary, so that it receives and acknowledges nothing more. The
     /// SQL thread keeps running, because stopping it would discard the relay log.</summary>
@@ -216,7 +219,7 @@ internal sealed class MariadbServer : IDisposable
             return true;
         }
 
-        Promise.Give(PromotionId);
+        Promise.Give(PromisedAgainst);
         return (await Execute(sql => $"set global {sql.SemiSyncReplica} = 0", cancel)).Length == 0
             && (await StopReceiving(cancel)).Length == 0;
     }
@@ -227,6 +230,14 @@ internal sealed class MariadbServer : IDisposable
     /// <returns>An error message if the thread may still be running, otherwise empty.</returns>
     public async Task<string> StopReceiving(CancellationToken cancel)
     {
+        if (LastStatus?.Source is { IsPaused: true })
+        {
+            // With both threads stopped, the server would discard the relay log, which has acknowledged transactions.
+            Log("starting the stopped SQL thread, so that the server applies what it has acknowledged");
+            await Execute(sql => StartSql(sql, "sql_thread"), cancel);
+            await QueryStatus(cancel);
+        }
+
         var stopping = Execute(sql => $"stop {sql.Replica} io_thread", cancel);
         while (await IsSlow(stopping) && IPAddress.TryParse(LastStatus?.Source?.Host, out var primary))
         {
@@ -273,24 +284,24 @@ internal sealed class MariadbServer : IDisposable
         }
 
         if (status.Source is not { Received.Length: > 0 } source
-            || GtidText.NumberOf(GtidText.Merge(source.Received, status.Applied)) <= GtidText.NumberOf(status.Applied))
+            || GtidText.MergeAll(status.Applied, source.Received) == GtidText.MergeAll(status.Applied, ""))
         {
             return "";
         }
 
         if (source.Applying != "Yes")
         {
-            return $"the server does not apply what it has received: {source.ApplyError.Text}";
+            return $"the server cannot apply its relay log: {source.ApplyError.Text}";
         }
 
         var text = string.Create(
             CultureInfo.InvariantCulture,
-            $"select {status.Dialect.WaitFunction}({MariadbSession.Quoted(GtidText.Normalize(source.Received))}, {limit.TotalSeconds})");
+            $"select {status.Dialect.WaitFunction}({MariadbSession.Quoted(GtidText.MergeAll(source.Received, ""))}, {limit.TotalSeconds})");
         return await QueryText(text, limit + s_quickTimeout, cancel) switch
         {
             "0" => "",
             null => LastError,
-            _ => $"the server has not applied all that it has received after {limit.TotalSeconds:0} s",
+            _ => $"the server has not applied its relay log after {limit.TotalSeconds:0} s",
         };
     }
 
@@ -298,31 +309,16 @@ internal sealed class MariadbServer : IDisposable
     /// <param name="isClean">True to try a clean shutdown first. This is safe only if no commit is waiting for a
     /// replica.</param>
     /// <param name="limit">The total time allowed.</param>
-    /// <returns>False if a process could not be killed.</returns>
-    public async Task<bool> Terminate(bool isClean, TimeSpan limit)
+    public Task<StopOutcome> Terminate(bool isClean, TimeSpan limit)
     {
         CloseSession();
-        var began = Time.GetTimestamp();
-        if (isClean && Process.Find())
+        if (!Process.Find() || !isClean)
         {
-            Process.Signal(NativeProcess.Terminate);
-            while (Process.IsAlive() && Time.GetElapsedTime(began) < limit * 0.75)
-            {
-                await Task.Delay(s_pollInterval, Time);
-            }
+            return Kill(Process.IsAlive() ? StopOutcome.Aborted : StopOutcome.Clean, limit);
         }
 
-        var left = limit - Time.GetElapsedTime(began);
-        var isGone = await Process.KillAll(Time, left > limit / 4 ? left : limit / 4);
-        ClearStatus();
-        return isGone;
-    }
-
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        CloseSession();
-        Process.Dispose();
+        Process.Signal(NativeProcess.Terminate);
+        return WaitForExit(Time.GetTimestamp(), limit);
     }
 
     /// <summary>True if the exception is an expected failure of the server or its connection rather than a
@@ -350,7 +346,7 @@ internal sealed class MariadbServer : IDisposable
         catch (Exception e) when (IsExpected(e))
         {
             CloseSession();
-            LastError = $"the server does not answer: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
+            LastError = $"the server does not accept connections: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
             return null;
         }
     }

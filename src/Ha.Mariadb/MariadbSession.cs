@@ -26,11 +26,11 @@ internal sealed class MariadbSession : IDisposable
     /// credentials.</summary>
     /// <exception cref="MySqlException">The server rejects the login or is not ready.</exception>
     public static Task<MariadbSession> Open(MariadbSettings settings, ServerAccount account) =>
-        account.ImpersonateAsync(() =>
+        PeerRelay.Open(account, settings.Socket, async path =>
     {
         var connection = new MySqlConnection(new MySqlConnectionStringBuilder
         {
-            Server = settings.Socket,
+            Server = path,
             ConnectionProtocol = MySqlConnectionProtocol.UnixSocket,
             UserID = settings.User,
             Pooling = false,
@@ -41,13 +41,16 @@ internal sealed class MariadbSession : IDisposable
             SslMode = MySqlSslMode.None,
             AllowUserVariables = true,
         }.ConnectionString);
-        connection.Open();
+        await connection.OpenAsync();
 
         // Clear sql_mode so that string escaping is predictable. Detect MariaDB by an executable comment, because the
         // version in the handshake is configurable.
-        using var command = new MySqlCommand(
-            "set session sql_mode = '', session wait_timeout = 31536000; select 'mysql' /*M! = 'mariadb' */", connection);
-        return new MariadbSession(connection, command.ExecuteScalar() is "mysql" ? ServerDialect.Mysql : ServerDialect.Mariadb);
+        await using var command = new MySqlCommand(
+            "set session sql_mode = '', session wait_timeout = 31536000; set session transaction read write; "
+            + "select 'mysql' /*M! = 'mariadb' */",
+            connection);
+        return new MariadbSession(
+            connection, await command.ExecuteScalarAsync() is "mysql" ? ServerDialect.Mysql : ServerDialect.Mariadb);
     });
 
     /// <summary>True if the connection is still usable. After an error, this means that only the statement
@@ -83,18 +86,22 @@ internal sealed class MariadbSession : IDisposable
     }
 
     /// <summary>Runs a query and returns the first column of every row.</summary>
-    public async Task<IReadOnlyList<string>> QueryColumn(string text, CancellationToken cancel)
+    public async Task<IReadOnlyList<string>> QueryColumn(string text, CancellationToken cancel) =>
+        [.. (await QueryRows(text, cancel)).Select(row => row[0])];
+
+    /// <summary>Runs a query and returns its rows.</summary>
+    public async Task<IReadOnlyList<string[]>> QueryRows(string text, CancellationToken cancel)
     {
         using var locked = await Acquire(cancel);
         await using var command = new MySqlCommand(text, _connection);
         await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
-        var texts = new List<string>();
+        var rows = new List<string[]>();
         while (await reader.ReadAsync(CancellationToken.None))
         {
-            texts.Add(TextOf(reader, 0));
+            rows.Add([.. Enumerable.Range(0, reader.FieldCount).Select(index => TextOf(reader, index))]);
         }
 
-        return texts;
+        return rows;
     }
 
     /// <summary>Executes SQL statements.</summary>
@@ -136,5 +143,6 @@ internal sealed class MariadbSession : IDisposable
     }
 
     private static string TextOf(DbDataReader reader, int index) =>
-        reader.IsDBNull(index) ? "" : Convert.ToString(reader.GetValue(index), CultureInfo.InvariantCulture) ?? "";
+        reader.IsDBNull(index) ? "" : reader.GetValue(index) is byte[] bytes ? System.Text.Encoding.UTF8.GetString(bytes)
+            : Convert.ToString(reader.GetValue(index), CultureInfo.InvariantCulture) ?? "";
 }

@@ -14,29 +14,36 @@ public sealed record MariadbSettings
         ShortDescription = "MariaDB or MySQL with semi-synchronous replication, as a promotable clone",
         Parameters =
         [
-            new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data folder" },
-            new AgentParameter { Name = "binary", ShortDescription = "The server's program, where it is not the package's" },
-            new AgentParameter { Name = "config", ShortDescription = "Its only configuration file, instead of those that it reads by itself" },
-            new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "Account of the server, and the database user that the agent is" },
-            new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "Where it listens" },
-            new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", ShortDescription = "Its local socket" },
-            new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "Who replicas connect as" },
-            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "His password" },
+            new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data directory" },
+            new AgentParameter { Name = "binary", ShortDescription = "The path of the server binary, if it is not the package's" },
+            new AgentParameter { Name = "config", ShortDescription = "The only configuration file to read, instead of the server's default files" },
+            new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "The server's account, and the agent's database user" },
+            new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "The server's port" },
+            new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", ShortDescription = "The server's Unix socket" },
+            new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The user that replicas connect as" },
+            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "That user's password" },
             new AgentParameter
             {
                 Name = "copy_port", Type = "integer", Default = "4444",
-                ShortDescription = "Where a host takes a copy of the primary's data",
+                ShortDescription = "The port on which a node receives a copy of the primary's data",
             },
             new AgentParameter
             {
                 Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "none"],
-                ShortDescription = "A server that cannot follow with its data has it copied anew; none leaves it to you",
+                ShortDescription = "Whether diverged data is replaced by a copy automatically",
             },
             new AgentParameter
             {
                 Name = "silence_timeout", Type = "second", Default = "5s",
-                ShortDescription = "A server that has not answered for so long has failed",
+                ShortDescription = "The time after which an unresponsive server counts as failed",
             },
+            new AgentParameter
+            {
+                Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
+                ShortDescription = "Whether commits wait or go on when no replica is connected",
+            },
+            new AgentParameter { Name = "max_lag", Type = "second", ShortDescription = "The lag above which a replica serves no reads" },
+            new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
         ],
         Actions =
         [
@@ -92,6 +99,15 @@ public sealed record MariadbSettings
     /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; }
 
+    /// <summary>True if the primary stops waiting for a replica when none is connected.</summary>
+    public bool ContinuesWithoutReplicas { get; init; }
+
+    /// <summary>The lag above which a replica serves no reads; null for no limit.</summary>
+    public TimeSpan? MaxLag { get; init; }
+
+    /// <summary>The CA file with which replicas verify the primary; null if they do not.</summary>
+    public string? TlsAuthority { get; init; }
+
     /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
     public static (MariadbSettings? Settings, string Error) Read(ValueMap<string> parameters)
     {
@@ -109,7 +125,7 @@ public sealed record MariadbSettings
 
             if (!path.StartsWith('/') || path.Any(char.IsControl))
             {
-                Refuse(name, "a path from the root");
+                Refuse(name, "an absolute path");
             }
 
             return path;
@@ -126,6 +142,17 @@ public sealed record MariadbSettings
             return number;
         }
 
+        TimeSpan Seconds(string name) => TimeSpan.FromSeconds(Number(name, Value(name).TrimEnd('s'), 600, "seconds, 1s to 600s"));
+        bool Word(string name, string yes, string no)
+        {
+            if (Value(name) != yes && Value(name) != no)
+            {
+                Refuse(name, $"{yes} or {no}");
+            }
+
+            return Value(name) == yes;
+        }
+
         var settings = new MariadbSettings
         {
             Data = (Path("datadir") ?? "").TrimEnd('/'),
@@ -137,15 +164,12 @@ public sealed record MariadbSettings
             ReplicationUser = Value("replication_user"),
             ReplicationPassword = Value("replication_password") is { Length: > 0 } password ? password : null,
             CopyPort = Number("copy_port", Value("copy_port"), 65535, "1 to 65535"),
-            AutoClone = Value("rejoin") == "clone",
-            SilenceTimeout = TimeSpan.FromSeconds(
-                Number("silence_timeout", Value("silence_timeout").TrimEnd('s'), 600, "seconds, 1s to 600s")),
+            AutoClone = Word("rejoin", "clone", "none"),
+            ContinuesWithoutReplicas = !Word("when_alone", "wait", "go-on"),
+            TlsAuthority = Path("tls_ca"),
+            MaxLag = Value("max_lag").Length == 0 ? null : Seconds("max_lag"),
+            SilenceTimeout = Seconds("silence_timeout"),
         };
-        if (Value("rejoin") is not ("clone" or "none"))
-        {
-            Refuse("rejoin", "clone or none");
-        }
-
         return errors.Count > 0 ? (null, errors[0]) : (settings, "");
     }
 }

@@ -18,6 +18,15 @@ internal sealed record MariadbStatus(
     ServerDialect Dialect, bool IsReadOnly, bool IsSealed, string Logged, string Applied, bool MayAcknowledge,
     bool IsWaiting, ReplicaThreadStatus? Source, bool IsOurs, GtidStatus? Sets)
 {
+    /// <summary>The values of the dialect's <see cref="ServerDialect.RequiredSettings"/>, in the same order.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
+    /// <summary>True if the event scheduler is running.</summary>
+    public bool IsSchedulerOn { get; init; }
+
+    /// <summary>The number of the latest transaction that the server has applied or written itself.</summary>
+    public ulong AppliedNumber => GtidText.NumberOf(GtidText.Merge(Logged, Applied));
+
     /// <summary>True if no account can write, not even a privileged one, and no commit is in progress.</summary>
     public bool IsQuiesced => IsSealed && Dialect.ReadOnlyBlocksAll;
 
@@ -36,6 +45,19 @@ internal sealed record ReplicaThreadStatus(
     string Host, string Receiving, string Applying, string Received, (int Number, string Text) ReceiveError,
     (int Number, string Text) ApplyError)
 {
+    /// <summary>The names of the replication filters that are set, separated by commas.</summary>
+    public string Filters { get; init; } = "";
+
+    /// <summary>True if only the SQL thread was stopped, and by a statement rather than an error. Backup programs do
+    /// this to get a stable position.</summary>
+    public bool IsPaused => Receiving != "No" && Applying == "No" && ApplyError.Number == 0;
+
+    /// <summary>True if the server receives the log, and applies it or will when it is resumed.</summary>
+    public bool IsConnected => Receiving == "Yes" && (Applying == "Yes" || IsPaused);
+
+    /// <summary>True if the primary rejected the user or the password.</summary>
+    public bool IsDenied => ReceiveError.Number == 1045;
+
     /// <summary>True if both the I/O thread and the SQL thread are running.</summary>
     public bool IsRunning => Receiving == "Yes" && Applying == "Yes";
 

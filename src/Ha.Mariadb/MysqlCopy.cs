@@ -60,14 +60,15 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2 and not exists ({Threads} command like 'Binlog Dump%')",
             cancel) is { Count: > 0 })
         {
-            server.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
+            server.Log("disconnecting the clients whose commits wait for a replica, because they block the copy for the first replica");
             _heldFor = copy;
             await ReleaseWaitingCommits(cancel);
         }
     }
 
     /// <inheritdoc/>
-    public async Task<(string Position, string Error)> Fetch(SyncRecord record, string fresh, CancellationToken cancel)
+    public async Task<(string Position, RepairResult Result)> Fetch(
+        SyncRecord record, string fresh, CancellationToken cancel)
     {
         var seedDirectory = server.DataDirectory.SeedDirectory;
         var seed = server.Settings with { Data = seedDirectory, Socket = $"{seedDirectory}/socket" };
@@ -83,7 +84,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
         {
             if (await RequestClone(record.Primary, cancel) is { Length: > 0 } refusal)
             {
-                return ("", refusal);
+                return ("", RepairResult.NotStarted(refusal));
             }
 
             // The staging directory must not exist, because the clone plugin creates it.
@@ -93,12 +94,12 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             using var making = PipedProgram.Start(server.Account, [.. command, "--initialize-insecure", "--init-file=/dev/null"]);
             if (await making.WaitForExit(cancel).WaitAsync(s_seedTimeout, cancel) is { Length: > 0 } why)
             {
-                return ("", $"no server can be made that takes the copy: {why}");
+                return ("", new RepairResult($"cannot create the temporary server that receives the copy: {why}"));
             }
 
             using var seedServer = PipedProgram.Start(server.Account, [.. command, MysqlDialect.Plugins, "--init-file=/dev/null"]);
             using var session = await ConnectToSeed(seed with { User = "root" }, seedServer.WaitForExit(cancel), cancel);
-            return ("", await Clone(session, record, fresh, cancel));
+            return ("", new RepairResult(await Clone(session, record, fresh, cancel)));
         }
         finally
         {
@@ -145,13 +146,13 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
                 && requestIds.Split(',').Contains(requestId))
             {
                 return tables.Length == 0 ? ""
-                    : $"a copy of {primary} would lack the rows of {tables}: there, set sql_log_bin = 0; alter table ... engine = InnoDB";
+                    : $"a copy of {primary} would lack the rows of {tables}. On that server, run: set sql_log_bin = 0; alter table ... engine = InnoDB";
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
-        return $"{primary} does not say whether it can be copied";
+        return $"{primary} did not respond to the request for a copy";
     }
 
     private async Task AnswerRequests(CancellationToken cancel)
@@ -187,7 +188,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log($"the server may acknowledge without a copy, and is killed: {error}");
+            server.Log($"killing the server, because it could confirm commits that no replica has: {error}");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 
@@ -202,13 +203,14 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             {
                 return await Open(seed, server.Account);
             }
-            catch (MySqlException) when (server.Time.GetElapsedTime(began) < s_seedTimeout)
+            catch (Exception e) when (e is MySqlException or IOException && server.Time.GetElapsedTime(
+                began) < s_seedTimeout)
             {
                 await Task.Delay(s_pollInterval, server.Time, cancel);
             }
         }
 
-        throw new IOException($"the server that was to take it ended: {await ended}");
+        throw new IOException($"the temporary server that receives the copy exited: {await ended}");
     }
 
     private async Task<string> Clone(MariadbSession seed, SyncRecord record, string fresh, CancellationToken cancel)
@@ -238,7 +240,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             }
         }
 
-        return $"{record.Primary} ceased to be primary while it was copied";
+        return $"{record.Primary} stopped being the primary during the copy";
     }
 
     // Kills the temporary server that receives a clone and deletes its data, even if a previous daemon process started

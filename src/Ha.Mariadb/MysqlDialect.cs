@@ -18,10 +18,11 @@ internal sealed class MysqlDialect : ServerDialect
     private static readonly Version s_oldest = new(8, 0, 26);
     private static readonly Version s_tooNew = new(9, 0);
 
-    // Options that move InnoDB files out of the data directory. They are unsupported because a clone puts all files in
-    // one directory.
-    private static readonly string[] s_directoryOptions =
-        ["innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "innodb-directories"];
+    public override IReadOnlyList<(string Name, string Value)> RequiredSettings { get; } =
+    [
+        ("rpl_semi_sync_source_timeout", "4294967295"), ("rpl_semi_sync_source_wait_no_replica", "1"),
+        ("rpl_semi_sync_source_wait_point", "AFTER_SYNC"), ("sync_binlog", "1"), ("innodb_flush_log_at_trx_commit", "1"),
+    ];
 
     public override string Replica => "replica";
 
@@ -39,7 +40,7 @@ internal sealed class MysqlDialect : ServerDialect
     public override string StatusSql =>
         "select @@global.gtid_owned owned; select @@global.read_only closed, @@global.super_read_only sealed, "
         + $"@@global.gtid_executed executed, @@global.{SemiSyncReplica} acknowledging, @@global.{SemiSyncPrimary} waiting, "
-        + "@@global.pid_file pid, @@global.server_uuid uuid; show replica status";
+        + $"@@global.pid_file pid, @@global.server_uuid uuid, {SettingColumns}; show replica status";
 
     public override string CommitCountSql => "select concat('0 ', @@global.gtid_executed)";
 
@@ -53,22 +54,27 @@ internal sealed class MysqlDialect : ServerDialect
     public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns)
     {
         GtidSet Set(string name) => GtidSet.Parse(columns.GetValueOrDefault(name, ""))
-            ?? throw new InvalidOperationException($"'{SafeText.Of(columns[name])}' is no set of transactions");
+            ?? throw new InvalidOperationException($"'{SafeText.Of(columns[name])}' is not a GTID set");
         var (executed, received, isWaiting) = (Set("executed"), Set("Retrieved_Gtid_Set"), IsOn(columns["waiting"]));
 
         // A commit that waits for a replica is already in the binlog, and may be acknowledged, before it appears in
         // gtid_executed.
         var logged = isWaiting ? executed.With(Set("owned")) : executed;
-        return new MariadbStatus(
+        var status = new MariadbStatus(
             this, IsOn(columns["closed"]), IsOn(columns["sealed"]), logged.Text, executed.Text, IsOn(columns["acknowledging"]), isWaiting,
             !columns.TryGetValue("Source_Host", out var host) ? null : new ReplicaThreadStatus(
-                host, columns["Replica_IO_Running"], columns["Replica_SQL_Running"], received.Text, ErrorOf(columns, "IO"), ErrorOf(columns, "SQL")),
+                host, columns["Replica_IO_Running"], columns["Replica_SQL_Running"], received.Text, ErrorOf(columns, "IO"), ErrorOf(columns, "SQL"))
+            {
+                Filters = FiltersOf(columns),
+            },
             columns["pid"].EndsWith(PidFile, StringComparison.Ordinal), new GtidStatus(Guid.Parse(columns["uuid"]), logged, received));
+        return WithSettings(status, columns);
     }
 
     public override string ChangeSourceSql(MariadbSettings settings, string address, MariadbStatus status) =>
         $"reset replica; change replication source to source_host = {Quoted(address)}, source_port = {settings.Port}, "
         + $"source_user = {Quoted(settings.ReplicationUser)}, source_password = {Quoted(settings.ReplicationPassword ?? "")}, "
+        + $"source_ssl_ca = {Quoted(settings.TlsAuthority ?? "")}, source_ssl_verify_server_cert = {(settings.TlsAuthority is null ? 0 : 1)}, "
         + "source_auto_position = 1, source_ssl = 1, source_connect_retry = 1, source_retry_count = 86400, source_heartbeat_period = 2";
 
     public override string CreateUserSql(MariadbSettings settings, uint primaryId) =>
@@ -79,7 +85,7 @@ internal sealed class MysqlDialect : ServerDialect
 
     // Creates the agent's socket-authenticated user, which MariaDB's packages create automatically. This grants nothing
     // new, because that account already owns the data files.
-    public override string InitFileSql(MariadbSettings settings) =>
+    public override string InitFileSql(MariadbSettings settings, bool isManaged) =>
         "set session sql_log_bin = 0;\nset global super_read_only = 0;\n"
         + $"create user if not exists {Quoted(settings.User)}@localhost identified with auth_socket;\n"
         + $"grant all on *.* to {Quoted(settings.User)}@localhost with grant option;\n{ReadOnlySql};\n";
@@ -89,7 +95,7 @@ internal sealed class MysqlDialect : ServerDialect
     public override IEnumerable<string> Options(
         MariadbSettings settings, bool keepsBinlog, IReadOnlyList<string> configured) =>
     [
-        Plugins, $"--init-file={settings.Data}/{MariadbDataDirectory.InitFile}", "--super-read-only=1",
+        Plugins, "--super-read-only=1", .. SchedulerOff(configured),
         // Values saved with SET PERSIST would otherwise override this command line.
         "--persisted-globals-load=OFF",
         "--skip-replica-start=1", "--log-replica-updates=1", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
@@ -106,11 +112,9 @@ internal sealed class MysqlDialect : ServerDialect
     public override string CheckVersion(Version version, MariadbSettings settings) =>
         version < s_oldest || version >= s_tooNew ? $"MySQL {version} cannot be used; ha:mariadb needs {s_oldest} to 8.4"
         : System.Text.Encoding.UTF8.GetByteCount(settings.ReplicationPassword ?? "") > MaxPasswordBytes
-            ? $"MySQL's replicas take passwords of {MaxPasswordBytes} bytes at most; set a shorter replication_password" : "";
+            ? $"MySQL limits replication passwords to {MaxPasswordBytes} bytes; set a shorter replication_password" : "";
 
-    public override string CheckCopySupport(IReadOnlyList<string> configured) =>
-        Array.Find(s_directoryOptions, name => ValueOf(configured, name) is not null) is { } option
-            ? $"the server's configuration has {option}: keep all of InnoDB's files in the data folder, and take it out" : "";
+    public override bool RunsEvents(IReadOnlyList<string> configured) => SchedulerOption(configured) ?? true;
 
     public override IServerCopy CopyFor(MariadbServer server) => new MysqlCopy(server);
 }

@@ -1,12 +1,24 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Ha.Resources.Agents;
 
 namespace Ha.Mariadb;
 
 /// <summary>The differences between MariaDB and MySQL: server options, SQL statements, result formats, and how data is
 /// copied.</summary>
-internal abstract class ServerDialect
+internal abstract partial class ServerDialect
 {
+    // Options that move storage engine files out of the data directory. They are unsupported because a copy puts all
+    // files in one directory.
+    private static readonly string[] s_directoryOptions =
+        ["innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "innodb-directories", "aria-log-dir-path"];
+
+    private static readonly string[] s_filterColumns =
+    [
+        "Replicate_Do_DB", "Replicate_Ignore_DB", "Replicate_Do_Table", "Replicate_Ignore_Table", "Replicate_Wild_Do_Table",
+        "Replicate_Wild_Ignore_Table",
+    ];
+
     /// <summary>The MariaDB dialect.</summary>
     public static readonly ServerDialect Mariadb = new MariadbDialect();
 
@@ -51,6 +63,17 @@ internal abstract class ServerDialect
     /// <summary>The SQL function that waits until a GTID position is applied, and returns 0 on success.</summary>
     public abstract string WaitFunction { get; }
 
+    /// <summary>The global variables, and their values, without which an acknowledged transaction can be
+    /// lost.</summary>
+    public abstract IReadOnlyList<(string Name, string Value)> RequiredSettings { get; }
+
+    /// <summary>The columns of <see cref="StatusSql"/> that both dialects have.</summary>
+    protected string SettingColumns => "concat(@@global.event_scheduler) scheduler, concat_ws(' ', "
+        + string.Join(", ", RequiredSettings.Select(setting => $"@@global.{setting.Name}")) + ") required";
+
+    /// <summary>True if the server would run the event scheduler with these options.</summary>
+    public abstract bool RunsEvents(IReadOnlyList<string> configured);
+
     /// <summary>Parses the results of <see cref="StatusSql"/>, which are keyed by column name.</summary>
     /// <exception cref="InvalidOperationException">A value is malformed.</exception>
     public abstract MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns);
@@ -67,7 +90,8 @@ internal abstract class ServerDialect
 
     /// <summary>Returns the statements that the server must run at startup before the agent can connect, or null if
     /// there are none.</summary>
-    public abstract string? InitFileSql(MariadbSettings settings);
+    /// <param name="isManaged">True if the cluster has started a server on this data or on its source before.</param>
+    public abstract string? InitFileSql(MariadbSettings settings, bool isManaged);
 
     /// <summary>Returns the dialect-specific part of <see cref="MariadbPrograms.Arguments"/>.</summary>
     public abstract IEnumerable<string> Options(
@@ -79,7 +103,10 @@ internal abstract class ServerDialect
 
     /// <summary>Returns the reason why data cannot be copied on this host with these server options, or empty if it
     /// can.</summary>
-    public abstract string CheckCopySupport(IReadOnlyList<string> configured);
+    public virtual string CheckCopySupport(MariadbSettings settings, IReadOnlyList<string> configured) =>
+        Array.Find(s_directoryOptions, name => MariadbPrograms.ValueOf(configured, name) is { } directory
+            && Path.GetFullPath(Path.Combine(settings.Data, directory)).TrimEnd('/') != settings.Data) is { } option
+            ? $"the server's configuration sets {option}. Move those files into {settings.Data}, and remove the option" : "";
 
     /// <summary>Returns the data copy method for this kind of server.</summary>
     public abstract IServerCopy CopyFor(MariadbServer server);
@@ -90,7 +117,32 @@ internal abstract class ServerDialect
     /// <summary>Returns the last error of a replication thread, "IO" or "SQL".</summary>
     protected static (int Number, string Text) ErrorOf(IReadOnlyDictionary<string, string> columns, string thread) => (
         int.Parse(columns[$"Last_{thread}_Errno"], CultureInfo.InvariantCulture),
-        SafeText.Of(columns[$"Last_{thread}_Error"]));
+        WithoutData(columns[$"Last_{thread}_Error"]));
+
+    /// <summary>Returns a replication error without the statement and the row values that it quotes, which may be
+    /// personal data or passwords.</summary>
+    public static string WithoutData(string error) => SafeText.Of(QuotedData().Replace(error, ""));
+
+    /// <summary>Returns the names of the replication filters that are set.</summary>
+    protected static string FiltersOf(IReadOnlyDictionary<string, string> columns) => string.Join(
+        ", ", s_filterColumns.Where(name => columns.GetValueOrDefault(name, "").Length > 0).Select(name => name.ToLowerInvariant()));
+
+    /// <summary>Adds the values of <see cref="SettingColumns"/> to a status.</summary>
+    protected static MariadbStatus WithSettings(MariadbStatus status, IReadOnlyDictionary<string, string> columns) =>
+        status with
+    {
+        Settings = columns.GetValueOrDefault("required", "").Split(' ', StringSplitOptions.RemoveEmptyEntries),
+        IsSchedulerOn = columns.GetValueOrDefault("scheduler") == "ON",
+    };
+
+    /// <summary>Returns the option that starts the server without the event scheduler, which only the primary
+    /// runs.</summary>
+    protected static string[] SchedulerOff(IReadOnlyList<string> configured) =>
+        MariadbPrograms.ValueOf(configured, "event-scheduler")?.ToUpperInvariant() == "DISABLED" ? [] : ["--event-scheduler=OFF"];
+
+    /// <summary>Returns whether the configuration enables the event scheduler, or null if it does not say.</summary>
+    protected static bool? SchedulerOption(IReadOnlyList<string> configured) =>
+        MariadbPrograms.ValueOf(configured, "event-scheduler")?.ToUpperInvariant() is { } value ? value is "" or "1" or "ON" : null;
 
     /// <summary>Returns the number of parallel applier threads: the configured value, but at least four. With fewer, a
     /// replica lags by seconds.</summary>
@@ -104,4 +156,7 @@ internal abstract class ServerDialect
         return $"create user if not exists {user} identified by {MariadbSession.Quoted(settings.ReplicationPassword ?? "")}; "
             + $"grant {rights} on *.* to {user}";
     }
+
+    [GeneratedRegex(@"\.? Query: '.*|(?<=entry|value:?|near) '.*?'(?= for | at line)", RegexOptions.Singleline)]
+    private static partial Regex QuotedData();
 }

@@ -19,7 +19,20 @@ public sealed record MariadbReplicaView(
 /// <param name="Record">The committed sync record.</param>
 /// <param name="Point">The number of the latest sync point, a binlog position that replicas report reaching.</param>
 /// <param name="Others">All other nodes.</param>
-public sealed record SyncStandbyView(string Self, SyncRecord Record, long Point, ValueList<MariadbReplicaView> Others);
+public sealed record SyncStandbyView(string Self, SyncRecord Record, long Point, ValueList<MariadbReplicaView> Others)
+{
+    /// <summary>True if commits may stop waiting: the administrator allows it, and no replica has acknowledged for
+    /// longer than a reconnect takes.</summary>
+    public bool MayRunAlone { get; init; }
+
+    /// <summary>The number of the sync point that was current when commits began to wait for a replica again; null
+    /// while they do not wait.</summary>
+    public long? WaitingSince { get; init; }
+
+    /// <summary>True if a synchronous standby is connected and acknowledges commits.</summary>
+    public bool HasCopy => Others.Any(
+        one => one is { IsFollowing: true, NotAckingSince: null } && Record.SyncStandbys.Contains(one.Node));
+}
 
 /// <summary>The next step that <see cref="SyncStandbyMachine"/> asks the primary to take.</summary>
 public abstract record SyncStandbyStep
@@ -68,6 +81,11 @@ public static class SyncStandbyMachine
             return Write(record, record.SyncStandbys.Concat(ready));
         }
 
+        if (NextAlone(view) is { } step)
+        {
+            return step;
+        }
+
         var silent = view.Others.Where(one => one.NotAckingSince is not null && record.SyncStandbys.Contains(one.Node))
             .ToList();
         var rest = record.SyncStandbys.Where(
@@ -95,7 +113,7 @@ public static class SyncStandbyMachine
     /// <param name="identity">The database identifier.</param>
     /// <param name="number">The new primary's latest transaction number.</param>
     public static SyncRecord AtPromotion(string self, SyncRecord? record, ulong identity, ulong number) => new(
-        (record?.Serial ?? 0) + 1, identity, self, record?.SyncStandbys ?? [], Needed: 1,
+        (record?.Serial ?? 0) + 1, identity, self, record?.SyncStandbys ?? [], Needed: record?.Needed ?? 1,
         new WalPosition((record?.Reached.Timeline ?? 0) + 1, number));
 
     /// <summary>True if a replica may send semi-sync acknowledgments.</summary>
@@ -115,10 +133,27 @@ public static class SyncStandbyMachine
     public static bool IsPrefix(SyncRecord record, WalPosition own) => own.Timeline == record.Reached.Timeline
         || (own.Timeline == record.Reached.Timeline - 1 && own.Lsn <= record.Reached.Lsn);
 
+    // The record gives up its guarantee before commits stop waiting. It regains the guarantee only after they wait
+    // again, and a standby has everything that was committed in between.
+    private static SyncStandbyStep? NextAlone(SyncStandbyView view)
+    {
+        var record = view.Record;
+        if (record.Needed > 0)
+        {
+            return view is { MayRunAlone: true, HasCopy: false } ? Write(record with { Needed = 0 }, []) : null;
+        }
+
+        return view.WaitingSince is not { } since || !view.HasCopy ? null
+            : since >= view.Point ? new SyncStandbyStep.NewPoint(view.Point + 1)
+            : view.Others.Any(one => one is { IsFollowing: true, NotAckingSince: null } && one.ReachedPoint > since
+                && record.SyncStandbys.Contains(one.Node))
+                ? Write(record with { Needed = 1 }, record.SyncStandbys) : null;
+    }
+
     private static SyncStandbyStep.Commit Write(SyncRecord record, IEnumerable<string> voters) =>
         new(record with { Serial = record.Serial + 1, SyncStandbys = SyncRecord.Sorted(voters) });
 
-    private static string NoteOf(SyncStandbyView view) => view.Others.Any(one =>
-        one is { IsFollowing: true, NotAckingSince: null } && view.Record.SyncStandbys.Contains(one.Node)) ? ""
-            : "COMMITS WAIT: no replica is there that would have them, too";
+    private static string NoteOf(SyncStandbyView view) =>
+        view.HasCopy || (view.Record.Needed == 0 && view.WaitingSince is null) ? ""
+            : "commits are blocked, because no synchronous replica is connected";
 }

@@ -36,7 +36,7 @@ internal sealed class WaitingCommits(MariadbServer server)
 
             if (!locking.IsCompleted && !await DisconnectAll())
             {
-                server.Log("the server may acknowledge without a copy, and is killed: its clients could not be sent away");
+                server.Log("killing the server, because its clients could not be disconnected and it could confirm commits that no replica has");
                 await server.Terminate(isClean: false, s_timeout);
             }
         }
@@ -50,7 +50,7 @@ internal sealed class WaitingCommits(MariadbServer server)
     // Takes no cancellation token: stopping halfway could let a client see a commit succeed that no replica has.
     private async Task<bool> DisconnectAll()
     {
-        server.Log("sends away clients whose commits no replica can have yet: the first copy could not be made otherwise");
+        server.Log("disconnecting the clients whose commits wait for a replica, because they block the copy for the first replica");
         var spared = $"({Waits} or (user = {MariadbSession.Quoted(server.Settings.User)} and not state <=> 'Commit'))";
         var areGone = false;
         for (var began = server.Time.GetTimestamp(); server.Time.GetElapsedTime(began) < s_timeout;)

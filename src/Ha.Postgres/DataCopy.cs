@@ -14,6 +14,14 @@ internal sealed class DataCopy
     private const string LogName = "pg_wal";
     private const string StartLogName = "ha-start.log";
 
+    // The entries of a data directory that belong to PostgreSQL, in addition to those whose names begin with "pg_".
+    private static readonly string[] s_ownEntries =
+    [
+        "base", "global", "log", "backup_label", "backup_label.old", "backup_manifest", "tablespace_map", "tablespace_map.old",
+        "current_logfiles", "postmaster.pid", "postmaster.opts", "postgresql.conf", "postgresql.auto.conf", "standby.signal",
+        "recovery.signal", VersionFile,
+    ];
+
     private readonly string _data;
     private readonly string? _log;
 
@@ -58,7 +66,7 @@ internal sealed class DataCopy
                 name => name is not (FreshName or LogName or StartLogName)) is { } unexpected)
         {
             throw new IOException(
-                $"{data} has no PG_VERSION, so it is no data folder, and it is not empty ({SafeText.Of(unexpected)}): empty it, or set pgdata");
+                $"{data} has no PG_VERSION, but is not empty ({SafeText.Of(unexpected)}). Empty it, or correct the parameter pgdata");
         }
 
         foreach (var directory in copy.IsComplete ? [] : tablespaces.Append(data).Concat(log is null ? [] : [log]))
@@ -69,19 +77,55 @@ internal sealed class DataCopy
         return copy;
     }
 
-    /// <summary>Replaces the data with the finished backup. This can be repeated after an interruption: until it
-    /// completes, the directory counts as empty and the backup stays intact.</summary>
-    public bool PutInPlace()
+    /// <summary>True if an entry of a data directory is part of the database, unlike a TLS key, for example.</summary>
+    public static bool IsDatabaseEntry(string name) =>
+        name.StartsWith("pg_", StringComparison.Ordinal) || s_ownEntries.Contains(name);
+
+    /// <summary>Adapts a backup that another program restored into <see cref="StagingPath"/>, so that it has the layout
+    /// that pg_basebackup would have created.</summary>
+    public void AdaptRestored()
     {
-        var complete = Path.Combine(_data, CompleteName);
+        var auto = Path.Combine(StagingPath, "postgresql.auto.conf");
+        if (File.Exists(auto))
+        {
+            DurableFile.Write(auto, File.ReadAllText(auto).Replace(StagingPath, _data, StringComparison.Ordinal));
+        }
+
+        File.Delete(Path.Combine(StagingPath, "recovery.signal"));
+        if (_log is not null)
+        {
+            var fresh = Directory.CreateDirectory(Path.Combine(_log, FreshName)).FullName;
+            Directory.CreateDirectory(Path.Combine(fresh, "archive_status"));
+            foreach (var path in Directory.GetFiles(Path.Combine(StagingPath, LogName)))
+            {
+                File.Copy(path, Path.Combine(fresh, Path.GetFileName(path)));
+            }
+        }
+    }
+
+    /// <summary>Replaces the data with the finished backup, and keeps the old data. This can be repeated after an
+    /// interruption: until it completes, the directory counts as empty and the backup stays intact.</summary>
+    /// <param name="keptName">The name for the old data; see <see cref="KeptData"/>.</param>
+    public bool PutInPlace(string keptName)
+    {
+        KeptData.Replace(_data, keptName, Swap);
+        return true;
+    }
+
+    // The old data is kept beside each directory if possible, because pg_basebackup would copy it from inside, and
+    // pg_rewind would delete it.
+    private void Swap(string keptName)
+    {
+        var (complete, kept) = (Path.Combine(_data, CompleteName), KeptData.Beside(_data, keptName));
         if (!IsComplete)
         {
             Directory.Move(StagingPath, complete);
         }
 
-        File.Delete(Path.Combine(_data, VersionFile));
         if (Directory.Exists(complete))
         {
+            DataDirectorySwap.MoveAside(
+                _data, File.Exists(Path.Combine(_data, VersionFile)) ? [VersionFile] : [], kept);
             foreach (var link in Directory.GetFileSystemEntries(Path.Combine(complete, "pg_tblspc")))
             {
                 if (TargetOf(link) is { } target && Path.GetFileName(target) == FreshName)
@@ -90,20 +134,40 @@ internal sealed class DataCopy
                     // PostgreSQL versions.
                     var place = Path.GetDirectoryName(target)!;
                     DataDirectorySwap.ReplaceContents(
-                        place, FreshName, name => Directory.Exists(Path.Combine(target, name)), VersionFile);
+                        place, FreshName, name => Directory.Exists(Path.Combine(target, name)), VersionFile,
+                        KeptData.Beside(place, keptName));
                     Relink(link, place);
                 }
             }
 
             if (_log is not null)
             {
-                DataDirectorySwap.ReplaceContents(_log, FreshName, _ => true, VersionFile);
+                DataDirectorySwap.ReplaceContents(
+                    _log, FreshName, _ => true, VersionFile,
+                    HasLogDisk ? KeptData.Inside(_log, keptName) : KeptData.Beside(_log, keptName));
                 Relink(Path.Combine(complete, LogName), HasLogDisk ? null : _log);
             }
         }
 
-        DataDirectorySwap.ReplaceContents(_data, CompleteName, name => !HasLogDisk || name != LogName, VersionFile);
-        return true;
+        DataDirectorySwap.ReplaceContents(
+            _data, CompleteName, name => IsDatabaseEntry(name) && (!HasLogDisk || name != LogName), VersionFile, kept);
+        RelinkKept(kept, keptName);
+    }
+
+    // Points the links of the kept data at its own WAL and tablespaces. A server started on it must not use the new
+    // data's.
+    private static void RelinkKept(string kept, string keptName)
+    {
+        var spaces = Path.Combine(kept, "pg_tblspc");
+        string[] links =
+            [Path.Combine(kept, LogName), .. Directory.Exists(spaces) ? Directory.GetFileSystemEntries(spaces) : []];
+        foreach (var link in links)
+        {
+            if (TargetOf(link) is { } target && Path.GetFileName(target) != keptName)
+            {
+                Relink(link, KeptData.List(target).Find(path => Path.GetFileName(path) == keptName));
+            }
+        }
     }
 
     private static void Relink(string link, string? target)
@@ -115,8 +179,8 @@ internal sealed class DataCopy
         }
     }
 
-    // Returns the WAL directory if pg_wal is a symlink or a separate mount, otherwise null.
-    private static string? WalDirectoryOf(string data)
+    /// <summary>Returns the WAL directory if pg_wal is a symlink or a separate mount, otherwise null.</summary>
+    public static string? WalDirectoryOf(string data)
     {
         var path = Path.Combine(data, LogName);
         return TargetOf(path)

@@ -10,7 +10,7 @@ namespace Ha.Postgres;
 /// acknowledged transaction is lost as long as commits wait for synchronous standbys; see
 /// <see cref="SyncRecord"/>.</summary>
 internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
-    : DatabaseAgent<PostgresSettings, PostgresInstance>(facts, time, log, PostgresSettings.Metadata.Agent.Type)
+    : DatabaseAgent<PostgresSettings, PostgresAdapter>(facts, time, log, PostgresSettings.Metadata.Agent.Type)
 {
     /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()
@@ -20,6 +20,7 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
             around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
         CheckFile = PostgresFileChecks.Check,
         InspectHost = PostgresHostInspection.Inspect,
+        DescribeData = PostgresHostInspection.DescribeData,
         Workload = new("postgresql", 5432, "postgres", "postgres", PostgresWorkload.Run, PostgresWorkload.Clean),
     };
 
@@ -31,27 +32,18 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
     protected override string UserOf(PostgresSettings settings) => settings.User;
 
     /// <inheritdoc/>
-    protected override ServerAccount AccountOf(PostgresInstance instance) => instance.Server.Account;
-
-    /// <inheritdoc/>
-    protected override bool TryUpdateSettings(PostgresInstance instance, PostgresSettings settings)
+    protected override bool TryUpdateSettings(PostgresAdapter adapter, PostgresSettings settings)
     {
-        if (instance.Server.Settings.Data != settings.Data)
+        if (adapter.Postgres.Settings.Data != settings.Data)
         {
             return false;
         }
 
-        instance.Server.UpdateSettings(settings);
+        adapter.Postgres.UpdateSettings(settings);
         return true;
     }
 
     /// <inheritdoc/>
-    protected override PostgresInstance CreateInstance(
-        PostgresSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock,
-        Action<string> writeLog,
-        Action ended) =>
-        new(new PostgresServer(settings, account, own, clock, writeLog), ended);
-
-    /// <inheritdoc/>
-    protected override bool IsExpected(Exception failure) => PostgresServer.IsExpected(failure);
+    protected override PostgresAdapter CreateAdapter(PostgresSettings settings, ServerContext context) =>
+        new(new PostgresServer(settings, context));
 }

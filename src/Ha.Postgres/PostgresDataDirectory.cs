@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Ha.Resources.Database;
 
 namespace Ha.Postgres;
@@ -8,15 +7,8 @@ namespace Ha.Postgres;
 /// so they are accessed with that account's privileges rather than as root.</summary>
 internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAccount account)
 {
-    // Four WAL segments of the default size.
-    private const long MinFreeBytes = 64L << 20;
     private const string AutoFile = "postgresql.auto.conf";
     internal const string PasswordFile = "ha.pgpass";
-
-    // How many lines to read from the end of the start log. The log is never rotated, and only its last lines explain
-    // why the server exited.
-    private const int LastLines = 100;
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     private Fork? _fork;
 
@@ -39,7 +31,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
         catch (UnauthorizedAccessException)
         {
-            throw new IOException($"{account.Name} cannot read {settings.Data}: chown -R {account.Name}: {settings.Data}");
+            throw new IOException($"{account.Name} cannot read {settings.Data}. Run: chown -R {account.Name}: {settings.Data}");
         }
     });
 
@@ -126,8 +118,8 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     }
 
     /// <summary>Returns a warning if the WAL disk or the data disk is nearly full, otherwise empty.</summary>
-    public string DiskWarning() => DiskSpace.Warning(account, PathOf("pg_wal"), MinFreeBytes) is { Length: > 0 } full ? full
-        : DiskSpace.Warning(account, settings.Data, MinFreeBytes);
+    public string DiskWarning() => DiskSpace.Warning(account, PathOf("pg_wal")) is { Length: > 0 } full ? full
+        : DiskSpace.Warning(account, settings.Data);
 
     /// <summary>Returns the path of the libpq password file that holds the replication password.</summary>
     public static string PasswordFileOf(PostgresSettings settings) =>
@@ -142,7 +134,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         var messages = new List<string>();
         try
         {
-            foreach (var line in account.Impersonate(() => File.ReadLines(StartLog).TakeLast(LastLines).ToList()))
+            foreach (var line in account.Impersonate(() => LogFile.LastLines(StartLog)))
             {
                 var at = new[] { "FATAL: ", "PANIC: ", "DETAIL: " }
                     .Select(word => line.IndexOf(word, StringComparison.Ordinal)).Max();
@@ -171,7 +163,8 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
             return false;
         }
 
-        Write(AutoFile, after);
+        // Where a standby connects to is set again after every start, so that change need not delay a failover.
+        Write(AutoFile, after, mustSurvive: !values.Any(value => value.Name == "primary_conninfo"));
         return true;
     }
 
@@ -203,6 +196,14 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
             .Where(target => target.StartsWith('/'))
             .ToList());
 
+    /// <summary>The data directory, the WAL directory if it is elsewhere, and the tablespaces.</summary>
+    public IReadOnlyList<string> Directories =>
+    [
+        settings.Data,
+        .. account.Impersonate(() => DataCopy.WalDirectoryOf(settings.Data)) is { } log ? [log] : Array.Empty<string>(),
+        .. Tablespaces,
+    ];
+
     /// <summary>The modification time of the server's configuration file.</summary>
     public DateTime ConfiguredAt =>
         account.Impersonate(() => File.GetLastWriteTimeUtc(settings.ConfigFile ?? PathOf("postgresql.conf")));
@@ -233,19 +234,6 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
     });
 
-    private void Write(string name, string text) => account.Impersonate(() =>
-    {
-        var (path, next) = (PathOf(name), PathOf(name) + ".ha");
-        File.Delete(next);
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly,
-        };
-        using (var file = new FileStream(next, options))
-        {
-            file.Write(Encoding.UTF8.GetBytes(text));
-        }
-
-        File.Move(next, path, overwrite: true);
-    });
+    private void Write(string name, string text, bool mustSurvive = true) =>
+        account.Impersonate(() => DurableFile.Write(PathOf(name), text, mustSurvive));
 }

@@ -17,14 +17,14 @@ internal static class PostgresFileChecks
                 && primitive.Parameters.FindFirst("max_loss") is null)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2131", off.Origin, $"'{primitive.Id}': commits wait for no standby, and no bound on loss is set: nobody "
-                    + "is promoted when the primary is lost", "set max_loss in bytes, or synchronous = quorum", diagnostics);
+                    "HA2131", off.Origin, $"'{primitive.Id}': commits do not wait for a standby and max_loss is not set, so "
+                    + "no standby is promoted when the primary fails", "set max_loss in bytes, or synchronous = quorum", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2132", alone.Origin, $"'{primitive.Id}': without standbys rows are acknowledged that nobody else has",
+                    "HA2132", alone.Origin, $"'{primitive.Id}': while no standby is connected, commits exist only on the primary",
                     "", diagnostics);
             }
 

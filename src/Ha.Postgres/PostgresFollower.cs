@@ -9,10 +9,8 @@ internal sealed class PostgresFollower(PostgresServer server)
 {
     private static readonly TimeSpan s_divergedAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_jobTimeout = TimeSpan.FromHours(12);
-    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(5);
-
-    // How long a former primary delays its restart, to give a standby time to be promoted instead.
-    private static readonly TimeSpan s_successorTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_loginInterval = TimeSpan.FromSeconds(30);
 
     // A standby that tries its new primary slightly too early sleeps for up to 5 s (wal_retrieve_retry_interval), which
     // would block the first commits. It is therefore woken at this interval until it streams.
@@ -22,103 +20,50 @@ internal sealed class PostgresFollower(PostgresServer server)
     // How long a newly launched server may take to create its lock file, without which the agent may not find it.
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(2);
 
-    private long _begunAt;
+    private readonly PeriodicCheck<string> _login = new(server.Time, s_loginInterval, "", PostgresServer.IsExpected);
     private long _streamedAt;
-    private long _failedAt;
-    private long _startedAt;
-    private bool _rewindFailed;
-    private bool _isDiverged;
-    private int _rewinds;
+    private (string Promotion, Divergence Cause)? _diverged;
+    private Divergence? _damaged;
+    private bool _wasRestored;
     private string? _configuredPrimary = "";
     private int _detachCount;
     private Task<ReplicationAnswer>? _probe;
-    private string _error = "";
 
-    /// <summary>Resets the timers and the results of earlier rewind attempts. Called after a start or a
-    /// demotion.</summary>
+    /// <summary>The reason why the server does not stream from the primary; empty if none is known.</summary>
+    public string Error { get; private set; } = "";
+
+    /// <summary>Set if the data cannot stream from the current primary, or if a failed rewind may have damaged
+    /// it.</summary>
+    public Divergence? Divergence =>
+        _damaged
+            ?? (_diverged is { } found && found.Promotion == server.Facts.Record?.PromotionId ? found.Cause : null);
+
+    /// <summary>Resets the timers and findings. Called after a start or a demotion.</summary>
     public void Reset()
     {
-        (_streamedAt, _failedAt, _rewindFailed, _isDiverged, _rewinds) =
-            (server.Time.GetTimestamp(), 0, false, false, 0);
+        (_streamedAt, _diverged, Error) = (server.Time.GetTimestamp(), null, "");
         server.HasSlots = true;
-        (_begunAt, _startedAt) = (server.Time.GetTimestamp(), 0);
+        _login.Reset();
     }
 
-    /// <summary>The reason why the server cannot replicate, or a warning such as a nearly full disk. Empty if there is
-    /// no problem.</summary>
-    public string Error => _error.Length > 0 ? _error : server.DataDirectory.DiskWarning();
+    /// <summary>Returns the reason why the primary would refuse a new replication connection, or empty. An existing
+    /// connection survives a change of the password, which would otherwise go unnoticed.</summary>
+    public string LoginError() => server.Facts.Record is not { } record ? "" : _login.Poll(async () =>
+        await ReplicationProbe.Run(
+            server.Settings, server.Facts.Cluster.AddressOf(record.Primary), from: null, CancellationToken.None)
+            is ReplicationAnswer.Refused refused ? ErrorOf(record.Primary, refused) : "");
 
-    /// <summary>Returns the next step toward running as a standby (start, wait, rewind, clone or refuse), without
-    /// performing it.</summary>
-    public JoinStep NextJoinStep()
+    /// <summary>Keeps a running standby pointed at the current primary, and detects if it cannot stream.</summary>
+    public async Task Follow(PostgresStatus status, CancellationToken cancel)
     {
-        var record = server.Facts.Record;
-        var control = server.DataDirectory.Control().Control;
-        var primary = record is null ? null : server.Facts.PrimaryAt(record.Primary);
-        var state = server.DataDirectory.State();
-        ulong? fork = primary is { } up && up.Fork > 0 ? up.Fork : null;
-        return JoinMachine.Next(new JoinView(
-            server.Facts.Cluster.Self, record, state, control?.SystemId ?? 0,
-            new WalPosition(control?.Timeline ?? 0, control?.Checkpoint ?? 0),
-            IsPrimaryUp: primary is not null, fork, _rewindFailed, _isDiverged,
-            server.Facts.HasSuccessors && server.Time.GetElapsedTime(_begunAt) < s_successorTimeout)
-        {
-            // With rejoin = none the administrator rewinds manually, so report that need without waiting for the
-            // primary's checkpoint.
-            IsPrimaryReady = primary is { IsReady: true } || server.Settings.Rejoin == "none",
-        });
-    }
-
-    /// <summary>Runs one reconcile pass for a server that is not running: starts, rewinds or clones it.</summary>
-    /// <returns>An error message, or empty on success.</returns>
-    public async Task<string> Step(CancellationToken cancel)
-    {
-        if ((_failedAt != 0 && server.Time.GetElapsedTime(_failedAt) < s_retryInterval)
-            || (_startedAt != 0 && server.Time.GetElapsedTime(_startedAt) < s_appearTimeout))
-        {
-            return _error;
-        }
-
-        var address = server.Facts.Record is { } record ? server.Facts.Cluster.AddressOf(record.Primary) : "";
-        var step = NextJoinStep();
-        if (step is JoinStep.Rewind or JoinStep.Clone && server.Facts.Record is { } known
-            && server.Facts.PrimaryAt(known.Primary) is not null)
-        {
-            // Check first that the primary accepts replication connections, so that the rewind or clone does not fail
-            // halfway.
-            var answer = await ReplicationProbe.Run(server.Settings, address, from: null, cancel);
-            if (ErrorOf(known.Primary, answer) is { Length: > 0 } error)
-            {
-                (_error, _failedAt) = (error, server.Time.GetTimestamp());
-                return _error;
-            }
-        }
-
-        _error = step switch
-        {
-            JoinStep.Start => await Start(cancel),
-            JoinStep.Rewind => await Rewind(address, cancel),
-            JoinStep.Clone => await Clone(address, cancel),
-            JoinStep.Wait => "waits for a primary",
-            JoinStep.WaitForCheckpoint => "waits for the primary's first checkpoint",
-            _ => $"its data has another system identifier than the cluster's; empty {server.Settings.Data} to have it cloned",
-        };
-        _failedAt = _error.Length > 0 && step is not (JoinStep.Wait or JoinStep.WaitForCheckpoint)
-            ? server.Time.GetTimestamp() : 0;
-        return _error;
-    }
-
-    /// <summary>Runs one reconcile pass for a running standby, keeping it pointed at the current primary.</summary>
-    /// <returns>True if the server was stopped because it cannot replicate with its current data.</returns>
-    public async Task<bool> Follow(PostgresStatus status, CancellationToken cancel)
-    {
-        var (facts, self) = (server.Facts, server.Facts.Cluster.Self);
+        var facts = server.Facts;
         if (server.MustStayDetached)
         {
             _streamedAt = server.Time.GetTimestamp();
-            return false;
+            return;
         }
 
+        Repoint();
         if (server.HasSlots && await server.Session(cancel) is { } session)
         {
             // Drop the slots left from when this server was a primary or a promotion candidate. They would retain WAL
@@ -129,45 +74,28 @@ internal sealed class PostgresFollower(PostgresServer server)
             server.HasSlots = await session.QueryBool($"select exists (select {own})", cancel);
         }
 
-        Repoint();
         if (status.IsStreaming)
         {
-            (_isDiverged, _rewindFailed, _rewinds, _error) = (false, false, 0, "");
+            (_diverged, _damaged, _wasRestored, Error) = (null, null, false, "");
         }
 
-        if (status.IsStreaming || facts.Record is not { } record || record.Primary == self)
+        if (status.IsStreaming || facts.Record is not { } record
+            || facts.PrimaryAt(record.Primary) is not { IsReady: true } || !facts.Cluster.Members.Contains(
+                record.Primary))
         {
             _streamedAt = server.Time.GetTimestamp();
-            return false;
+            return;
         }
 
-        // Do not rewind or clone: if the primary is lost, this data may be the only remaining copy.
-        if (facts.PrimaryAt(record.Primary) is not { IsReady: true } || !facts.Cluster.Members.Contains(record.Primary))
+        // A standby with a full disk has only run out of space for WAL.
+        if (server.Time.GetElapsedTime(_streamedAt) >= s_divergedAfter && server.DiskWarning().Length == 0
+            && !await IsReplaying(cancel) && await ProbePrimary(record.Primary, status, cancel) is { } refusal)
         {
-            _streamedAt = server.Time.GetTimestamp();
-            return false;
+            _diverged = (record.PromotionId, new Divergence($"the standby cannot stream from the primary ({refusal.Text})")
+            {
+                CanRewind = !refusal.IsRemoved,
+            });
         }
-
-        // Do not rewind or clone on a full disk. The standby has only run out of space for WAL, and a rewind or a clone
-        // would need even more space.
-        if (server.Time.GetElapsedTime(_streamedAt) < s_divergedAfter || server.DataDirectory.DiskWarning().Length > 0
-            || await IsReplaying(cancel)
-            || await ProbePrimary(record.Primary, status, cancel) is not { } refusal)
-        {
-            return false;
-        }
-
-        server.Log($"cannot follow the primary with its data ({refusal.Text}): it will be {(refusal.IsRemoved ? "" : "rewound, or ")}cloned");
-        _error = $"does not stream from the primary: {refusal.Text}";
-        _isDiverged = true;
-        _rewindFailed = _rewinds > 0 || refusal.IsRemoved;
-        if (server.Settings.Rejoin == "none")
-        {
-            return false;
-        }
-
-        await server.Terminate(TimeSpan.FromSeconds(30));
-        return true;
     }
 
     // A standby first replays its local and archived WAL, which may be slow or deliberately delayed, and only then
@@ -201,7 +129,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         var answer = await probe;
         if (answer is not ReplicationAnswer.WalUnavailable)
         {
-            (_error, _streamedAt) = (ErrorOf(primary, answer), server.Time.GetTimestamp());
+            (Error, _streamedAt) = (ErrorOf(primary, answer), server.Time.GetTimestamp());
         }
 
         return answer as ReplicationAnswer.WalUnavailable;
@@ -210,8 +138,8 @@ internal sealed class PostgresFollower(PostgresServer server)
     private string ErrorOf(string primary, ReplicationAnswer answer) => answer switch
     {
         ReplicationAnswer.Refused refused =>
-            $"{primary} lets no standby in as '{server.Settings.ReplicationUser}': {refused.Text}; {refused.Fix}",
-        ReplicationAnswer.Unreachable silent => $"{primary} does not answer this standby: {silent.Text}",
+            $"{primary} rejects the replication user '{server.Settings.ReplicationUser}' ({refused.Text}); {refused.Fix}",
+        ReplicationAnswer.Unreachable silent => $"cannot connect to {primary}: {silent.Text}",
         _ => "",
     };
 
@@ -288,68 +216,108 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            server.Log(SafeText.Of($"went away while it looked for its new primary: {e.Message}"));
+            server.Log(SafeText.Of($"the connection was lost while the standby connected to the new primary: {e.Message}"));
         }
     }
 
-    private async Task<string> Start(CancellationToken cancel)
+    /// <summary>Starts the server as a standby. Returns an error message, or empty on success.</summary>
+    public async Task<string> Launch(CancellationToken cancel)
     {
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
         server.DataDirectory.MarkStandby();
         _configuredPrimary = server.Facts.Record?.Primary;
         Repoint();
-        var error = await server.Programs.Start(cancel);
         server.ClearStatus();
+        var error = await server.Programs.Start(cancel);
         _streamedAt = server.Time.GetTimestamp();
-        _startedAt = error.Length == 0 ? _streamedAt : 0;
-        return error;
+        return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
+            : $"the server exited during startup: {server.DataDirectory.ReadLastError()}";
     }
 
-    private async Task<string> Rewind(string address, CancellationToken cancel)
+    /// <summary>Stops the server and runs pg_rewind.</summary>
+    public async Task<RepairResult> Rewind(CancellationToken cancel)
     {
-        if (server.Settings.Rejoin == "none")
+        var primary = server.Facts.Record!.Primary;
+        if (server.DataDirectory.Directories.FirstOrDefault(directory => server.Account.Impersonate(
+            () => Directory.Exists(Path.Combine(directory, KeptData.Name)))) is { } crowded)
         {
-            return "it was primary, and its data may have rows that nobody else has; rewind or clone it by hand (rejoin = none)";
+            return new RepairResult($"pg_rewind was skipped, because it would delete {crowded}/{KeptData.Name}");
+        }
+
+        if (await StopForRepair(primary, cancel) is { Length: > 0 } refusal)
+        {
+            return RepairResult.NotStarted(refusal);
         }
 
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
-        server.Log($"rewinds its data to where {server.Facts.Record!.Primary} is");
-        _rewinds++;
-        var error = await server.Programs.Rewind(address, s_jobTimeout, cancel);
-        _rewindFailed = error.Length > 0;
-        if (_rewindFailed)
+        server.Log($"rewinding the data to the timeline of {primary}");
+        _damaged = new Divergence("pg_rewind did not complete");
+        var error = await server.Programs.Rewind(server.Facts.Cluster.AddressOf(primary), s_jobTimeout, cancel);
+        if (error.Length == 0)
         {
-            server.Log(error);
-            return error;
+            (_diverged, _damaged) = (null, null);
+            server.DataDirectory.MarkStandby();
         }
 
-        _isDiverged = false;
-        server.DataDirectory.MarkStandby();
-        return await Start(cancel);
+        return new RepairResult(error);
     }
 
-    private async Task<string> Clone(string address, CancellationToken cancel)
+    /// <summary>Stops the server and replaces its data, from a backup if the resource has a <c>clone_command</c> and
+    /// otherwise from the primary.</summary>
+    public async Task<RepairResult> Clone(string keptName, CancellationToken cancel)
     {
-        if (server.Settings.Rejoin != "clone" && server.DataDirectory.HasData)
-        {
-            return $"its data cannot be rewound; empty {server.Settings.Data} to have it cloned (rejoin = {server.Settings.Rejoin})";
-        }
-
-        server.Log($"takes a fresh copy of {server.Facts.Record!.Primary}");
-        var tablespaces = (await ReplicationProbe.Tablespaces(server.Settings, address, cancel))
+        var (record, settings) = (server.Facts.Record!, server.Settings);
+        var address = server.Facts.Cluster.AddressOf(record.Primary);
+        var tablespaces = (await ReplicationProbe.Tablespaces(settings, address, cancel))
             .Union(server.DataDirectory.Tablespaces, StringComparer.Ordinal).ToList();
         var taken = tablespaces.Select(path => (Path: path, User: server.Process.UserOf(path)))
             .FirstOrDefault(one => one.User is not null);
-        var error = taken.User is { } other
-            ? $"{taken.Path} is a tablespace of the primary, and here one of another server (process {other}): give that another folder"
-            : await server.Programs.Clone(address, tablespaces, s_jobTimeout, cancel);
+        var refusal = taken.User is { } other
+            ? $"{taken.Path} is a tablespace of the primary, but another server on this host (process {other}) uses it. Move that server's tablespace"
+            : await StopForRepair(record.Primary, cancel);
+        if (refusal.Length > 0)
+        {
+            return RepairResult.NotStarted(refusal);
+        }
+
+        // A backup is tried only once in a row, because it may be too old to catch up from.
+        _wasRestored = settings.CloneCommand is { } command && !_wasRestored && tablespaces.Count == 0
+            && await RestoreBackup(command, record, keptName, cancel);
+        if (!_wasRestored)
+        {
+            server.Log($"copying the data of {record.Primary}");
+            await using var reserved = await ReplicationProbe.ReserveWal(
+                settings, address, server.Facts.Cluster.Self, cancel);
+            if (await server.Programs.Clone(
+                address, tablespaces, keptName, s_jobTimeout, cancel) is { Length: > 0 } error)
+            {
+                return new RepairResult(error);
+            }
+        }
+
+        (_diverged, _damaged) = (null, null);
+        server.DataDirectory.MarkStandby();
+        return RepairResult.Done;
+    }
+
+    private async Task<bool> RestoreBackup(string command, SyncRecord record, string keptName, CancellationToken cancel)
+    {
+        server.Log("restoring a backup with clone_command");
+        var error = await server.Programs.RestoreBackup(command, record.SystemId, keptName, s_jobTimeout, cancel);
         if (error.Length > 0)
         {
             server.Log(error);
-            return error;
         }
 
-        (_isDiverged, _rewindFailed) = (false, false);
-        return await Start(cancel);
+        return error.Length == 0;
+    }
+
+    // Checks first that the primary accepts replication connections, so that the repair does not fail halfway.
+    private async Task<string> StopForRepair(string primary, CancellationToken cancel)
+    {
+        var answer = await ReplicationProbe.Run(
+            server.Settings, server.Facts.Cluster.AddressOf(primary), from: null, cancel);
+        return ErrorOf(primary, answer) is { Length: > 0 } error ? error
+            : await server.Terminate(s_stopTimeout) == StopOutcome.Stuck ? "a process of the server survived SIGKILL" : "";
     }
 }

@@ -75,6 +75,28 @@ public static class PostgresHostInspection
         return findings.ToValueList();
     }
 
+    /// <summary>Describes what the cluster will do with data that it has not managed yet; empty for managed
+    /// data.</summary>
+    public static string DescribeData(ValueMap<string> parameters)
+    {
+        if (PostgresSettings.Read(parameters).Settings is not { } settings
+            || ServerAccount.Find(settings.User).Account is not { } account)
+        {
+            return "";
+        }
+
+        var files = new PostgresDataDirectory(settings, account);
+        return !files.HasData ? DataPlans.Empty(settings.Data)
+            : files.Settings.Contains($"'{ServerConfiguration.SlotPrefix}", StringComparison.Ordinal)
+                || files.Settings.Contains("synchronous_standby_names = 'ANY ", StringComparison.Ordinal)
+                || files.Control().Control is not { } control ? ""
+            : DataPlans.Filled(
+                settings.Data,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"a {(files.State() == DataState.Standby ? "standby" : "primary")} with the system identifier {control.SystemId}"));
+    }
+
     /// <summary>Converts the result of a replication probe into findings.</summary>
     /// <param name="node">The node whose server was probed.</param>
     /// <param name="own">The system identifier of the local data; null if there is none.</param>
@@ -82,13 +104,13 @@ public static class PostgresHostInspection
         PostgresSettings settings, string node, ulong? own, ReplicationAnswer answer) => answer switch
     {
         ReplicationAnswer.Refused refused =>
-            [new HostFinding(NoStandby, $"{node} lets no standby in as '{settings.ReplicationUser}': {refused.Text}", refused.Fix)],
+            [new HostFinding(NoStandby, $"{node} rejects the replication user '{settings.ReplicationUser}': {refused.Text}", refused.Fix)],
         ReplicationAnswer.Accepted welcome when own is { } id && id != welcome.SystemId =>
             [new HostFinding(
                 OtherDatabase,
                 string.Create(CultureInfo.InvariantCulture,
-                    $"the data in {settings.Data} is another database's than {node}'s (system identifiers {id} and {welcome.SystemId})"),
-                $"keep what you need of it, then empty {settings.Data}: it is cloned")],
+                    $"the data in {settings.Data} belongs to a different database than the data on {node} (system identifiers {id} and {welcome.SystemId})"),
+                "the cluster leaves it untouched. To move it aside and copy the primary, use ha db reclone")],
         _ => [],
     };
 

@@ -11,10 +11,6 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     // After this time, every server process is assumed to have reloaded synchronous_standby_names or to be idle.
     private static readonly TimeSpan s_reloadDelay = TimeSpan.FromMilliseconds(300);
 
-    // Background work pauses for this long after a promotion, while clients reconnect and the server forks a backend
-    // for each.
-    private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
-
     // After a promotion, the list of synchronous standbys is left unchanged for this long if enough of them are
     // streaming.
     private static readonly TimeSpan s_listChangeDelay = TimeSpan.FromSeconds(1);
@@ -29,7 +25,6 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     private Task? _checkpoint;
     private ValueList<string> _slotsFor = [];
     private long _slotsAt;
-    private string _overridesWarning = "";
 
     /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
     /// <param name="list">The synchronous standbys set at the promotion; null if the server was found running.</param>
@@ -40,23 +35,24 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         _promotedAt = list is null ? null : _changedAt;
     }
 
-    /// <summary>True shortly after a promotion, while clients are reconnecting.</summary>
-    public bool IsJustPromoted => IsWithin(s_clientGracePeriod);
+    /// <summary>The value of <c>synchronous_standby_names</c> that the agent last set.</summary>
+    public string AppliedNames => _applied?.Text ?? "";
+
+    /// <summary>True if the server has had time to load <see cref="AppliedNames"/>, but uses another value.</summary>
+    public bool HasLostList(PostgresStatus status) => _applied is not null && status.SyncNames != _applied.Text
+        && server.Time.GetElapsedTime(_changedAt) > s_listChangeDelay;
 
     /// <summary>Runs one reconcile pass on the primary.</summary>
     /// <returns>Warnings for the administrator, or empty if there are none.</returns>
     public async Task<string> Reconcile(PostgresStatus status, int timeline, CancellationToken cancel)
     {
-        await CheckSlotsAndOverrides(cancel);
+        await CheckSlots(cancel);
         await PublishReadiness(timeline, cancel);
-        var notes =
-            (string[])[await UpdateSyncList(status, cancel), server.EnforceSyncCommit(status), _overridesWarning];
-        return string.Join("; ", notes.Where(note => note.Length > 0));
+        return await UpdateSyncList(status, cancel);
     }
 
     // Periodically ensures a replication slot for every other node, so that a returning standby finds the WAL it needs.
-    // Also checks for roles and databases that override synchronous_commit.
-    private async Task CheckSlotsAndOverrides(CancellationToken cancel)
+    private async Task CheckSlots(CancellationToken cancel)
     {
         var cluster = server.Facts.Cluster;
         var nodes = cluster.Nodes.Where(node => node != cluster.Self).ToValueList();
@@ -68,9 +64,6 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
 
         await session.Execute(SlotsSql(nodes), TimeSpan.FromSeconds(5), cancel);
         (_slotsFor, _slotsAt) = (nodes, server.Time.GetTimestamp());
-        var exceptions = server.Settings.Rule.Needed == 0 ? ""
-            : await session.QueryText(CommitChecks.OverridesSql, cancel);
-        _overridesWarning = exceptions.Length == 0 ? "" : $"acknowledges without a copy what comes from {exceptions}";
     }
 
     /// <summary>Returns SQL that ensures a replication slot for each given node. It first drops inactive slots that
@@ -121,12 +114,14 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
             _appliedFrom = status.Lsn;
         }
 
-        var members = cluster.Members;
+        var (members, eligible) = (cluster.Members, server.EligibleNodes);
         var view = new SyncView(
             cluster.Self, server.Settings.Rule, record, _applied, _appliedFrom, status.Lsn,
             status.Standbys
                 .Select(standby => new StandbyView(
-                    standby.Name, standby.State == "streaming" && members.Contains(standby.Name), standby.Flushed))
+                    standby.Name,
+                    standby.State == "streaming" && members.Contains(standby.Name) && eligible.Contains(standby.Name),
+                    standby.Flushed))
                 .ToValueList(),
             IsWithin(s_listChangeDelay));
         switch (SyncListMachine.Next(view))
@@ -135,7 +130,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
                 var error = await facts.CommitRecord(record, commit.Record, cancel);
                 return error.Length > 0 ? $"the list of synchronous standbys could not be committed: {error}" : "";
             case SyncStep.Apply obey:
-                server.Log($"waits for {(obey.List.Text.Length > 0 ? obey.List.Text : "no standby")} from now on");
+                server.Log($"commits now wait for {(obey.List.Text.Length > 0 ? obey.List.Text : "no standby")}");
                 server.Configure(("synchronous_standby_names", obey.List.Text));
                 (_applied, _appliedFrom, _changedAt) = (obey.List, null, server.Time.GetTimestamp());
                 return "";

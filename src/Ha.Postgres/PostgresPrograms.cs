@@ -1,5 +1,6 @@
 using Ha.Resources.Agents;
 using Ha.Resources.Database;
+using Ha.Resources.Linux.Processes;
 
 namespace Ha.Postgres;
 
@@ -9,6 +10,9 @@ internal sealed class PostgresPrograms(
     PostgresSettings settings, ServerAccount account, PostgresDataDirectory dataDirectory, string node)
 {
     private const string CopyName = "ha:copy";
+
+    // Larger files are not preserved across a rewind, because they are held in memory.
+    private const long MaxOwnFileBytes = 1 << 20;
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode ForAll = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.GroupExecute
@@ -90,45 +94,94 @@ internal sealed class PostgresPrograms(
             }
         }
 
-        return await Run(
-            "pg_rewind", ["--target-pgdata", settings.Data, "--source-server", Source(address), .. config],
-            Password, timeout, cancel);
+        // pg_rewind would replace or delete files that are not part of the database, such as this host's TLS key.
+        var own = account.Impersonate(ReadOwnFiles);
+        try
+        {
+            return await Run(
+                "pg_rewind", ["--target-pgdata", settings.Data, "--source-server", Source(address), .. config],
+                Password, timeout, cancel);
+        }
+        finally
+        {
+            account.Impersonate(() => own.ForEach(one =>
+            {
+                File.Delete(one.Path);
+                File.WriteAllBytes(one.Path, one.Bytes);
+                File.SetUnixFileMode(one.Path, one.Mode);
+            }));
+        }
     }
 
-    /// <summary>Takes a base backup of the primary and replaces the local data with it. The old data is deleted only
-    /// after the backup is complete.</summary>
+    /// <summary>Takes a base backup of the primary and replaces the local data with it. The old data is moved aside
+    /// only after the backup is complete.</summary>
     /// <param name="address">The primary's host.</param>
     /// <param name="tablespaces">The tablespace directories outside the data directory.</param>
+    /// <param name="keptName">The name for the old data.</param>
     /// <returns>An error message, or empty on success.</returns>
-    public async Task<string> Clone(
-        string address, IReadOnlyList<string> tablespaces, TimeSpan timeout, CancellationToken cancel)
+    public Task<string> Clone(
+        string address, IReadOnlyList<string> tablespaces, string keptName, TimeSpan timeout,
+        CancellationToken cancel) => Replace(tablespaces, keptName, copy => Run(
+            "pg_basebackup",
+            ["-D", copy.StagingPath, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. copy.Arguments],
+            Password, timeout, cancel));
+
+    /// <summary>Runs the resource's <c>clone_command</c> and replaces the local data with the backup that it
+    /// restores.</summary>
+    /// <param name="systemId">The system identifier that the backup must have.</param>
+    /// <returns>An error message, or empty on success.</returns>
+    public Task<string> RestoreBackup(
+        string command, ulong systemId, string keptName, TimeSpan timeout, CancellationToken cancel) =>
+        Replace([], keptName, async copy =>
+        {
+            account.CreateDirectory(copy.StagingPath, OwnerOnly);
+            var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["HA_TARGET"] = copy.StagingPath };
+            var end = await account.Run("/bin/sh", ["-c", command], environment, timeout, cancel);
+            if (ErrorOf("clone_command", end, timeout) is { Length: > 0 } error)
+            {
+                return error;
+            }
+
+            if (new PostgresDataDirectory(settings with { Data = copy.StagingPath }, account).Control()
+                .Control?.SystemId
+                != systemId)
+            {
+                return "clone_command did not restore a backup of this database into $HA_TARGET";
+            }
+
+            account.Impersonate(copy.AdaptRestored);
+            return "";
+        });
+
+    private async Task<string> Replace(
+        IReadOnlyList<string> tablespaces, string keptName, Func<DataCopy, Task<string>> fill)
     {
         try
         {
             account.CreateDirectory(settings.Data, OwnerOnly);
             var copy = await account.ImpersonateAsync(() => DataCopy.Begin(settings.Data, tablespaces));
-            if (!copy.IsComplete)
+            if (!copy.IsComplete && await fill(copy) is { Length: > 0 } error)
             {
-                var error = await Run(
-                    "pg_basebackup",
-                    [
-                        "-D", copy.StagingPath, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. copy.Arguments,
-                    ],
-                    Password, timeout, cancel);
-                if (error.Length > 0)
-                {
-                    return error;
-                }
+                return error;
             }
 
-            await account.ImpersonateAsync(copy.PutInPlace);
+            await account.ImpersonateAsync(() => copy.PutInPlace(keptName));
             return "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"a fresh copy could not be put in place: {e.Message}";
+            return $"the copy could not be installed: {e.Message}";
         }
     }
+
+    private List<(string Path, byte[] Bytes, UnixFileMode Mode)> ReadOwnFiles() =>
+    [
+        .. new DirectoryInfo(settings.Data).GetFiles()
+            .Where(file => file is { LinkTarget: null, Length: <= MaxOwnFileBytes }
+                && file.UnixFileMode.HasFlag(UnixFileMode.UserRead) && account.Owns(file.FullName) == true
+                && !DataCopy.IsDatabaseEntry(file.Name))
+            .Select(file => (file.FullName, File.ReadAllBytes(file.FullName), file.UnixFileMode)),
+    ];
 
     // Reads a setting from the configuration files with "postgres -C", without starting the server. Returns empty on
     // failure.
@@ -161,6 +214,11 @@ internal sealed class PostgresPrograms(
     {
         var end = await account.Run(
             Path.Combine(dataDirectory.BinDirectory, program), arguments, environment, timeout, cancel);
+        return ErrorOf(program, end, timeout);
+    }
+
+    private static string ErrorOf(string program, ChildResult end, TimeSpan timeout)
+    {
         var message = end.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .FirstOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase)
                 || line.Contains("fatal", StringComparison.OrdinalIgnoreCase))

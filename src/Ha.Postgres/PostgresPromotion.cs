@@ -4,9 +4,9 @@ using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
-/// <summary>Promotes a PostgreSQL standby. It collects the other nodes' WAL positions, fetches missing WAL, commits the
-/// new <see cref="SyncRecord"/>, and only then enables writes.</summary>
-internal sealed class PostgresPromotion : ICandidate
+/// <summary>The PostgreSQL steps of a promotion: fetching missing WAL, setting the synchronous standbys, and ending
+/// recovery.</summary>
+internal sealed class PostgresPromotion(PostgresServer server)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
@@ -16,45 +16,15 @@ internal sealed class PostgresPromotion : ICandidate
     private static readonly TimeSpan s_wakeDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(3);
 
-    private readonly PostgresServer _server;
-    private readonly PromotionPoll _poll;
-    private readonly FailoverTimings _timings;
+    /// <summary>The list of synchronous standbys for the latest promotion.</summary>
+    public SyncList List { get; private set; } = SyncList.None;
 
-    public PostgresPromotion(PostgresServer server)
+    /// <summary>Disconnects the candidate from its primary, and creates the replication slots. The other standbys
+    /// replicate from the candidate as soon as they have reported their positions, and one that finds no slot waits
+    /// before retrying, which would delay client commits.</summary>
+    public async Task<bool> Detach(CancellationToken cancel)
     {
-        _server = server;
-        _poll = new PromotionPoll(this);
-        _timings = new FailoverTimings(server.Facts, server.Time, server.Log, server.CountCommits);
-    }
-
-    /// <inheritdoc cref="PromotionPoll.HasOpenPoll"/>
-    public bool HasOpenPoll => _poll.HasOpenPoll;
-
-    InstanceFacts ICandidate.Facts => _server.Facts;
-
-    TimeProvider ICandidate.Time => _server.Time;
-
-    Action<string> ICandidate.Log => _server.Log;
-
-    bool ICandidate.MustStayDetached => _server.MustStayDetached;
-
-    ulong? ICandidate.MaxLoss => _server.Settings.MaxLoss;
-
-    bool ICandidate.IsRunning => _server.Process.Find();
-
-    string ICandidate.LastError => _server.LastError;
-
-    Task<DataReport?> ICandidate.GetDataReport(CancellationToken cancel) => _server.GetDataReport(cancel);
-
-    /// <inheritdoc cref="PromotionPoll.Prepare"/>
-    public Task Prepare(CancellationToken cancel) => _poll.Prepare(cancel);
-
-    // Create the replication slots early, because the other standbys start replicating from this one as soon as they
-    // have reported their positions. A standby that finds no slot waits before retrying, which would delay client
-    // commits.
-    async Task<bool> ICandidate.Detach(CancellationToken cancel)
-    {
-        var isFree = await _server.Detach(cancel);
+        var isFree = await server.Detach(cancel);
         if (isFree)
         {
             await CreateSlots(cancel);
@@ -63,52 +33,24 @@ internal sealed class PostgresPromotion : ICandidate
         return isFree;
     }
 
-    /// <summary>Promotes the server.</summary>
-    /// <returns>The list of synchronous standbys in effect, or null and an error message.</returns>
-    public async Task<(SyncList? List, string Error)> Run(TimeSpan limit, CancellationToken cancel)
+    /// <summary>Chooses the list of synchronous standbys, and returns the record for the promotion.</summary>
+    public SyncRecord Prepare(SyncRecord? previous, DataReport own)
     {
-        var facts = _server.Facts;
-        _timings.Begin();
-        var (allowed, error) = await _poll.WaitUntilAllowed(cancel);
-        if (allowed is not { } own)
+        var record = previous ?? new SyncRecord(
+            0, own.SystemId, own.Node, [], server.Settings.Rule.Needed, own.Position);
+        List = SyncListMachine.AtPromotion(own.Node, record, server.Settings.Rule, server.EligibleNodes);
+        return SyncListMachine.PromotionRecord(own.Node, record, List, own.Position);
+    }
+
+    /// <summary>Puts <see cref="List"/> into effect. Returns an error message, or empty on success.</summary>
+    public Task<string> RequireStandbys(TimeSpan limit, CancellationToken cancel)
+    {
+        if (server.LastStatus?.SyncNames != List.Text)
         {
-            return (null, error);
+            ApplySyncList(List);
         }
 
-        var self = facts.Cluster.Self;
-        var seen = facts.Record;
-        var record = seen ?? new SyncRecord(0, own.SystemId, self, [], _server.Settings.Rule.Needed, own.Position);
-        var list = SyncListMachine.AtPromotion(self, record, _server.Settings.Rule, facts.Cluster.Nodes);
-        _timings.Chosen();
-        var committing = facts.CommitRecord(
-            seen, SyncListMachine.PromotionRecord(self, record, list, own.Position), cancel);
-
-        if (_server.LastStatus?.SyncNames != list.Text)
-        {
-            ApplySyncList(list);
-        }
-
-        var listed = await WaitForSyncList(list, limit, cancel);
-        error = await committing;
-        if (error.Length > 0 || listed.Length > 0)
-        {
-            return (null, error.Length > 0 ? $"the promotion could not be committed: {error}" : listed);
-        }
-
-        // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
-        // a standby with a higher score.
-        _timings.Committed();
-        var scoring = facts.PublishScore(PromotionScoreRules.Primary, cancel);
-        error = await Promote(limit, cancel);
-        await scoring;
-        if (error.Length > 0)
-        {
-            return (null, error);
-        }
-
-        _timings.Promoted();
-        _poll.Succeeded();
-        return (list, "");
+        return WaitForSyncList(List, limit, cancel);
     }
 
     /// <summary>Presets <c>synchronous_standby_names</c> on a standby to the value it would need as primary. The
@@ -116,10 +58,10 @@ internal sealed class PostgresPromotion : ICandidate
     /// it.</summary>
     public void PresetSyncList(PostgresStatus status)
     {
-        var cluster = _server.Facts.Cluster;
-        _server.EnforceSyncCommit(status);
-        if (_server.Facts.Record is { } record && SyncListMachine.AtPromotion(
-            cluster.Self, record, _server.Settings.Rule, cluster.Nodes) is var list && list.Text != status.SyncNames)
+        var cluster = server.Facts.Cluster;
+        if (server.Facts.Record is { } record && SyncListMachine.AtPromotion(
+            cluster.Self, record, server.Settings.Rule, server.EligibleNodes) is var list
+            && list.Text != status.SyncNames)
         {
             ApplySyncList(list);
         }
@@ -127,87 +69,84 @@ internal sealed class PostgresPromotion : ICandidate
 
     private void ApplySyncList(SyncList list)
     {
-        _server.Configure(("synchronous_standby_names", list.Text));
+        server.Configure(("synchronous_standby_names", list.Text));
     }
 
-    /// <summary>Withdraws this node's request for the other nodes' positions (<see cref="PromotionPoll"/>). This is
-    /// deferred until after the promotion so that it does not delay clients.</summary>
-    public Task<string> WithdrawPoll(CancellationToken cancel) => _server.Facts.SetPoll(null, cancel);
-
-    // Streams the missing WAL from another standby. There is no primary at this point, and that WAL may contain
-    // acknowledged commits.
-    async Task<string> ICandidate.Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
+    /// <summary>Streams the missing WAL from another standby. There is no primary at this point, and that WAL may
+    /// contain acknowledged commits.</summary>
+    public async Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
     {
-        var cluster = _server.Facts.Cluster;
-        _server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
-        var began = _server.Time.GetTimestamp();
-        while (_server.Time.GetElapsedTime(began) < s_fetchTimeout)
+        var cluster = server.Facts.Cluster;
+        server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
+        var began = server.Time.GetTimestamp();
+        while (server.Time.GetElapsedTime(began) < s_fetchTimeout)
         {
-            if (await _server.GetDataReport(cancel) is { } own && own.Position >= after.Position)
+            if (await server.GetDataReport(cancel) is { } own && own.Position >= after.Position)
             {
                 return "";
             }
 
-            await Task.Delay(s_pollInterval, _server.Time, cancel);
+            await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
-        return $"{after.Node} has more of the log ({after.Position}), and does not give it";
+        return $"{after.Node} has newer data ({after.Position}), but did not send it within {s_fetchTimeout.TotalSeconds:0} s";
     }
 
     private async Task CreateSlots(CancellationToken cancel)
     {
-        var cluster = _server.Facts.Cluster;
+        var cluster = server.Facts.Cluster;
         var text = PostgresPrimaryLoop.SlotsSql(cluster.Nodes.Where(node => node != cluster.Self).ToValueList());
         try
         {
-            if (await _server.Session(cancel) is { } session)
+            if (await server.Session(cancel) is { } session)
             {
-                _server.HasSlots = true;
+                server.HasSlots = true;
                 await session.Execute(text, s_timeout, cancel);
             }
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            _server.Log(SafeText.Of($"makes no slots for the others: {e.Message}"));
+            server.Log(SafeText.Of($"cannot create replication slots: {e.Message}"));
         }
     }
 
     // Waits until the new synchronous_standby_names is in effect, which must happen before the first client can write.
     private async Task<string> WaitForSyncList(SyncList list, TimeSpan limit, CancellationToken cancel)
     {
-        if (await _server.Session(cancel) is not { } session)
+        if (await server.Session(cancel) is not { } session)
         {
-            return _server.LastError;
+            return server.LastError;
         }
 
         try
         {
             await CreateSlots(cancel);
             var text = list.Text.Replace("'", "''", StringComparison.Ordinal);
-            var began = _server.Time.GetTimestamp();
+            var began = server.Time.GetTimestamp();
             while (!await session.QueryBool($"select current_setting('synchronous_standby_names') = '{text}'", cancel))
             {
-                if (_server.Time.GetElapsedTime(began) > limit / 4)
+                if (server.Time.GetElapsedTime(began) > limit / 4)
                 {
-                    return "the server does not take up its list of synchronous standbys";
+                    return "the server did not load the new synchronous_standby_names";
                 }
 
-                await Task.Delay(s_pollInterval, _server.Time, cancel);
+                await Task.Delay(s_pollInterval, server.Time, cancel);
             }
 
             return "";
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            return SafeText.Of($"the server went away before its promotion: {e.Message}");
+            return SafeText.Of($"the connection was lost before the promotion: {e.Message}");
         }
     }
 
-    private async Task<string> Promote(TimeSpan limit, CancellationToken cancel)
+    /// <summary>Ends recovery. Returns an error message, or empty on success.</summary>
+    public async Task<string> Promote(TimeSpan limit, CancellationToken cancel)
     {
-        if (await _server.Session(cancel) is not { } session)
+        if (await server.Session(cancel) is not { } session)
         {
-            return _server.LastError;
+            return server.LastError;
         }
 
         try
@@ -217,30 +156,31 @@ internal sealed class PostgresPromotion : ICandidate
                 await session.Execute("select pg_promote(false)", limit, cancel);
             }
 
-            var began = _server.Time.GetTimestamp();
+            var began = server.Time.GetTimestamp();
             var poke = s_wakeDelay;
             while (await session.QueryBool("select pg_is_in_recovery()", cancel))
             {
-                var waited = _server.Time.GetElapsedTime(began);
+                var waited = server.Time.GetElapsedTime(began);
                 if (waited > limit)
                 {
-                    return $"the server is not primary after {limit.TotalSeconds:0} s";
+                    return $"the server is still in recovery after {limit.TotalSeconds:0} s";
                 }
 
                 if (waited > poke)
                 {
-                    _server.Process.WakeStartup();
+                    server.Process.WakeStartup();
                     poke = waited * 2;
                 }
 
-                await Task.Delay(s_pollInterval, _server.Time, cancel);
+                await Task.Delay(s_pollInterval, server.Time, cancel);
             }
 
+            server.MarkPromoted();
             return "";
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            return SafeText.Of($"the server went away during its promotion: {e.Message}");
+            return SafeText.Of($"the connection was lost during the promotion: {e.Message}");
         }
     }
 }

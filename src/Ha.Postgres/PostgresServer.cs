@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Database;
 using Ha.Resources.Linux.Processes;
@@ -8,43 +9,30 @@ namespace Ha.Postgres;
 
 /// <summary>The local PostgreSQL server: its settings, process, data directory and SQL connection, and the basic
 /// operations on them.</summary>
-internal sealed class PostgresServer : IDisposable
+internal sealed class PostgresServer : DatabaseServer
 {
-    // The part of a stop timeout that is reserved for killing the server. The kernel can take seconds to free a large
-    // amount of memory.
-    private static readonly TimeSpan s_killTime = TimeSpan.FromSeconds(10);
-
     private readonly SemaphoreSlim _opening = new(1, 1);
-
     private PostgresSession? _session;
-    private long _polledAt;
     private int _configured;
 
-    public PostgresServer(
-        PostgresSettings settings, ServerAccount account, InstanceFacts facts, TimeProvider time, Action<string> log)
-    {
-        (Account, Facts, Time, Log) = (account, facts, time, log);
-        Process = new ServerProcess(settings.Data, account);
-        Promise = new StandbyPromise(time);
-        UpdateSettings(settings);
-        _polledAt = time.GetTimestamp();
-    }
+    public PostgresServer(PostgresSettings settings, ServerContext context)
+        : base(context, settings.Data, programs: null) => UpdateSettings(settings);
 
     public PostgresSettings Settings { get; private set; }
 
-    public ServerAccount Account { get; }
-
-    public InstanceFacts Facts { get; }
-
-    public TimeProvider Time { get; }
-
-    public Action<string> Log { get; }
-
     public PostgresDataDirectory DataDirectory { get; private set; }
 
-    public ServerProcess Process { get; }
-
     public PostgresPrograms Programs { get; private set; }
+
+    /// <summary>The configured nodes that may be synchronous standbys.</summary>
+    public ValueList<string> EligibleNodes =>
+        Facts.Cluster.Nodes.Where(node => !Facts.IsMarked(node, DatabaseNames.NoSync)).ToValueList();
+
+    /// <summary>Only the primary's name, because its timeline in the record can change without a promotion.</summary>
+    protected override string? PromisedAgainst => Facts.Record?.Primary;
+
+    /// <inheritdoc/>
+    public override string DiskWarning() => DataDirectory.DiskWarning();
 
     /// <summary>Switches to new settings, which must have the same data directory and account.</summary>
     [MemberNotNull(nameof(Settings), nameof(DataDirectory), nameof(Programs))]
@@ -62,12 +50,6 @@ internal sealed class PostgresServer : IDisposable
     /// stopped.</summary>
     public PostgresStatus? LastStatus { get; private set; }
 
-    /// <summary>The time since the server last responded to a status query.</summary>
-    public TimeSpan SinceLastReply => Time.GetElapsedTime(_polledAt);
-
-    /// <summary>The reason why the most recent failed connection attempt failed.</summary>
-    public string LastError { get; private set; } = "the server does not answer";
-
     /// <summary>Returns the shared connection, opening it if necessary. Returns null if the server does not accept
     /// connections.</summary>
     public async Task<PostgresSession?> Session(CancellationToken cancel)
@@ -84,7 +66,7 @@ internal sealed class PostgresServer : IDisposable
         }
         catch (Exception e) when (IsExpected(e))
         {
-            LastError = $"the server does not answer: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
+            LastError = $"the server does not accept connections: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
             return null;
         }
         finally
@@ -104,7 +86,7 @@ internal sealed class PostgresServer : IDisposable
         try
         {
             LastStatus = await session.QueryStatus(cancel);
-            _polledAt = Time.GetTimestamp();
+            MarkReplied();
             return LastStatus;
         }
         catch (Exception e) when (IsExpected(e))
@@ -131,13 +113,12 @@ internal sealed class PostgresServer : IDisposable
         }
     }
 
-    /// <summary>Closes the connection and discards the cached status, because the server has exited or is being
-    /// restarted.</summary>
-    public void ClearStatus()
+    /// <inheritdoc/>
+    public override void ClearStatus()
     {
         CloseSession();
         LastStatus = null;
-        _polledAt = Time.GetTimestamp();
+        base.ClearStatus();
     }
 
     /// <summary>Marks the cached status as primary after a promotion, without querying the server again.</summary>
@@ -171,20 +152,6 @@ internal sealed class PostgresServer : IDisposable
             DataDirectory.Settings, Settings, Facts.Cluster.Self, address), .. more]);
     }
 
-    /// <summary>Turns <c>synchronous_commit</c> on if the resource requires synchronous replication and the current
-    /// value is weaker. This also covers a server that was started outside the cluster.</summary>
-    /// <returns>A warning while commits do not wait for standbys, otherwise empty.</returns>
-    public string EnforceSyncCommit(PostgresStatus status)
-    {
-        if (Settings.Rule.Needed == 0 || CommitChecks.WaitsForStandbys(status.Commit))
-        {
-            return "";
-        }
-
-        Configure(("synchronous_commit", "on"));
-        return $"ACKNOWLEDGES WITHOUT A COPY: synchronous_commit is {status.Commit}";
-    }
-
     /// <summary>Returns this node's WAL position for a promotion poll, or null if it cannot be determined at the
     /// moment.</summary>
     public async Task<DataReport?> GetDataReport(CancellationToken cancel)
@@ -207,14 +174,6 @@ internal sealed class PostgresServer : IDisposable
             _ => null,
         };
     }
-
-    /// <summary>Tracks how long this standby must stay disconnected from the old primary after it has reported its
-    /// position for a promotion.</summary>
-    public StandbyPromise Promise { get; }
-
-    /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
-    /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
-    public bool MustStayDetached => Promise.IsInEffect(Facts.Record?.Primary);
 
     /// <summary>True if the server may still have replication slots, which only a primary needs.</summary>
     public bool HasSlots { get; set; } = true;
@@ -260,12 +219,11 @@ internal sealed class PostgresServer : IDisposable
     /// server can take minutes to flush its buffers, but a killed one needs crash recovery and possibly
     /// pg_rewind.</summary>
     /// <param name="limit">The total time allowed.</param>
-    /// <returns>False if a process could not be killed.</returns>
-    public async Task<bool> Terminate(TimeSpan limit)
+    public async Task<StopOutcome> Terminate(TimeSpan limit)
     {
         const int interrupt = 2;
         const int quit = 3;
-        var killTime = Min(s_killTime, limit / 4);
+        var (grace, outcome) = (MonitorRules.GraceOf(limit), StopOutcome.Clean);
         CloseSession();
         var began = Time.GetTimestamp();
         while (!Process.Find() && Process.IsLaunching() && Time.GetElapsedTime(began) < limit / 2)
@@ -278,25 +236,16 @@ internal sealed class PostgresServer : IDisposable
         if (Process.Find())
         {
             Process.Signal(interrupt);
-            if (!await WaitForShutdown(limit - killTime))
+            if (!await WaitForShutdown(grace))
             {
-                Log($"the server did not end in {(limit - killTime).TotalSeconds:0} s: it is killed, and must recover");
+                Log($"the server did not shut down within {grace.TotalSeconds:0} s. It is being killed, and will need crash recovery");
+                outcome = StopOutcome.TimedOut;
                 Process.Signal(quit);
-                await WaitForShutdown(killTime / 10);
+                await WaitForShutdown((limit - grace) / 10);
             }
         }
 
-        var left = limit - Time.GetElapsedTime(began);
-        var isGone = await Process.KillAll(Time, left > killTime / 2 ? left : killTime / 2);
-        ClearStatus();
-        return isGone;
-    }
-
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        CloseSession();
-        Process.Dispose();
+        return await Kill(outcome, limit - Time.GetElapsedTime(began));
     }
 
     /// <summary>True if the exception is an expected failure of the server or its connection rather than a
@@ -334,7 +283,7 @@ internal sealed class PostgresServer : IDisposable
                 var progress = Process.TitlesOf("walsender");
                 if (progress.Length > 0 && progress == drain?.Progress)
                 {
-                    Log("a standby does not take the rest of the log: its sender is ended");
+                    Log("a standby is not receiving the remaining WAL, so its WAL sender is being terminated");
                     Process.SignalChildren(NativeProcess.Terminate, "walsender");
                 }
 
@@ -351,6 +300,4 @@ internal sealed class PostgresServer : IDisposable
     // clients, and do not exit as long as new clients keep connecting.
     private bool IsPrimaryShutDown() => DataDirectory.Control().Control is { State: DataState.PrimaryAtRest }
         && !Process.HasChild("checkpointer", "walsender", "archiver");
-
-    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

@@ -15,7 +15,11 @@ namespace Ha.Postgres;
 /// <param name="Commit">The value of <c>synchronous_commit</c> in the agent's session.</param>
 internal sealed record PostgresStatus(
     bool IsPrimary, ulong Lsn, ulong SystemId, string SyncNames, bool IsStreaming,
-    ValueList<(string Name, string State, ulong Flushed)> Standbys, string Commit);
+    ValueList<(string Name, string State, ulong Flushed)> Standbys, string Commit)
+{
+    /// <summary>For a standby, the end of the primary's WAL as far as it is known, and the replayed position.</summary>
+    public (ulong Received, ulong Applied) Progress { get; init; }
+}
 
 /// <summary>An SQL connection to the local PostgreSQL server. It runs one statement at a time.</summary>
 internal sealed class PostgresSession : IDisposable
@@ -26,7 +30,9 @@ internal sealed class PostgresSession : IDisposable
         + "(select system_identifier::text from pg_control_system()), current_setting('synchronous_standby_names'), "
         + "coalesce((select status = 'streaming' from pg_stat_wal_receiver), false), "
         + "coalesce((select string_agg(application_name || '=' || state || '=' || coalesce(flush_lsn, '0/0')::text, ' ') "
-        + "from pg_stat_replication where application_name !~ '[= ]'), ''), current_setting('synchronous_commit')";
+        + "from pg_stat_replication where application_name !~ '[= ]'), ''), current_setting('synchronous_commit'), "
+        + "coalesce(greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)), '0/0')::text, "
+        + "coalesce(pg_last_wal_replay_lsn(), '0/0')::text";
 
     private readonly NpgsqlConnection _connection;
     private readonly SemaphoreSlim _mutex = new(1, 1);
@@ -67,7 +73,10 @@ internal sealed class PostgresSession : IDisposable
         return new PostgresStatus(
             reader.GetBoolean(0), LsnOf(reader.GetString(1)),
             ulong.Parse(reader.GetString(2), CultureInfo.InvariantCulture), reader.GetString(3), reader.GetBoolean(4),
-            standbys, reader.GetString(6));
+            standbys, reader.GetString(6))
+        {
+            Progress = (LsnOf(reader.GetString(7)), LsnOf(reader.GetString(8))),
+        };
     }
 
     /// <summary>Runs a query that returns a single boolean.</summary>
@@ -114,13 +123,8 @@ internal sealed class PostgresSession : IDisposable
     private async Task<IDisposable> Acquire(CancellationToken cancel)
     {
         await _mutex.WaitAsync(cancel);
-        return new MutexReleaser(_mutex);
+        return new SemaphoreReleaser(_mutex);
     }
 
     private static ulong LsnOf(string text) => WalPosition.TryParseLsn(text, out var lsn) ? lsn : 0;
-
-    private sealed class MutexReleaser(SemaphoreSlim turn) : IDisposable
-    {
-        public void Dispose() => turn.Release();
-    }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 
@@ -14,44 +15,50 @@ public sealed record PostgresSettings
         ShortDescription = "PostgreSQL with streaming replication, as a promotable clone",
         Parameters =
         [
-            new AgentParameter { Name = "pgdata", IsRequired = true, IsUnique = true, ShortDescription = "The data folder" },
-            new AgentParameter { Name = "bindir", ShortDescription = "PostgreSQL's programs, where they are not Debian's or Red Hat's" },
-            new AgentParameter { Name = "config", ShortDescription = "postgresql.conf, where it is not in the data folder" },
-            new AgentParameter { Name = "user", Default = "postgres", ShortDescription = "Account of the server, and its first database user" },
-            new AgentParameter { Name = "port", Type = "integer", Default = "5432", ShortDescription = "Where it listens" },
-            new AgentParameter { Name = "socket_folder", Default = "/var/run/postgresql", ShortDescription = "Its local socket" },
-            new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "Who standbys connect as" },
-            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "His password" },
+            new AgentParameter { Name = "pgdata", IsRequired = true, IsUnique = true, ShortDescription = "The data directory" },
+            new AgentParameter { Name = "bindir", ShortDescription = "The directory of PostgreSQL's programs, if it is not Debian's or Red Hat's" },
+            new AgentParameter { Name = "config", ShortDescription = "The path of postgresql.conf, if it is not in the data directory" },
+            new AgentParameter { Name = "user", Default = "postgres", ShortDescription = "The server's account and database superuser" },
+            new AgentParameter { Name = "port", Type = "integer", Default = "5432", ShortDescription = "The server's port" },
+            new AgentParameter { Name = "socket_folder", Default = "/var/run/postgresql", ShortDescription = "The directory of the server's Unix socket" },
+            new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The role that standbys connect as" },
+            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "That role's password" },
             new AgentParameter
             {
                 Name = "synchronous", Type = "select", Default = "quorum", Words = ["quorum", "off"],
-                ShortDescription = "off: commits wait for nobody; then a promotion needs max_loss",
+                ShortDescription = "With off, commits do not wait for a standby, and a failover requires max_loss",
             },
             new AgentParameter
             {
                 Name = "copies", Type = "integer", Default = "1",
-                ShortDescription = "Standbys that have a row before its client hears of it",
+                ShortDescription = "The number of standbys that each commit waits for",
             },
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "With fewer standbys than copies: wait, or go on with fewer",
+                ShortDescription = "Whether commits wait or go on when too few standbys are connected",
             },
-            new AgentParameter { Name = "max_loss", Type = "integer", ShortDescription = "Bytes that a promotion may lose while commits wait for nobody" },
+            new AgentParameter { Name = "max_loss", Type = "integer", ShortDescription = "The bytes of WAL that a failover may lose under asynchronous replication" },
             new AgentParameter
             {
                 Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
-                ShortDescription = "An old primary is rewound, else cloned; rewind never clones, none leaves it to you",
+                ShortDescription = "How diverged data is repaired: rewind and then clone, only rewind, or not at all",
             },
             new AgentParameter
             {
                 Name = "silence_timeout", Type = "second", Default = "5s",
-                ShortDescription = "A server that has not answered for so long has failed",
+                ShortDescription = "The time after which an unresponsive server counts as failed",
             },
             new AgentParameter
             {
                 Name = "drain_timeout", Type = "second", Default = "1s",
-                ShortDescription = "How long a stopping primary waits for a standby that takes nothing of the rest of its log",
+                ShortDescription = "How long a stopping primary waits for a standby that receives no more WAL",
+            },
+            new AgentParameter { Name = "max_lag", Type = "second", ShortDescription = "The lag above which a standby serves no reads" },
+            new AgentParameter
+            {
+                Name = "clone_command",
+                ShortDescription = "A shell command that restores a backup into $HA_TARGET, tried before pg_basebackup",
             },
         ],
         Actions =
@@ -107,9 +114,14 @@ public sealed record PostgresSettings
     /// loss is allowed.</summary>
     public ulong? MaxLoss { get; init; }
 
-    /// <summary>How a former primary may be turned into a standby: "clone" (rewind, or clone if that fails), "rewind"
-    /// (rewind only) or "none".</summary>
-    public string Rejoin { get; init; } = "clone";
+    /// <summary>What the agent may do with diverged data.</summary>
+    public RejoinPolicy Rejoin { get; init; }
+
+    /// <summary>The lag above which a standby serves no reads; null for no limit.</summary>
+    public TimeSpan? MaxLag { get; init; }
+
+    /// <summary>A shell command that restores a backup for a new standby; null if there is none.</summary>
+    public string? CloneCommand { get; init; }
 
     /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -142,13 +154,13 @@ public sealed record PostgresSettings
         {
             if (Value(name) is { } path && !path.StartsWith('/'))
             {
-                return (null, $"parameter {name} is '{SafeText.Of(path)}'; write a path from the root");
+                return (null, $"parameter {name} is '{SafeText.Of(path)}'; write an absolute path");
             }
         }
 
         if (Value("pgdata") is not { } data)
         {
-            return (null, "parameter pgdata is missing: the data folder");
+            return (null, "parameter pgdata is missing; set it to the data directory");
         }
 
         var (isQuorum, copies) = (Word("synchronous", "quorum", "off"), Must("copies", "1 to 8", 1, Number(1, 8)));
@@ -168,17 +180,22 @@ public sealed record PostgresSettings
             Rule = new SyncRule(isQuorum ? copies : 0, goesOn),
             MaxLoss = Value("max_loss") is null ? null : Must("max_loss", "a number of bytes", 0UL, text =>
                 ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes : null),
-            Rejoin = Value("rejoin") ?? "clone",
+            Rejoin = Must<RejoinPolicy>("rejoin", "clone, rewind or none", RejoinPolicy.Clone, RejoinOf),
+            MaxLag = Value("max_lag") is null ? null : Must("max_lag", "seconds, 1s to 600s", TimeSpan.Zero, Seconds),
+            CloneCommand = Value("clone_command"),
             SilenceTimeout = Must("silence_timeout", "seconds, 1s to 600s", TimeSpan.FromSeconds(5), Seconds),
             DrainTimeout = Must("drain_timeout", "seconds, 1s to 600s", TimeSpan.FromSeconds(1), Seconds),
         };
-        if (settings.Rejoin is not ("clone" or "rewind" or "none"))
-        {
-            error = $"parameter rejoin is '{SafeText.Of(settings.Rejoin)}'; write clone, rewind or none";
-        }
-
         return error.Length > 0 ? (null, error) : (settings, "");
     }
+
+    private static RejoinPolicy? RejoinOf(string text) => text switch
+    {
+        "clone" => RejoinPolicy.Clone,
+        "rewind" => RejoinPolicy.Rewind,
+        "none" => RejoinPolicy.None,
+        _ => null,
+    };
 
     private static Func<string, int?> Number(int least, int max) => text =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least

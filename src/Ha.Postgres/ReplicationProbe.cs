@@ -39,11 +39,11 @@ public abstract record ReplicationAnswer
     public static ReplicationAnswer OfError(string user, string state, string text) => state switch
     {
         "28P01" => new Refused(
-            text, $"give '{user}' the password that replication_password names, on every host the same (ha secret set)"),
+            text, $"set the password of '{user}' in replication_password on every node (ha secret set)"),
         "28000" => new Refused(
-            text, $"there: create role {user} login replication password '...'; and in its pg_hba.conf: "
+            text, $"on that server, run: create role {user} login replication password '...'; and add to its pg_hba.conf: "
                 + $"host replication {user} NETWORK scram-sha-256"),
-        "42501" => new Refused(text, $"there: alter role {user} replication"),
+        "42501" => new Refused(text, $"on that server, run: alter role {user} replication"),
         _ => new Unreachable(text),
     };
 }
@@ -84,6 +84,35 @@ public static class ReplicationProbe
         {
             cancel.ThrowIfCancellationRequested();
             return new ReplicationAnswer.Unreachable(SafeText.Of(e.InnerException?.Message ?? e.Message));
+        }
+    }
+
+    /// <summary>Makes a server keep its WAL from now until the result is disposed, with a temporary slot. pg_basebackup
+    /// creates its own slot only after the backup has begun, and a concurrent checkpoint can remove the first segment
+    /// before that. Returns null if no slot is available.</summary>
+    public static async Task<IAsyncDisposable?> ReserveWal(
+        PostgresSettings settings, string address, string node, CancellationToken cancel)
+    {
+        var connection = new PhysicalReplicationConnection(ConnectionTo(settings, address));
+        var isReserved = false;
+        try
+        {
+            await connection.Open(cancel);
+            await connection.CreateReplicationSlot(
+                $"copy_{ServerConfiguration.SlotOf(node)}", isTemporary: true, reserveWal: true, cancel);
+            isReserved = true;
+            return connection;
+        }
+        catch (Exception e) when (PostgresServer.IsExpected(e))
+        {
+            return null;
+        }
+        finally
+        {
+            if (!isReserved)
+            {
+                await connection.DisposeAsync();
+            }
         }
     }
 

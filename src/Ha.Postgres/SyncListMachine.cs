@@ -131,15 +131,15 @@ public static class SyncListMachine
         {
             return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
                 ? Write(view, wanted.Standbys, wanted.Needed)
-                : new SyncStep.Idle("waits for standbys to catch up");
+                : new SyncStep.Idle("waiting for standbys to catch up");
         }
 
         var connected = view.Standbys.Count(standby => standby.IsStreaming && wanted.Standbys.Contains(standby.Node));
         return new SyncStep.Idle(
             wanted.Needed < view.Rule.Needed
-                ? $"ACKNOWLEDGES WITH {Copies(wanted.Needed)} INSTEAD OF {view.Rule.Needed}: too few standbys are connected"
+                ? $"commits wait for {wanted.Needed} standbys instead of {view.Rule.Needed}, because too few are connected"
                 : connected < wanted.Needed
-                    ? $"commits wait: {wanted.Needed} of {string.Join(", ", wanted.Standbys)} must have them, {connected} connected"
+                    ? $"commits are blocked: they need {wanted.Needed} of {string.Join(", ", wanted.Standbys)}, and {connected} are connected"
                     : "");
     }
 
@@ -206,6 +206,4 @@ public static class SyncListMachine
 
     private static bool HaveAll(SyncView view, SyncList wanted, ulong from) => wanted.Standbys.All(node =>
         view.Standbys.Any(standby => standby.Node == node && standby.IsStreaming && standby.Flushed >= from));
-
-    private static string Copies(int number) => number == 0 ? "NO COPY" : $"{number}";
 }

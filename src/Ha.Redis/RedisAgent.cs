@@ -10,7 +10,7 @@ namespace Ha.Redis;
 /// confirmed by WAIT is not lost as long as a replica that acknowledged it survives; see
 /// <see cref="RedisSyncStandbyMachine"/>.</summary>
 internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
-    : DatabaseAgent<RedisSettings, RedisInstance>(facts, time, log, RedisSettings.Metadata.Agent.Type)
+    : DatabaseAgent<RedisSettings, RedisAdapter>(facts, time, log, RedisSettings.Metadata.Agent.Type)
 {
     /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()
@@ -19,6 +19,7 @@ internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<
         Create = around => new RedisAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
         CheckFile = RedisFileChecks.Check,
         InspectHost = RedisHostInspection.Inspect,
+        DescribeData = RedisHostInspection.DescribeData,
         Workload = new("redis", 6379, "0", "default", RedisWorkload.Run, RedisWorkload.Clean, "REDISCLI_AUTH"),
     };
 
@@ -30,26 +31,18 @@ internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<
     protected override string UserOf(RedisSettings settings) => settings.User;
 
     /// <inheritdoc/>
-    protected override ServerAccount AccountOf(RedisInstance instance) => instance.Server.Account;
-
-    /// <inheritdoc/>
-    protected override bool TryUpdateSettings(RedisInstance instance, RedisSettings settings)
+    protected override bool TryUpdateSettings(RedisAdapter adapter, RedisSettings settings)
     {
-        if (instance.Server.Settings.Data != settings.Data)
+        if (adapter.Redis.Settings.Data != settings.Data)
         {
             return false;
         }
 
-        instance.Server.Settings = settings;
+        adapter.Redis.Settings = settings;
         return true;
     }
 
     /// <inheritdoc/>
-    protected override RedisInstance CreateInstance(
-        RedisSettings settings, ServerAccount account, InstanceFacts own, TimeProvider clock, Action<string> writeLog,
-        Action ended) =>
-        new(new RedisServer(settings, account, own, clock, writeLog), ended);
-
-    /// <inheritdoc/>
-    protected override bool IsExpected(Exception failure) => RedisServer.IsExpected(failure);
+    protected override RedisAdapter CreateAdapter(RedisSettings settings, ServerContext context) =>
+        new(new RedisServer(settings, context));
 }

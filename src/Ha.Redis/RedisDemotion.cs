@@ -8,83 +8,53 @@ namespace Ha.Redis;
 /// of its writes.</summary>
 internal sealed class RedisDemotion(RedisServer server)
 {
-    private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
-
     // Replicas normally catch up within milliseconds.
     private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Publishes that this node is no longer the primary, together with its new promotion score.</summary>
-    public async Task PublishDemotion(int? score)
+    /// <summary>Blocks writes on the primary and waits for the replicas to catch up. Kills the server if it does not
+    /// respond.</summary>
+    public async Task<StopOutcome> Demote(TimeSpan limit)
     {
-        using var deadline = new CancellationTokenSource(s_publishTimeout, server.Time);
-        try
+        var began = server.Time.GetTimestamp();
+        while (server.Process.Find())
         {
-            await Task.WhenAll(
-                server.Facts.PublishScore(score, deadline.Token), server.Facts.ClearPrimary(deadline.Token));
-        }
-        catch (OperationCanceledException)
-        {
-            // Timed out. The attributes are published again later.
-        }
-    }
-
-    /// <summary>Blocks writes on the primary, waits for the replicas to catch up, and publishes the final replication
-    /// offset. Kills the server if it does not respond.</summary>
-    /// <returns>False if the server process could not be killed.</returns>
-    public async Task<bool> Demote(TimeSpan limit)
-    {
-        // Keep the Unfit score, which a monitor published when the server exited, until the server replicates again.
-        var score = server.Facts.ScoreOf(server.Facts.Cluster.Self) == PromotionScoreRules.Unfit
-            ? PromotionScoreRules.Unfit : (int?)null;
-        var publishing = PublishDemotion(score);
-        var isDone = server.Process.Find() && await HandOver();
-        await publishing;
-        if (!isDone)
-        {
-            return await server.Terminate(isClean: false, limit / 2);
-        }
-
-        using var deadline = new CancellationTokenSource(s_publishTimeout, server.Time);
-        try
-        {
-            if (server.Facts.Record is { } record && record.Primary == server.Facts.Cluster.Self
-                && await server.GetDataReport(deadline.Token) is { IsAtRest: true } own
-                && own.SystemId == record.SystemId)
+            if (await HandOver())
             {
-                await server.Facts.PublishFinalPosition(record, own, deadline.Token);
+                return StopOutcome.Clean;
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // Publishing timed out. The node to be promoted will ask this node for its position instead.
+
+            // A script or another long command gets time to finish, unless the server has already failed because of it.
+            if (!(server.IsRunningScript || server.Process.IsRunnable)
+                || server.Silence > server.Settings.SilenceTimeout * MonitorRules.BusyFactor)
+            {
+                break;
+            }
+
+            if (server.Time.GetElapsedTime(began) + (RedisServer.QuickTimeout * 3) > MonitorRules.GraceOf(limit))
+            {
+                return await server.Kill(StopOutcome.TimedOut, limit / 4);
+            }
+
+            await Task.Delay(s_drainTimeout / 10, server.Time);
+            await server.QueryStatus(CancellationToken.None);
         }
 
-        return true;
+        return await server.Kill(StopOutcome.Aborted, limit / 4);
     }
 
     /// <summary>Stops the server.</summary>
-    /// <returns>False if the server process could not be killed.</returns>
-    public async Task<bool> Stop(TimeSpan limit)
+    public async Task<StopOutcome> Stop(TimeSpan limit)
     {
-        using var deadline = new CancellationTokenSource(s_publishTimeout, server.Time);
-        try
+        var began = server.Time.GetTimestamp();
+        if (server.Process.Find() && server.LastStatus is not { IsPrimary: false }
+            && await server.QueryStatus(CancellationToken.None) is { IsPrimary: true }
+            && await Demote(limit / 2) is var demoted and not StopOutcome.Clean)
         {
-            await server.Facts.Publish(RedisFollower.JoinRequest, null, deadline.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // Removing the replica's request to connect timed out. That is harmless, because the primary cannot approve
-            // the request while the cluster is unavailable.
+            return demoted;
         }
 
-        var status = server.Process.Find() ? await server.QueryStatus(CancellationToken.None) : null;
-        if (status is { IsPrimary: true } && !await Demote(limit / 4))
-        {
-            return false;
-        }
-
-        return await server.Terminate(isClean: status is { IsLoading: false }, limit / 2);
+        return await server.Terminate(limit - server.Time.GetElapsedTime(began));
     }
 
     private async Task<bool> HandOver()
@@ -116,9 +86,7 @@ internal sealed class RedisDemotion(RedisServer server)
         var began = server.Time.GetTimestamp();
         try
         {
-            using var replica = await RedisSession.Open(
-                address, server.Settings.Port, server.Settings.Password, s_drainTimeout, server.Time,
-                CancellationToken.None);
+            using var replica = await server.Connect(address, s_drainTimeout, CancellationToken.None);
             while (await replica.Send(s_drainTimeout, CancellationToken.None, "info") is RespReply.Text text
                 && RedisStatus.Parse(text.Value)?.Offset < offset && server.Time.GetElapsedTime(began) < s_drainTimeout)
             {
@@ -127,7 +95,7 @@ internal sealed class RedisDemotion(RedisServer server)
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {
-            server.Log($"{address} does not say whether it has everything: {SafeText.Of(e.Message)}");
+            server.Log($"cannot check whether {address} has caught up: {SafeText.Of(e.Message)}");
         }
     }
 }

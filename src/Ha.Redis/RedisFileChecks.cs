@@ -15,15 +15,15 @@ internal static class RedisFileChecks
             if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2170", alone.Origin, $"'{primitive.Id}': without replicas writes are accepted that nobody else has, and a host that "
-                    + "was frozen may accept some when it wakes up", "write when_alone = wait, or fence the hosts", diagnostics);
+                    "HA2170", alone.Origin, $"'{primitive.Id}': while no replica is connected, writes exist only on the primary, and a host that "
+                    + "was frozen may accept writes when it resumes", "set when_alone = wait, or fence the hosts", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("accept_loss") is not { Value: "true" })
             {
                 DatabaseFileChecks.Warn(
-                    "HA2171", primitive.Origin, $"'{primitive.Id}': only writes that a client waits for with WAIT 1 are surely kept; of others "
-                    + "those of the last two seconds can be lost with the primary", "use WAIT where it matters, and write accept_loss = true", diagnostics);
+                    "HA2171", primitive.Origin, $"'{primitive.Id}': only writes that WAIT 1 has confirmed are safe. A failover can lose "
+                    + "the last two seconds of other writes", "use WAIT where it matters, and set accept_loss = true", diagnostics);
             }
 
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);

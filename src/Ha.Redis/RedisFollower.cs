@@ -14,31 +14,64 @@ internal sealed class RedisFollower(RedisServer server)
     private static readonly TimeSpan s_firstBackoff = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(2);
 
+    private (string Run, string Promotion)? _keptFor;
     private long _pointedAt;
     private TimeSpan _backoff = s_firstBackoff;
 
     /// <summary>The reason why the server is not replicating; empty if there is no problem.</summary>
     public string Error { get; private set; } = "";
 
-    /// <summary>True while the server is connecting to the primary, so that the caller should poll again
-    /// soon.</summary>
-    public bool IsConnecting { get; private set; }
+    /// <summary>True if another node runs as the primary.</summary>
+    public bool HasPrimary => server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self
+        && server.Facts.PrimaryAt(record.Primary) is not null && server.Facts.Cluster.Members.Contains(record.Primary);
 
-    /// <summary>Marks the server as not yet replicating. Called after a start or a demotion.</summary>
-    public void Reset() => Error = "is on its way to follow";
+    /// <summary>True while the server may connect to the primary and has not done so yet.</summary>
+    public bool IsConnecting =>
+        HasPrimary && !server.MustStayDetached && server.LastStatus is { IsSyncing: false } status
+        && server.Facts.Record!.SyncStandbys.Contains(server.Facts.Cluster.Self) && !IsReplicating(status)
+        && _backoff < s_maxBackoff;
+
+    /// <summary>Resets the state after a start or a demotion.</summary>
+    public void Reset() => (Error, _backoff) = ("", s_firstBackoff);
+
+    /// <summary>True if the server receives the writes of the current primary.</summary>
+    public bool IsReplicating(RedisStatus status) => status.IsLinked && IsPointed(status);
+
+    /// <summary>True if the data must be kept before the server connects, because the primary may not have all of
+    /// it.</summary>
+    public bool MustKeepData(RedisStatus status)
+    {
+        if (!status.HasKeys || IsPointed(status) || server.MustStayDetached || !HasPrimary
+            || server.Facts.Record is not { } record || _keptFor == (status.RunId, record.PromotionId))
+        {
+            return false;
+        }
+
+        var (own, era) = (server.Describe(status), record.Reached.Timeline);
+        return own.Trust != DataTrust.Complete || !(own.Position.Timeline == era
+            || (own.Position.Timeline == era - 1 && own.Position.Lsn <= record.Reached.Lsn));
+    }
+
+    /// <summary>Records that the current data has been kept.</summary>
+    public void MarkKept(RedisStatus status) => _keptFor = (status.RunId, server.Facts.Record!.PromotionId);
+
+    /// <summary>Disconnects the server, and withdraws its request to connect.</summary>
+    public async Task Hold(CancellationToken cancel)
+    {
+        if (server.Process.IsAlive() && server.LastStatus is { IsPrimary: false } status
+            && status.SourcePort != RedisServer.DeadAddress.Port)
+        {
+            await server.Execute(cancel, RedisServer.DetachCommand);
+        }
+
+        await server.Facts.Publish(JoinRequest, null, cancel);
+    }
 
     /// <summary>Runs one reconcile pass for a running replica.</summary>
     public async Task Step(RedisStatus status, CancellationToken cancel)
     {
-        var (facts, cluster) = (server.Facts, server.Facts.Cluster);
-        IsConnecting = false;
-        if (status.IsLoading && !status.IsSyncing)
-        {
-            Error = "loads its data";
-            return;
-        }
-
-        if (server.MustStayDetached)
+        var (facts, self) = (server.Facts, server.Facts.Cluster.Self);
+        if (server.MustStayDetached || facts.Record is not { } record)
         {
             // Stay disconnected from the old primary during a promotion. The candidate is about to be promoted, or is
             // fetching newer data from this server.
@@ -46,50 +79,40 @@ internal sealed class RedisFollower(RedisServer server)
             return;
         }
 
-        if (status.IsPrimary)
+        var isListed = record.SyncStandbys.Contains(self);
+        await facts.Publish(JoinRequest, isListed ? null : status.RunId, cancel);
+        server.MayHaveLostWrites = server.MayHaveLostWrites && (isListed || record.Primary == self);
+        Error = isListed ? "" : $"waiting for {record.Primary} to admit this replica";
+        if (isListed && HasPrimary && facts.Record == record && !MustKeepData(status))
         {
-            server.Log("the server accepts writes, and nobody promoted it: it follows nobody now");
-            await server.Execute(cancel, RedisServer.BlockWritesCommand, RedisServer.DetachCommand);
-            return;
+            await Follow(status, record, cancel);
         }
-
-        if (facts.Record is not { } record)
-        {
-            Error = "";
-            return;
-        }
-
-        var isSyncStandby = record.SyncStandbys.Contains(cluster.Self);
-        var isNamed = isSyncStandby || record.Primary == cluster.Self;
-        await facts.Publish(JoinRequest, isNamed ? null : status.RunId, cancel);
-        server.MayHaveLostWrites = server.MayHaveLostWrites && isNamed;
-        if (!isSyncStandby || record.Primary == cluster.Self || facts.PrimaryAt(record.Primary) is null)
-        {
-            Error = server.IsComplete(status) ? "" : record.Primary == cluster.Self || isSyncStandby
-                ? $"its server ended, and lost what it had in memory: waits for a primary (last {record.Primary})"
-                : $"waits for {record.Primary} to let it in";
-            return;
-        }
-
-        await Follow(status, record, cancel);
     }
+
+    private bool IsPointed(RedisStatus status) => server.Facts.Record is { } record
+        && status.Source == server.Facts.Cluster.AddressOf(record.Primary) && status.SourcePort == server.Settings.Port;
 
     private async Task Follow(RedisStatus status, SyncRecord record, CancellationToken cancel)
     {
         var address = server.Facts.Cluster.AddressOf(record.Primary);
-        var isPointed = status.Source == address && status.SourcePort == server.Settings.Port;
+        var isPointed = IsPointed(status);
         if (isPointed && status.IsLinked)
         {
-            server.Marker = new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId);
+            server.Files.Write(new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId));
             (Error, server.MayHaveLostWrites, _backoff) = ("", true, s_firstBackoff);
             return;
         }
 
-        Error = status.IsSyncing ? $"takes a copy from {record.Primary}" : $"connects to {record.Primary}";
-        IsConnecting = !status.IsSyncing;
+        Error = status.IsSyncing ? $"copying the data of {record.Primary}" : $"connecting to {record.Primary}";
         if (status.IsSyncing || (isPointed && server.Time.GetElapsedTime(_pointedAt) < _backoff))
         {
             return;
+        }
+
+        if (server.Files.Marker is null)
+        {
+            // Without a marker, the copy would look like another database.
+            server.Files.Write(RedisMarker.Joining(record.SystemId));
         }
 
         _pointedAt = server.Time.GetTimestamp();

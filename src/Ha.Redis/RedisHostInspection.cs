@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Security;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -27,6 +28,9 @@ public static class RedisHostInspection
 
     /// <summary>Diagnostic code: another node's server rejects the configured password.</summary>
     public const string OtherPassword = "HA2176";
+
+    /// <summary>Diagnostic code: the configuration names a different data directory than the resource.</summary>
+    public const string OtherDirectory = "HA2177";
 
     private static readonly string[] s_loopback = ["127.0.0.1", "::1", "localhost"];
 
@@ -58,83 +62,134 @@ public static class RedisHostInspection
         var path = settings.ConfigFile;
         try
         {
-            findings.AddRange(StatWithTimeout.Try(path, () => File.ReadAllLines(path), out var lines)
-                ? Settings(settings, lines) : [new HostFinding(WrongSetting, $"{path} {StatWithTimeout.NoAnswer}", "")]);
+            if (!StatWithTimeout.Try(path, () => File.Exists(path), out _))
+            {
+                return [.. findings, new HostFinding(WrongSetting, $"{path} {StatWithTimeout.NoAnswer}", "")];
+            }
+
+            var config = account.Impersonate(() => RedisConfig.Read(path, RedisConfig.LinesOf));
+            findings.AddRange(Settings(settings, config));
+            if (OtherDataDirectory(settings, config, account) is { Length: > 0 } other)
+            {
+                findings.Add(new HostFinding(OtherDirectory, other, ""));
+            }
+
+            var tls = settings.UsesTls ? RedisTls.OptionsOf(config, account) : null;
+            var answers = await Task.WhenAll(nodes.Select(node => CheckLogin(settings, tls, node, cancel)));
+            findings.AddRange(answers.OfType<HostFinding>());
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {
-            findings.Add(new HostFinding(WrongSetting, SafeText.Of(e.Message), "set config"));
+            findings.Add(new HostFinding(WrongSetting, SafeText.Of(e.Message), "correct the file, or set the parameter config"));
         }
 
-        var answers = await Task.WhenAll(nodes.Select(node => CheckLogin(settings, node, cancel)));
-        return [.. findings, .. answers.OfType<HostFinding>()];
+        return [.. findings];
     }
 
-    /// <summary>Returns the problems in a Redis configuration file.</summary>
-    /// <param name="lines">The lines of the file. If a directive appears more than once, the last one wins.</param>
-    public static IEnumerable<HostFinding> Settings(RedisSettings settings, IEnumerable<string> lines)
+    /// <summary>Describes what the cluster will do with data that it has not managed yet; empty for managed
+    /// data.</summary>
+    public static string DescribeData(ValueMap<string> parameters)
     {
-        var values = new Dictionary<string, string[]>(StringComparer.OrdinalIgnoreCase);
-        foreach (var words in lines.Select(line => line.Split([' ', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries))
-            .Where(words => words.Length > 1 && !words[0].StartsWith('#')))
+        if (RedisSettings.Read(parameters).Settings is not { } settings
+            || ServerAccount.Find(settings.User).Account is not { } account)
         {
-            values[words[0]] = [.. words.Skip(1).Select(word => word.Trim('"', '\''))];
+            return "";
         }
 
-        string Value(string name, string otherwise) => values.TryGetValue(name, out var words) ? words[0] : otherwise;
+        var config = account.Impersonate(() => RedisConfig.Read(settings.ConfigFile, RedisConfig.LinesOf));
+        var files = new RedisDataDirectory(settings.Data, account);
+        return files.Marker is not null ? "" : files.DataFiles(config) is [_, ..] names
+            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)}, which count as data if they contain keys")
+            : DataPlans.Empty(settings.Data);
+    }
+
+    /// <summary>Returns the problems in a Redis configuration.</summary>
+    public static IEnumerable<HostFinding> Settings(RedisSettings settings, RedisConfig config)
+    {
         HostFinding Wrong(string text, string fix) => new(WrongSetting, $"{settings.ConfigFile}: {text}", fix);
-        if (values.TryGetValue("bind", out var bound) && bound.All(word => s_loopback.Contains(word.TrimStart('-'))))
+        if (config.All("bind").LastOrDefault() is { } bound && bound.All(word => s_loopback.Contains(word.TrimStart('-'))))
         {
-            yield return Wrong($"bind {string.Join(' ', bound)}: no other node reaches it", "write: bind * -::*");
+            yield return Wrong($"bind {string.Join(' ', bound)} keeps other nodes from connecting", "set: bind * -::*");
         }
 
-        var hasPassword = Value("requirepass", "").Length > 0;
-        if (!hasPassword && Value("protected-mode", "yes") == "yes")
+        // With ACL users, only a login shows whether the password is right.
+        var hasUsers = config.Value("aclfile").Length > 0 || config.All("user").Any(words => words[0] == settings.AclUser);
+        var password = config.Value("requirepass");
+        if (!hasUsers && password.Length == 0 && config.Value("protected-mode", "yes") == "yes")
         {
-            yield return Wrong("without a password it lets nobody in from outside", "write requirepass, and the same into parameter password");
+            yield return Wrong("without a password, the server refuses other hosts", "set requirepass and the parameter password");
         }
 
-        if (hasPassword != settings.Password is not null || (hasPassword && Value("requirepass", "") != settings.Password))
+        if (!hasUsers && password != (settings.Password ?? ""))
         {
-            yield return Wrong("requirepass and parameter password differ", "write the same into both");
+            yield return Wrong("requirepass differs from the parameter password", "set both to the same value");
         }
 
-        if (Value("cluster-enabled", "no") == "yes")
+        if (config.Value("cluster-enabled", "no") == "yes")
         {
-            yield return Wrong("cluster-enabled yes: its own cluster decides who is primary", "remove it");
+            yield return Wrong("cluster-enabled lets Redis Cluster choose the primary", "remove it");
         }
 
-        if (Value("appendonly", "no") != "yes")
+        if (RenamedCommands(config) is { Length: > 0 } renamed)
+        {
+            yield return Wrong(renamed, "");
+        }
+
+        if (config.All("user").Any(words => words[0].StartsWith(RedisServer.UserOf(""), StringComparison.Ordinal))
+            || config.Value("min-replicas-to-write") == RedisServer.BlockWritesCommand[^1])
+        {
+            yield return Wrong(
+                "CONFIG REWRITE has saved the agent's settings, so a server that is started by hand could overwrite its replicas",
+                "remove the lines that begin with user ha-, replicaof, masteruser and min-replicas-to-write");
+        }
+
+        if (!config.IsAppendOnly)
         {
             yield return new HostFinding(
-                NotPersistent, $"{settings.ConfigFile}: appendonly no: when all hosts lose their power, everything since the last snapshot is gone",
-                "on a server with data first: redis-cli config set appendonly yes; then write appendonly yes");
+                NotPersistent, $"{settings.ConfigFile}: appendonly is off, so a power failure on all hosts loses everything since the last snapshot",
+                "set appendonly yes. The agent converts an existing snapshot");
         }
     }
+
+    /// <summary>Returns an error message if the configuration renames commands that the agent needs, otherwise
+    /// empty.</summary>
+    internal static string RenamedCommands(RedisConfig config) => config.RenamedCommands is [_, ..] names
+        ? $"rename-command hides {string.Join(", ", names)}, which the agent needs. Remove it, and restrict clients with ACL rules instead" : "";
+
+    /// <summary>Returns a warning if the configuration has data in another directory than the resource, otherwise
+    /// empty.</summary>
+    internal static string OtherDataDirectory(RedisSettings settings, RedisConfig config, ServerAccount account) =>
+        config.Value("dir") is ['/', ..] other && FileStatus.Of(other) is { } found
+        && FileStatus.Of(settings.Data)?.IsSameAs(found) != true
+        && new RedisDataDirectory(other, account).DataFiles(config).Count > 0
+            ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the parameter datadir"
+            : "";
 
     private static IEnumerable<HostFinding> CheckUnits(RedisSettings settings)
     {
         string[] units = [$"{settings.Kind}-server.service", $"{settings.Kind}.service", $"{settings.Kind}-sentinel.service"];
         return units.Where(unit => File.Exists($"/etc/systemd/system/multi-user.target.wants/{unit}")).Select(unit =>
-            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, whatever the cluster wants", $"systemctl disable --now {unit}"));
+            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster", $"systemctl disable --now {unit}"));
     }
 
     private static async Task<HostFinding?> CheckLogin(
-        RedisSettings settings, (string Node, string Address) node, CancellationToken cancel)
+        RedisSettings settings, SslClientAuthenticationOptions? tls, (string Node, string Address) node,
+        CancellationToken cancel)
     {
         try
         {
             using var session = await RedisSession.Open(
-                node.Address, settings.Port, settings.Password, RedisServer.QuickTimeout, TimeProvider.System, cancel);
+                node.Address, settings.Port, settings.Password, RedisServer.QuickTimeout, TimeProvider.System, cancel,
+                settings.AclUser, tls);
             return await session.Send(RedisServer.QuickTimeout, cancel, "ping") is RespReply.Error refusal
-                ? new HostFinding(OtherPassword, $"the server of {node.Node} does not let us in: {SafeText.Of(refusal.Reason)}", "give all the same password")
+                ? new HostFinding(OtherPassword, $"the server on {node.Node} rejects the agent: {SafeText.Of(refusal.Reason)}", "set the same password on all nodes")
                 : null;
         }
-        catch (IOException e) when (e.Message.Contains("does not let us in", StringComparison.Ordinal))
+        catch (IOException e) when (e.Message.StartsWith(RedisSession.LoginRefused, StringComparison.Ordinal))
         {
             return new HostFinding(
                 OtherPassword,
-                string.Create(CultureInfo.InvariantCulture, $"{node.Node}, port {settings.Port}: {e.Message}"), "give all the same password");
+                string.Create(CultureInfo.InvariantCulture, $"{node.Node}, port {settings.Port}: {e.Message}"), "set the same password on all nodes");
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {

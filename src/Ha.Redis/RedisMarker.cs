@@ -24,6 +24,9 @@ public sealed record RedisMarker(ulong Identity, int Era, ulong? Offset, string 
     /// <summary>The marker as one line, such as "7301234567890 5 - ef1b180bf1f1".</summary>
     public string Text => string.Create(CultureInfo.InvariantCulture, $"{Identity} {Era} {Offset?.ToString(CultureInfo.InvariantCulture) ?? "-"} {Run}");
 
+    /// <summary>Returns the marker of a node that belongs to the database but has no copy of it.</summary>
+    public static RedisMarker Joining(ulong identity) => new(identity, Era: 0, Offset: null, Run: "joining");
+
     /// <summary>Returns the data's position, using the stored offset if there is one and otherwise the offset that the
     /// server reports.</summary>
     public WalPosition PositionAt(ulong offset) => new(Era, Offset ?? offset);

@@ -7,20 +7,21 @@ namespace Ha.Redis;
 /// synchronous standbys), and produces warnings for the administrator.</summary>
 internal sealed class RedisPrimaryLoop(RedisServer server)
 {
+    /// <summary>The name of the drift for the replicas' ACL users.</summary>
+    public const string AclDrift = "the replicas' ACL users";
+
     // How long a replica must be offline before its ACL user is disabled. A replica that merely lost its connection
     // reconnects within this time.
     private static readonly TimeSpan s_offlineTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, ulong> _deniedAt = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _seen = new(StringComparer.Ordinal);
-    private bool _isAclInSync;
 
     /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
-    public void Reset(bool isPromoted)
+    public void Reset()
     {
         _deniedAt.Clear();
         _seen.Clear();
-        _isAclInSync = isPromoted;
     }
 
     /// <summary>Runs one reconcile pass on the primary.</summary>
@@ -35,37 +36,42 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
 
         await facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
         await facts.Publish(RedisFollower.JoinRequest, null, cancel);
-        if (!_isAclInSync)
-        {
-            await SyncAcl(record, cancel);
-        }
-
         var addresses = facts.Cluster.Nodes.Where(node => node != facts.Cluster.Self)
             .ToDictionary(node => node, facts.Cluster.AddressOf, StringComparer.Ordinal);
         var unknown = status.Replicas.Select(one => one.Address).Where(one => !addresses.ContainsValue(one)).ToList();
         var notes = (string[])
         [
             await UpdateSyncStandbys(status, record, addresses, cancel),
-            status.HasDiskError ? "the server cannot write to its disk, and refuses writes: make room" : "",
-            unknown.Count > 0 ? $"{string.Join(", ", unknown)} follows too, and is no node: WAIT counts it, and nobody will ask it" : "",
+            status.HasDiskError ? "the server refuses writes because it cannot write to its disk. Free some space" : "",
+            unknown.Count > 0 ? $"{string.Join(", ", unknown)} is a replica outside the cluster. WAIT counts it, so a failover can lose confirmed writes" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
 
-    // Rebuilds the replicas' ACL users from the sync record. After a daemon restart, it is unknown which replicas were
-    // locked out.
-    private async Task SyncAcl(SyncRecord record, CancellationToken cancel)
+    /// <summary>Returns a drift if the ACL users do not match the record, as after ACL LOAD or a change of the
+    /// password.</summary>
+    /// <param name="users">The reply to ACL LIST.</param>
+    public IEnumerable<SettingDrift> AclDrifts(IReadOnlyList<string> users)
     {
-        var (cluster, self) = (server.Facts.Cluster, server.Facts.Cluster.Self);
-        var commands = new List<string[]> { server.MinReplicasCommand };
-        foreach (var node in cluster.Nodes.Where(node => node != self))
-        {
-            commands.AddRange(
-                record.SyncStandbys.Contains(node) ? [server.AllowReplica(node)] : RedisServer.DenyReplica(node));
-        }
-
-        _isAclInSync = (await server.Execute(cancel, commands)).Length == 0;
+        var wrong = Others.Where(node => users.Select(user => user.Split(' '))
+                .FirstOrDefault(rules => rules.ElementAtOrDefault(1) == RedisServer.UserOf(node)) is var found
+                && IsAllowed(node)
+            ? found is null || !((string[])["on", server.PasswordHash, "+psync"]).All(found.Contains)
+            : found is not null && found.Contains("on")).ToList();
+        return wrong.Count == 0 ? [] :
+            [new SettingDrift(AclDrift, $"the ACL users of {PromotionChecks.Names(wrong)} were missing or changed", CanRestore: true)];
     }
+
+    /// <summary>Rebuilds the replicas' ACL users from the record. Returns an error message, or empty on
+    /// success.</summary>
+    public Task<string> RestoreAcl(CancellationToken cancel) => server.Execute(
+        cancel,
+        [.. Others.SelectMany(node => IsAllowed(node) ? [server.AllowReplica(node)] : RedisServer.DenyReplica(node))]);
+
+    private IEnumerable<string> Others => server.Facts.Cluster.Nodes.Where(node => node != server.Facts.Cluster.Self);
+
+    private bool IsAllowed(string node) =>
+        server.Facts.Record?.SyncStandbys.Contains(node) == true && !_deniedAt.ContainsKey(node);
 
     private async Task<string> UpdateSyncStandbys(
         RedisStatus status, SyncRecord record, Dictionary<string, string> addresses, CancellationToken cancel)
@@ -77,15 +83,15 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length > 0)
                 {
-                    return $"the voters could not be committed: {error}";
+                    return $"the list of synchronous replicas could not be committed: {error}";
                 }
 
                 var others = commit.Record.SyncStandbys.Where(node => node != self).ToList();
-                server.Log($"what clients wait for is on one of {string.Join(", ", others)}, too");
+                server.Log($"synchronous replicas: {PromotionChecks.Names(others)}");
                 var next = others.Except(record.SyncStandbys, StringComparer.Ordinal).ToList();
                 return next.Count == 0 ? "" : await AllowReplicas(next, cancel);
             case RedisSyncStandbyStep.Deny shut:
-                server.Log($"{string.Join(", ", shut.Nodes)} is gone: it is not counted any more once another has all that it had");
+                server.Log($"{string.Join(", ", shut.Nodes)} is disconnected, and will be removed from the synchronous replicas");
                 var commands = shut.Nodes.SelectMany(RedisServer.DenyReplica).ToList();
                 if ((await server.Execute(cancel, commands)).Length == 0
                     && await server.QueryStatus(cancel) is { } now)
@@ -97,7 +103,8 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             case RedisSyncStandbyStep.Allow open:
                 return await AllowReplicas(open.Nodes, cancel);
             case RedisSyncStandbyStep.Idle { HasCopy: false }:
-                return server.Settings.ContinuesWithoutReplicas ? "NO REPLICA: writes have no copy" : "NO REPLICA: writes are refused (NOREPLICAS)";
+                return server.Settings.ContinuesWithoutReplicas ? "no replica is connected, so writes exist only on the primary"
+                    : "no replica is connected, so writes are refused (NOREPLICAS)";
             default:
                 return "";
         }

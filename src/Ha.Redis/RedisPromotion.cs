@@ -1,137 +1,61 @@
-using System.Globalization;
 using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
-/// <summary>Promotes a Redis replica. It collects the other nodes' offsets, fetches missing writes, commits the new
-/// <see cref="SyncRecord"/>, and only then enables writes.</summary>
-internal sealed class RedisPromotion : ICandidate
+/// <summary>The Redis steps of a promotion: fetching missing writes, and taking the master role.</summary>
+internal sealed class RedisPromotion(RedisServer server)
 {
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(1);
 
-    private readonly RedisServer _server;
-    private readonly PromotionPoll _poll;
-    private readonly FailoverTimings _timings;
-
-    public RedisPromotion(RedisServer server)
+    /// <summary>Takes the master role. Returns an error message, or empty on success.</summary>
+    public async Task<string> EnableWrites(SyncRecord record, CancellationToken cancel)
     {
-        _server = server;
-        _poll = new PromotionPoll(this);
-        _timings = new FailoverTimings(server.Facts, server.Time, server.Log, CountCommits);
-    }
-
-    /// <inheritdoc cref="PromotionPoll.HasOpenPoll"/>
-    public bool HasOpenPoll => _poll.HasOpenPoll;
-
-    InstanceFacts ICandidate.Facts => _server.Facts;
-
-    TimeProvider ICandidate.Time => _server.Time;
-
-    Action<string> ICandidate.Log => _server.Log;
-
-    bool ICandidate.MustStayDetached => _server.MustStayDetached;
-
-    ulong? ICandidate.MaxLoss => null;
-
-    bool ICandidate.IsRunning => _server.Process.Find();
-
-    string ICandidate.LastError => _server.LastError;
-
-    Task<bool> ICandidate.Detach(CancellationToken cancel) => _server.Detach(cancel);
-
-    Task<DataReport?> ICandidate.GetDataReport(CancellationToken cancel) => _server.GetDataReport(cancel);
-
-    PromotionAnswer ICandidate.Decide(PromotionView view)
-    {
-        var cluster = _server.Facts.Cluster;
-        return RedisPromotionChecks.Decide(
-            view, [.. cluster.Nodes.Where(cluster.IsOff)], isAofEnabled: _server.LastStatus is { IsAofEnabled: true });
-    }
-
-    /// <inheritdoc cref="PromotionPoll.Prepare"/>
-    public Task Prepare(CancellationToken cancel) => _poll.Prepare(cancel);
-
-    /// <summary>Withdraws this node's request for the other nodes' positions (<see cref="PromotionPoll"/>). This is
-    /// deferred until after the promotion so that it does not delay clients.</summary>
-    public Task<string> WithdrawPoll(CancellationToken cancel) => _server.Facts.SetPoll(null, cancel);
-
-    /// <summary>Promotes the server.</summary>
-    /// <returns>An error message, or empty on success.</returns>
-    public async Task<string> Run(CancellationToken cancel)
-    {
-        var facts = _server.Facts;
-        _timings.Begin();
-        var (allowed, error) = await _poll.WaitUntilAllowed(cancel);
-        if (allowed is null || await _server.QueryStatus(cancel) is not { } status)
+        if (server.LastStatus is not { } status)
         {
-            return allowed is null ? error : _server.LastError;
+            return server.LastError;
         }
 
-        _timings.Chosen();
-        var (self, seen) = (facts.Cluster.Self, facts.Record);
-        var identity = seen?.SystemId ?? RedisServer.IdentityOf(status);
-        var record = RedisSyncStandbyMachine.AtPromotion(self, seen, identity, status.Offset);
-        var committing = facts.CommitRecord(seen, record, cancel);
-        error = await _server.Execute(
-            cancel,
-            [_server.MinReplicasCommand, .. record.SyncStandbys.Where(node => node != self).Select(
-                _server.AllowReplica)]);
-        var refused = await committing;
-        if (error.Length > 0 || refused.Length > 0)
-        {
-            await _server.Execute(cancel, RedisServer.BlockWritesCommand);
-            return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
-        }
-
-        // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
-        // a replica with a higher score.
-        _timings.Committed();
-        var scoring = facts.PublishScore(PromotionScoreRules.Primary, cancel);
-        _server.Marker = new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId);
-        error = await _server.Execute(cancel, ["replicaof", "no", "one"]);
+        server.Files.Write(new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId));
+        var error = await server.Execute(cancel, ["replicaof", "no", "one"]);
         if (error.Length == 0)
         {
             // Publish the new primary immediately. Replicas connect only after they see this, and client writes wait
             // for the first replica.
-            await facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
-            _timings.Promoted();
-            _poll.Succeeded();
+            await server.Facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
         }
 
-        await scoring;
         return error;
     }
 
-    // Fetches missing writes from a more advanced replica. A disconnected Redis replica does not serve replication, so
-    // that server is briefly made a primary that rejects writes. The cluster does not record this role. The other
-    // node's agent does not interfere, because it leaves its server alone during a promotion (see StandbyPromise).
-    async Task<string> ICandidate.Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
+    /// <summary>Fetches missing writes from a more advanced replica. A disconnected Redis replica does not serve
+    /// replication, so that server is briefly made a primary that rejects writes. The other node's agent leaves its
+    /// server alone during a promotion; see <see cref="StandbyPromise"/>.</summary>
+    public async Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
     {
-        var (settings, cluster) = (_server.Settings, _server.Facts.Cluster);
+        var cluster = server.Facts.Cluster;
         var address = cluster.AddressOf(after.Node);
         try
         {
-            using var other = await RedisSession.Open(
-                address, settings.Port, settings.Password, RedisServer.QuickTimeout, _server.Time, cancel);
+            using var other = await server.Connect(address, RedisServer.QuickTimeout, cancel);
             var replies = await other.SendAll(
-                RedisServer.QuickTimeout, cancel, RedisServer.BlockWritesCommand, _server.AllowReplica(cluster.Self), ["replicaof", "no", "one"]);
+                RedisServer.QuickTimeout, cancel, RedisServer.BlockWritesCommand, server.AllowReplica(cluster.Self), ["replicaof", "no", "one"]);
             if (replies.OfType<RespReply.Error>().FirstOrDefault() is { } refusal)
             {
-                return SafeText.Of($"{after.Node} does not give what it has more: {refusal.Reason}");
+                return SafeText.Of($"{after.Node} has newer data, but refuses to send it: {refusal.Reason}");
             }
 
             var end = await other.Send(RedisServer.QuickTimeout, cancel, "info") is RespReply.Text info
                 ? RedisStatus.Parse(info.Value)?.Offset ?? 0 : 0;
             var error = await CatchUp(after, address, end, cancel);
-            await _server.Execute(cancel, RedisServer.DetachCommand);
+            await server.Execute(cancel, RedisServer.DetachCommand);
             await other.SendAll(RedisServer.QuickTimeout, cancel, RedisServer.DetachCommand);
             return error;
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {
-            return SafeText.Of($"{after.Node} has more ({after.Position}), and does not give it: {e.Message}");
+            return SafeText.Of($"{after.Node} has newer data ({after.Position}), but did not send it: {e.Message}");
         }
     }
 
@@ -140,35 +64,36 @@ internal sealed class RedisPromotion : ICandidate
     private async Task<string> CatchUp(
         PromotionAnswer.AfterCatchUp after, string address, ulong end, CancellationToken cancel)
     {
-        var error = await _server.SetPrimary(address, cancel);
-        var began = _server.Time.GetTimestamp();
+        var identity = server.Facts.Reports(null).FirstOrDefault(report => report.Node == after.Node)?.SystemId ?? 0;
+        var error = await server.SetPrimary(address, cancel);
+        var began = server.Time.GetTimestamp();
         while (error.Length == 0)
         {
-            if (await _server.QueryStatus(cancel) is { IsLinked: true } status
-                && status.Offset >= end && _server.Facts.Record is { } record)
+            if (await server.QueryStatus(cancel) is { IsLinked: true } status && status.Offset >= end)
             {
                 var (era, offset) = after.Position;
-                _server.Marker = new RedisMarker(
-                    record.SystemId, era, status.Offset >= offset ? null : offset, status.RunId);
+                server.Files.Write(
+                    new RedisMarker(identity, era, status.Offset >= offset ? null : offset, status.RunId));
                 return "";
             }
 
-            if (_server.Time.GetElapsedTime(began) > s_fetchTimeout)
+            if (server.Time.GetElapsedTime(began) > s_fetchTimeout)
             {
-                return $"{after.Node} has more ({after.Position}), and did not give it in {s_fetchTimeout.TotalSeconds:0} s";
+                return $"{after.Node} has newer data ({after.Position}), but did not send it within {s_fetchTimeout.TotalSeconds:0} s";
             }
 
-            await Task.Delay(s_pollInterval, _server.Time, cancel);
+            await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
         return error;
     }
 
-    private async Task<long?> CountCommits()
+    /// <summary>Returns the replication offset, which increases with each write.</summary>
+    public async Task<long?> CountCommits()
     {
         try
         {
-            return (long?)(await _server.QueryStatus(CancellationToken.None))?.Offset;
+            return (long?)(await server.QueryStatus(CancellationToken.None))?.Offset;
         }
         catch (OperationCanceledException)
         {

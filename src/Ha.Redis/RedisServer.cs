@@ -10,7 +10,7 @@ namespace Ha.Redis;
 
 /// <summary>The local Redis server: its settings, process, marker file and connection, and the basic operations on
 /// them.</summary>
-internal sealed class RedisServer : IDisposable
+internal sealed class RedisServer : DatabaseServer
 {
     /// <summary>A dead address used as the replication source of a detached server. As a disconnected replica, the
     /// server rejects writes and does not serve replication, so an empty server can never overwrite other nodes'
@@ -22,52 +22,34 @@ internal sealed class RedisServer : IDisposable
 
     private const string Started = "started";
 
-    private const long MinFreeBytes = 64L << 20;
-
     private const int RunDirectoryMode = 0b111_101_101;
 
     private static readonly string[] s_processNames =
         ["redis-server", "redis-check-rdb", "valkey-server", "valkey-check-rdb"];
 
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan s_shutdownRetry = TimeSpan.FromMilliseconds(200);
 
     private readonly SemaphoreSlim _opening = new(1, 1);
     private RedisSession? _session;
-    private (RedisMarker? Mark, bool IsRead) _marker;
-    private long _polledAt;
+    private RedisConfig? _config;
 
-    public RedisServer(
-        RedisSettings settings, ServerAccount account, InstanceFacts facts, TimeProvider time, Action<string> log)
-    {
-        (Settings, Account, Facts, Time, Log) = (settings, account, facts, time, log);
-        Process = new ServerProcess(settings.Data, account, s_processNames);
-        Promise = new StandbyPromise(time);
-        _polledAt = time.GetTimestamp();
-    }
+    public RedisServer(RedisSettings settings, ServerContext context)
+        : base(context, settings.Data, s_processNames) =>
+        (Settings, Files) = (settings, new RedisDataDirectory(settings.Data, context.Account));
 
     /// <summary>The timeout for commands that normally take microseconds.</summary>
     public static TimeSpan QuickTimeout { get; } = TimeSpan.FromSeconds(2);
 
     public RedisSettings Settings { get; set; }
 
-    public ServerAccount Account { get; }
+    public RedisDataDirectory Files { get; }
 
-    public InstanceFacts Facts { get; }
+    /// <summary>The configuration as it was when the server was started or found running.</summary>
+    public RedisConfig Config => _config ??= File.Exists(Settings.ConfigFile) ? ReadConfig() : new RedisConfig([]);
 
-    public TimeProvider Time { get; }
-
-    public Action<string> Log { get; }
-
-    public ServerProcess Process { get; }
-
-    /// <summary>Tracks how long this replica must stay disconnected from the old primary after it has reported its
-    /// position for a promotion.</summary>
-    public StandbyPromise Promise { get; }
-
-    /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
-    /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
-    public bool MustStayDetached => Promise.IsInEffect(PromotionId);
+    /// <summary>True if the server answered the last status query with BUSY, because a script is running.</summary>
+    public bool IsRunningScript { get; private set; }
 
     /// <summary>True if the server may have lost acknowledged writes in a restart. It becomes false once the committed
     /// <see cref="SyncRecord"/> lists this node neither as the primary nor as a synchronous standby.</summary>
@@ -77,63 +59,19 @@ internal sealed class RedisServer : IDisposable
     /// stopped.</summary>
     public RedisStatus? LastStatus { get; private set; }
 
-    /// <summary>The time since the server last responded to a status query.</summary>
-    public TimeSpan SinceLastReply => Time.GetElapsedTime(_polledAt);
+    private RedisMarker? Marker => Files.Marker;
 
-    /// <summary>The reason why the most recent failed request to the server failed.</summary>
-    public string LastError { get; private set; } = "the server does not answer";
-
-    // Identifies the current promotion. It changes even if the same node is promoted again.
-    private string? PromotionId => Facts.Record is { } record
-        ? string.Create(CultureInfo.InvariantCulture, $"{record.Primary} {record.Reached.Timeline}") : null;
-
-    /// <summary>The contents of the agent's marker file, or null if there is none. Setting it flushes the file to
-    /// disk.</summary>
-    public RedisMarker? Marker
-    {
-        get
-        {
-            var path = Path.Combine(Settings.Data, RedisMarker.FileName);
-            if (!_marker.IsRead)
-            {
-                _marker = (Account.Impersonate(
-                    () => File.Exists(path) ? RedisMarker.Parse(File.ReadAllText(path)) : null), true);
-            }
-
-            return _marker.Mark;
-        }
-
-        set
-        {
-            if (value is null || Marker == value)
-            {
-                return;
-            }
-
-            var path = Path.Combine(Settings.Data, RedisMarker.FileName);
-            Account.Impersonate(() =>
-            {
-                using (var file = new FileStream(path + ".new", FileMode.Create, FileAccess.Write))
-                {
-                    file.Write(Encoding.UTF8.GetBytes(value.Text + "\n"));
-                    file.Flush(flushToDisk: true);
-                }
-
-                File.Move(path + ".new", path, overwrite: true);
-            });
-            _marker = (value, true);
-        }
-    }
+    /// <summary>Reads the configuration file.</summary>
+    public RedisConfig ReadConfig() =>
+        Account.Impersonate(() => RedisConfig.Read(Settings.ConfigFile, RedisConfig.LinesOf));
 
     /// <summary>True if the server's data contains every write that it ever acknowledged.</summary>
     public bool IsComplete(RedisStatus status) => Marker is { } marker && marker.Run == status.RunId;
 
-    /// <summary>Derives a database identifier from the run ID, for a server that has no marker file yet.</summary>
+    /// <summary>Derives a database identifier from the replication ID, for a server that has no marker file
+    /// yet.</summary>
     public static ulong IdentityOf(RedisStatus status) =>
-        BitConverter.ToUInt64(SHA256.HashData(Encoding.ASCII.GetBytes(status.RunId))) | 1;
-
-    /// <summary>Returns a warning if the disk is nearly full, otherwise empty.</summary>
-    public string DiskWarning() => DiskSpace.Warning(Account, Settings.Data, MinFreeBytes);
+        BitConverter.ToUInt64(SHA256.HashData(Encoding.ASCII.GetBytes(status.ReplicationId))) | 1;
 
     /// <summary>Returns an error message if the server binary or its configuration file does not exist, otherwise
     /// empty.</summary>
@@ -146,20 +84,29 @@ internal sealed class RedisServer : IDisposable
     /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Start(CancellationToken cancel)
     {
-        if (Marker is { Run: RedisMarker.Clean } rest)
+        _config = ReadConfig();
+        Files.Forget();
+        if (Marker is { } marker && Files.DataFiles(Config).Count == 0)
+        {
+            Files.Write(RedisMarker.Joining(marker.Identity));
+        }
+        else if (Marker is { Run: RedisMarker.Clean } rest)
         {
             // Clear the clean-shutdown marker first, because the server could acknowledge a write and crash before the
             // agent next checks it.
-            Marker = rest with { Run = Started };
+            Files.Write(rest with { Run = Started });
         }
 
         CreateRunDirectory();
-        var self = Facts.Cluster.Self;
+        var (self, port) = (Facts.Cluster.Self, Settings.Port.ToString(CultureInfo.InvariantCulture));
         string[] arguments =
         [
             Settings.ConfigFile,
             "--dir", Settings.Data,
-            "--port", Settings.Port.ToString(CultureInfo.InvariantCulture),
+            .. Settings.UsesTls ? ["--port", "0", "--tls-port", port, "--tls-replication", "yes"] : (string[])["--port", port],
+
+            // The agent enables the append-only file again once the snapshot is loaded.
+            .. Config.IsAppendOnly && Files.HasOnlySnapshot(Config) ? ["--appendonly", "no"] : Array.Empty<string>(),
             "--daemonize", "yes",
             "--supervised", "no",
             "--replicaof", DeadAddress.Address, DeadAddress.Port.ToString(CultureInfo.InvariantCulture),
@@ -180,30 +127,12 @@ internal sealed class RedisServer : IDisposable
         };
     }
 
-    /// <summary>Moves data files that the server cannot load into the <c>ha-unreadable</c> subdirectory.</summary>
-    public void QuarantineData()
-    {
-        Account.Impersonate(() =>
-        {
-            var aside = Path.Combine(Settings.Data, "ha-unreadable");
-            if (Directory.Exists(aside))
-            {
-                Directory.Delete(aside, recursive: true);
-            }
-
-            Directory.CreateDirectory(aside);
-            foreach (var path in Directory.GetFileSystemEntries(Settings.Data).Where(IsData))
-            {
-                Directory.Move(path, Path.Combine(aside, Path.GetFileName(path)));
-            }
-        });
-        Log($"the server could not read its data: that is in {Settings.Data}/ha-unreadable now, and it takes a copy");
-    }
-
     /// <summary>Queries the server's status. Returns null if the query fails.</summary>
     public async Task<RedisStatus?> QueryStatus(CancellationToken cancel)
     {
         var replies = await Send(cancel, ["info"]);
+        IsRunningScript = replies is [RespReply.Error busy] && busy.Reason.StartsWith("BUSY ", StringComparison.Ordinal);
+        LastError = replies is [RespReply.Error refusal] ? SafeText.Of(refusal.Reason) : LastError;
         if (replies is not [RespReply.Text text] || RedisStatus.Parse(text.Value) is not { } status)
         {
             return null;
@@ -211,15 +140,16 @@ internal sealed class RedisServer : IDisposable
 
         if (Marker is { Run: Started } marker && !status.IsLoading)
         {
-            Marker = marker with { Run = status.RunId };
+            Files.Write(marker with { Run = status.RunId });
         }
         else if (status.IsLoading && IsComplete(status))
         {
             // A full resync is replacing the server's data, so the data no longer counts as complete.
-            Marker = Marker! with { Run = "loading" };
+            Files.Write(Marker! with { Run = "loading" });
         }
 
-        (LastStatus, _polledAt) = (status, Time.GetTimestamp());
+        LastStatus = status;
+        MarkReplied();
         return status;
     }
 
@@ -250,9 +180,12 @@ internal sealed class RedisServer : IDisposable
     public string[] AllowReplica(string node) =>
     [
         "acl", "setuser", UserOf(node), "reset", "on",
-        "#" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Settings.Password ?? "none"))),
-        "+psync", "+replconf", "+ping",
+        PasswordHash, "+psync", "+replconf", "+ping",
     ];
+
+    /// <summary>The replicas' password as an ACL rule.</summary>
+    public string PasswordHash =>
+        "#" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Settings.Password ?? "none")));
 
     /// <summary>Returns the commands that disable a node's ACL user and close its connections. Afterward the node
     /// cannot acknowledge writes.</summary>
@@ -265,25 +198,54 @@ internal sealed class RedisServer : IDisposable
     /// <summary>The command that makes the server reject all writes, whatever its role.</summary>
     public static string[] BlockWritesCommand { get; } = ["config", "set", "min-replicas-to-write", TooMany];
 
-    /// <summary>Closes the connection and discards the cached status, because the server has exited or is being
-    /// restarted.</summary>
-    public void ClearStatus()
+    /// <inheritdoc/>
+    public override void ClearStatus()
     {
         CloseSession();
-        (LastStatus, _polledAt) = (null, Time.GetTimestamp());
+        (LastStatus, IsRunningScript) = (null, false);
+        base.ClearStatus();
+    }
+
+    /// <summary>Returns the identity and the position of a running server's data.</summary>
+    public DataReport Describe(RedisStatus status)
+    {
+        var (self, record) = (Facts.Cluster.Self, Facts.Record);
+        if (Marker is not { } marker)
+        {
+            // An earlier release wrote the marker only after the first copy.
+            var isCopy = record is not null && status.IsLinked && status.Source == Facts.Cluster.AddressOf(
+                record.Primary);
+            return !status.HasKeys && !isCopy ? new DataReport(self, 0, default, !status.IsPrimary) : new DataReport(
+                self, isCopy ? record!.SystemId : IdentityOf(status), new WalPosition(0, Math.Max(status.Offset, 1)),
+                !status.IsPrimary);
+        }
+
+        if (IsComplete(status))
+        {
+            var position = marker.PositionAt(status.Offset);
+            return new DataReport(self, marker.Identity, record?.Comparable(position) ?? position, !status.IsPrimary);
+        }
+
+        var saved = Files.Progress is var progress && progress.Timeline == marker.Era ? progress.Lsn : 0;
+        var offset = status.HasKeys ? Math.Max(Math.Max(saved, marker.Offset ?? 0), 1) : 0;
+        return new DataReport(self, marker.Identity, new WalPosition(marker.Era, offset), !status.IsPrimary)
+        {
+            Trust = DataTrust.Partial,
+        };
     }
 
     /// <summary>Returns the replication position to report to a promotion candidate, or null if it cannot be determined
-    /// at the moment. The report's system ID is 0 if the node has no data or may have lost acknowledged
-    /// writes.</summary>
+    /// at the moment.</summary>
     public async Task<DataReport?> GetDataReport(CancellationToken cancel)
     {
         var (self, record) = (Facts.Cluster.Self, Facts.Record);
         if (!Process.IsAlive())
         {
-            return Marker is { Run: RedisMarker.Clean } rest && record is not null
-                ? new DataReport(self, rest.Identity, rest.PositionAt(0), IsAtRest: true)
-                : record is null ? null : new DataReport(self, 0, default, IsAtRest: true);
+            return Files.DataFiles(Config).Count == 0 ? new DataReport(self, 0, default, IsAtRest: true)
+                : Marker is not { } marker ? null
+                : marker.Run == RedisMarker.Clean ? new DataReport(self, marker.Identity, marker.PositionAt(0), true)
+                : new DataReport(
+                    self, marker.Identity, new WalPosition(marker.Era, 0), true) { Trust = DataTrust.Partial };
         }
 
         if (await QueryStatus(cancel) is not { } status)
@@ -293,16 +255,15 @@ internal sealed class RedisServer : IDisposable
 
         if (status.IsLoading)
         {
-            LastError = "the server still loads its data";
+            LastError = "the server is still loading its data";
             return null;
         }
 
-        return record is null && status.HasKeys
-                ? new DataReport(self, IdentityOf(status), new WalPosition(0, 1), !status.IsPrimary)
-            : record is null ? new DataReport(self, 0, default, !status.IsPrimary)
-            : IsComplete(status) && Marker is { } marker
-                ? new DataReport(self, marker.Identity, marker.PositionAt(status.Offset), !status.IsPrimary)
-            : new DataReport(self, MayHaveLostWrites ? 0 : record.SystemId, default, !status.IsPrimary);
+        // A replica that was listed only after it started, and has not connected yet, has acknowledged nothing.
+        var own = Describe(status);
+        return record is not null && !MayHaveLostWrites && Facts.AcceptedLoss is null
+            && (own.SystemId == 0 || (own.SystemId == record.SystemId && own.Trust == DataTrust.Partial))
+                ? new DataReport(self, record.SystemId, default, own.IsAtRest) : own;
     }
 
     /// <summary>Disconnects a running replica from its primary, so that it receives nothing more.</summary>
@@ -322,47 +283,42 @@ internal sealed class RedisServer : IDisposable
             return true;
         }
 
-        Promise.Give(PromotionId);
+        Promise.Give(PromisedAgainst);
         return (await Execute(cancel, BlockWritesCommand, DetachCommand)).Length == 0;
     }
 
-    /// <summary>Terminates the server.</summary>
-    /// <param name="isClean">True to try a clean shutdown first, which saves the data to disk.</param>
-    /// <param name="limit">The total time allowed.</param>
-    /// <returns>False if a process could not be killed.</returns>
-    public async Task<bool> Terminate(bool isClean, TimeSpan limit)
+    /// <summary>Shuts the server down so that its files have all of its data. Kills it if it does not respond, or when
+    /// the time runs out.</summary>
+    public async Task<StopOutcome> Terminate(TimeSpan limit)
     {
         var began = Time.GetTimestamp();
-        var last = isClean && Process.Find() ? await QueryStatus(CancellationToken.None) : null;
-        if (last is not null)
+        if (!Process.Find() || await QueryStatus(CancellationToken.None) is not { IsLoading: false } last)
         {
-            // With an append-only file, no snapshot is needed. Without one, the server must save a full snapshot, which
-            // takes longer.
-            _ = Send(CancellationToken.None, ["shutdown", last.IsAofEnabled ? "nosave" : "save"]);
-            while (Process.IsAlive() && Time.GetElapsedTime(began) < limit * 0.75)
-            {
-                await Task.Delay(s_pollInterval, Time);
-            }
-
-            if (!Process.IsAlive() && IsComplete(last) && Marker is { } marker)
-            {
-                Marker = marker with { Offset = marker.PositionAt(last.Offset).Lsn, Run = RedisMarker.Clean };
-            }
+            return await Kill(Process.IsAlive() ? StopOutcome.Aborted : StopOutcome.Clean, limit);
         }
 
-        CloseSession();
-        var left = limit - Time.GetElapsedTime(began);
-        var isGone = await Process.KillAll(Time, left > limit / 4 ? left : limit / 4);
-        ClearStatus();
-        return isGone;
+        // A snapshot is not needed if the next start loads the append-only file. The server refuses to shut down while
+        // it writes the first version of that file.
+        string[] command = ["shutdown", last.IsAofEnabled && Config.IsAppendOnly ? "nosave" : "save"];
+        while (await Send(CancellationToken.None, command) is [RespReply.Error]
+            && Time.GetElapsedTime(began) < MonitorRules.GraceOf(limit))
+        {
+            await Task.Delay(s_shutdownRetry, Time);
+        }
+
+        var outcome = await WaitForExit(began, limit);
+        if (outcome == StopOutcome.Clean && IsComplete(last) && Marker is { } marker)
+        {
+            Files.Write(marker with { Offset = marker.PositionAt(last.Offset).Lsn, Run = RedisMarker.Clean });
+        }
+
+        return outcome;
     }
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        CloseSession();
-        Process.Dispose();
-    }
+    /// <summary>Connects to the server of any node.</summary>
+    public Task<RedisSession> Connect(string address, TimeSpan timeout, CancellationToken cancel) => RedisSession.Open(
+        address, Settings.Port, Settings.Password, timeout, Time, cancel, Settings.AclUser,
+        Settings.UsesTls ? RedisTls.OptionsOf(Config, Account) : null);
 
     /// <summary>True if the exception is an expected failure of the server or its connection rather than a
     /// bug.</summary>
@@ -383,14 +339,12 @@ internal sealed class RedisServer : IDisposable
         }
     }
 
-    // True for an RDB snapshot, an append-only file, or a multi-part AOF directory.
-    private static bool IsData(string path) => Path.GetExtension(path) is ".rdb" or ".aof"
-        || (Directory.Exists(path) && Directory.EnumerateFiles(path, "*.manifest").Any());
+    /// <summary>Returns the name of the ACL user with which a node replicates.</summary>
+    public static string UserOf(string node) => $"ha-{node}";
 
-    private static string UserOf(string node) => $"ha-{node}";
-
-    // Returns null and records the error if the server does not respond.
-    private async Task<RespReply[]?> Send(CancellationToken cancel, params IReadOnlyList<string[]> commands)
+    /// <summary>Runs several commands in one pipeline. Returns null and records the error if the server does not
+    /// respond.</summary>
+    public async Task<RespReply[]?> Send(CancellationToken cancel, params IReadOnlyList<string[]> commands)
     {
         var session = _session;
         try
@@ -408,8 +362,8 @@ internal sealed class RedisServer : IDisposable
 
             var (address, port) = (Facts.Cluster.AddressOf(Facts.Cluster.Self), Settings.Port);
             LastError = e is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
-                ? $"nothing listens at {address}:{port}: does {Settings.ConfigFile} bind that address?"
-                : SafeText.Of($"the server at {address}:{port} does not answer: {e.Message}");
+                ? $"the server does not listen on {address}:{port}. Check the directive bind in {Settings.ConfigFile}"
+                : SafeText.Of($"the server at {address}:{port} does not respond: {e.Message}");
             return null;
         }
     }
@@ -419,9 +373,7 @@ internal sealed class RedisServer : IDisposable
         await _opening.WaitAsync(cancel);
         try
         {
-            return _session ??= await RedisSession.Open(
-                Facts.Cluster.AddressOf(Facts.Cluster.Self), Settings.Port, Settings.Password, QuickTimeout, Time,
-                cancel);
+            return _session ??= await Connect(Facts.Cluster.AddressOf(Facts.Cluster.Self), QuickTimeout, cancel);
         }
         finally
         {

@@ -1,4 +1,6 @@
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Ha.Resources.Agents;
 
 namespace Ha.Redis;
@@ -7,11 +9,15 @@ namespace Ha.Redis;
 /// it.</summary>
 internal sealed class RedisSession : IDisposable
 {
+    /// <summary>How the message begins when a server rejects the password.</summary>
+    public const string LoginRefused = "the server rejects the password";
+
     private const int FirstBytes = 1 << 14;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly SemaphoreSlim _mutex = new(1, 1);
     private readonly TimeProvider _time;
+    private Stream _stream = Stream.Null;
     private byte[] _bytes = new byte[FirstBytes];
     private int _filled;
 
@@ -23,22 +29,20 @@ internal sealed class RedisSession : IDisposable
     /// <exception cref="TimeoutException">The server did not respond in time.</exception>
     public static async Task<RedisSession> Open(
         string host, int port, string? password, TimeSpan timeout, TimeProvider time, CancellationToken cancel,
-        string user = "default")
+        string user = "default", SslClientAuthenticationOptions? tls = null)
     {
         var session = new RedisSession(time);
         var isOpen = false;
         try
         {
-            await session.WithTimeout(
-                timeout, async limit => await session._socket.ConnectAsync(host, port, limit),
-                cancel);
+            await session.WithTimeout(timeout, limit => session.Connect(host, port, tls, limit), cancel);
 
             // A server without a password answers AUTH with an error but allows all clients, so that error is ignored.
             if (password is not null
                 && await session.Send(timeout, cancel, user == "default" ? ["auth", password] : ["auth", user, password]) is RespReply.Error refusal
                 && !refusal.Reason.Contains("without any password", StringComparison.Ordinal))
             {
-                throw new IOException($"the server does not let us in: {SafeText.Of(refusal.Reason)}");
+                throw new IOException($"{LoginRefused}: {SafeText.Of(refusal.Reason)}");
             }
 
             isOpen = true;
@@ -73,10 +77,7 @@ internal sealed class RedisSession : IDisposable
                 async limit =>
                 {
                     byte[] bytes = [.. commands.SelectMany(words => RespCodec.Encode(words))];
-                    for (var sent = 0; sent < bytes.Length;)
-                    {
-                        sent += await _socket.SendAsync(bytes.AsMemory(sent), limit);
-                    }
+                    await _stream.WriteAsync(bytes, limit);
 
                     for (var index = 0; index < replies.Length; index++)
                     {
@@ -101,7 +102,32 @@ internal sealed class RedisSession : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _socket.Dispose();
+    public void Dispose()
+    {
+        _socket.Dispose();
+        _stream.Dispose();
+    }
+
+    private async Task Connect(string host, int port, SslClientAuthenticationOptions? tls, CancellationToken cancel)
+    {
+        await _socket.ConnectAsync(host, port, cancel);
+        _stream = new NetworkStream(_socket);
+        if (tls is null)
+        {
+            return;
+        }
+
+        try
+        {
+            var encrypted = new SslStream(_stream);
+            _stream = encrypted;
+            await encrypted.AuthenticateAsClientAsync(tls, cancel);
+        }
+        catch (AuthenticationException e)
+        {
+            throw new IOException($"the TLS handshake failed: {e.Message}");
+        }
+    }
 
     private async Task<RespReply> Next(CancellationToken cancel)
     {
@@ -109,7 +135,7 @@ internal sealed class RedisSession : IDisposable
         {
             if (!RespCodec.TryDecode(_bytes.AsSpan(0, _filled), out var reply, out var used))
             {
-                throw new IOException("what answers there is no Redis server");
+                throw new IOException("the reply is not from a Redis server");
             }
 
             if (reply is not null)
@@ -124,7 +150,7 @@ internal sealed class RedisSession : IDisposable
                 Array.Resize(ref _bytes, _filled * 2);
             }
 
-            var read = await _socket.ReceiveAsync(_bytes.AsMemory(_filled), cancel);
+            var read = await _stream.ReadAsync(_bytes.AsMemory(_filled), cancel);
             _filled += read > 0 ? read : throw new IOException("the server closed the connection");
         }
     }
@@ -139,7 +165,7 @@ internal sealed class RedisSession : IDisposable
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new TimeoutException($"no answer in {timeout.TotalSeconds:0.#} s");
+            throw new TimeoutException($"no reply within {timeout.TotalSeconds:0.#} s");
         }
         catch (ObjectDisposedException)
         {

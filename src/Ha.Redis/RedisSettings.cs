@@ -14,23 +14,30 @@ public sealed record RedisSettings
         ShortDescription = "Redis or Valkey with replicas, as a promotable clone",
         Parameters =
         [
-            new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "That of requirepass, the same on all nodes" },
-            new AgentParameter { Name = "port", Type = "integer", Default = "6379", ShortDescription = "Where it listens, the same on all nodes" },
+            new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "The server's password, the same on all nodes" },
+            new AgentParameter { Name = "port", Type = "integer", Default = "6379", ShortDescription = "The server's port, the same on all nodes" },
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "Without a replica: writes are refused, or accepted without a copy",
+                ShortDescription = "Whether writes are refused or go on when no replica is connected",
             },
             new AgentParameter
             {
                 Name = "accept_loss", Type = "boolean", Default = "false",
-                ShortDescription = "You know that writes without WAIT can be lost: ha check says it no more",
+                ShortDescription = "Suppress the warning that writes without WAIT can be lost",
             },
-            new AgentParameter { Name = "program", ShortDescription = "The server, where it is not redis-server or valkey-server of a package" },
-            new AgentParameter { Name = "config", ShortDescription = "Its configuration, where it is not in /etc/redis or /etc/valkey; never written" },
-            new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "Its data, where it is not in /var/lib/redis or /var/lib/valkey" },
-            new AgentParameter { Name = "user", ShortDescription = "Its account, where that is not redis or valkey" },
-            new AgentParameter { Name = "silence_timeout", Type = "second", Default = "5s", ShortDescription = "A server that has not answered for so long has failed" },
+            new AgentParameter { Name = "program", ShortDescription = "The path of the server binary, if it is not the package's" },
+            new AgentParameter { Name = "config", ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
+            new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "The data directory, if it is not /var/lib/redis or /var/lib/valkey" },
+            new AgentParameter { Name = "user", ShortDescription = "The server's account, if it is not redis or valkey" },
+            new AgentParameter { Name = "silence_timeout", Type = "second", Default = "5s", ShortDescription = "The time after which an unresponsive server counts as failed" },
+            new AgentParameter { Name = "acl_user", Default = "default", ShortDescription = "The ACL user that the agent logs in as" },
+            new AgentParameter
+            {
+                Name = "tls", Type = "boolean", Default = "false",
+                ShortDescription = "Use only TLS on the port, with the certificates in the configuration file",
+            },
+            new AgentParameter { Name = "max_lag", Type = "second", ShortDescription = "If set, a disconnected replica serves no reads" },
         ],
         Actions =
         [
@@ -81,6 +88,15 @@ public sealed record RedisSettings
     /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; }
 
+    /// <summary>The ACL user that the agent logs in as.</summary>
+    public string AclUser { get; init; } = "default";
+
+    /// <summary>True if clients, replicas and the agent connect with TLS.</summary>
+    public bool UsesTls { get; init; }
+
+    /// <summary>The lag above which a replica serves no reads; null for no limit.</summary>
+    public TimeSpan? MaxLag { get; init; }
+
     /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
     public static (RedisSettings? Settings, string Error) Read(ValueMap<string> parameters)
     {
@@ -92,7 +108,7 @@ public sealed record RedisSettings
         {
             if (Value(name) is { } path && (!path.StartsWith('/') || path.Any(char.IsControl)))
             {
-                Refuse(name, "a path from the root");
+                Refuse(name, "an absolute path");
             }
 
             return Value(name) ?? otherwise;
@@ -127,6 +143,9 @@ public sealed record RedisSettings
             User = Value("user") ?? kind,
             Port = Number("port", "6379", 65535, "1 to 65535"),
             Password = Value("password"),
+            AclUser = Value("acl_user") ?? "default",
+            UsesTls = BooleanText.IsTrue(Value("tls")),
+            MaxLag = Value("max_lag") is null ? null : TimeSpan.FromSeconds(Number("max_lag", "", 600, "seconds, 1s to 600s")),
             ContinuesWithoutReplicas = Value("when_alone") == "go-on",
             SilenceTimeout = TimeSpan.FromSeconds(Number("silence_timeout", "5s", 600, "seconds, 1s to 600s")),
         };

@@ -15,6 +15,13 @@ public sealed record RedisStatus
     /// <summary>The server's <c>run_id</c>, which is unique and changes at each start.</summary>
     public required string RunId { get; init; }
 
+    /// <summary>The ID of the replication history, which a primary shares with its replicas.</summary>
+    public string ReplicationId { get; init; } = "";
+
+    /// <summary>True if the server's files have all of its data, apart from the last second of an append-only
+    /// file.</summary>
+    public bool IsOnDisk { get; init; }
+
     /// <summary>True if the server has the master role. It accepts writes only if it also has enough
     /// replicas.</summary>
     public bool IsPrimary { get; init; }
@@ -71,6 +78,8 @@ public sealed record RedisStatus
         return new RedisStatus
         {
             RunId = Field("run_id"),
+            ReplicationId = Field("master_replid"),
+            IsOnDisk = Field("aof_enabled") == "1" || Field("rdb_changes_since_last_save") == "0",
             IsPrimary = Field("role") == "master",
             IsLoading = Field("loading") == "1" || Field("async_loading") == "1",
             Source = Field("master_host"),

@@ -36,6 +36,9 @@ internal sealed record StatusReply
 
     public required IReadOnlyList<ResourceReply> Resources { get; init; }
 
+    /// <summary>The servers of the built-in database agents; null if there are none.</summary>
+    public IReadOnlyList<DatabaseReply>? Databases { get; init; }
+
     /// <summary>The number of online nodes, including those that are drained or in maintenance mode.</summary>
     public int NodesOnline { get; init; }
 

@@ -39,6 +39,9 @@ internal static class StatusView
             NodesOnline = nodes.Count(node => node.State is "online" or "drained" or "maintenance"),
             NodesTotal = nodes.Count,
             Resources = resources,
+            Databases = view.IsActive && DatabaseView.All(cib).SelectMany(
+                one => one.Servers()).ToList() is [_, ..] servers
+                ? servers : null,
             Transition = view.Epoch is EpochState.Inactive ? "no epoch: the state below may be out of date"
                 : plan.IsSettled && plan.Resources.All(resource => resource.InFlight.Length == 0) ? "settled"
                 : "in transition",

@@ -27,6 +27,7 @@ internal static class StatusText
 
         AppendNodes(text, status);
         AppendResources(text, status);
+        text.Append(DatabaseText.Of(status.Databases ?? []));
         return text.ToString();
     }
 

@@ -79,9 +79,27 @@ internal static class AgentInspection
             {
                 diagnostics.Warning(finding.Code, at, $"'{primitive.Id}' on {self}: {finding.Text}", finding.Fix);
             }
+
+            if (DescribeData(primitive, resolved) is { Length: > 0 } plan)
+            {
+                diagnostics.Warning("HA2178", at, $"'{primitive.Id}' on {self}: {plan}");
+            }
         }
 
         return diagnostics.Items;
+    }
+
+    // A directory that cannot be read has already been reported by the agent's checks.
+    private static string DescribeData(Primitive primitive, ValueMap<string> parameters)
+    {
+        try
+        {
+            return BuiltInAgents.Catalog.Find(primitive.Agent)!.DescribeData(parameters);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return "";
+        }
     }
 
     // Alert programs must exist on every node, because any node can become the coordinator that runs them.

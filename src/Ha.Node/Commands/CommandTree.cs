@@ -40,6 +40,7 @@ internal static class CommandTree
         NodeCommands.AddTo(
             root, MembershipCommands.Add(), MembershipCommands.Remove(), MembershipCommands.Tokens(),
             MembershipCommands.Revoke());
+        DatabaseCommands.AddTo(root);
         FenceCommands.AddTo(root);
         AlertCommands.AddTo(root);
         FileCommands.AddTo(root);

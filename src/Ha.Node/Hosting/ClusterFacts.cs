@@ -41,6 +41,11 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
         .SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == attribute).Value;
 
     /// <inheritdoc/>
+    public string? PermanentAttribute(string name, string attribute) => node.View.Cib.Configuration.Nodes
+        .FirstOrDefault(one => one.Name == name)?.Attributes.OrderByDescending(set => set.Score)
+        .SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == attribute).Value;
+
+    /// <inheritdoc/>
     public string? Option(string name) => node.View.Cib.Configuration.Property(name);
 
     /// <inheritdoc/>

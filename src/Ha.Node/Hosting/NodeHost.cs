@@ -16,6 +16,7 @@ using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 using Ha.Node.Api;
 using Ha.Node.Events;
+using Ha.Node.Health;
 using Ha.Node.Metrics;
 using Ha.Node.Settings;
 using Ha.Node.Web;
@@ -70,6 +71,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly Action<CommitBatch>[] _commitListeners;
     private readonly PlanCache _plans = new();
     private readonly MetricsCollector? _metrics;
+    private HealthServer? _health;
     private readonly TaskCompletionSource<int> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ILoggingAdapter _log;
     private readonly IActorRef _node;
@@ -186,6 +188,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var routes = new ApiRoutes(this, access, _plans, _metrics);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);
         _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), LogInfoOrWarning);
+        _health = _settings.HealthListen is { } address
+            ? new HealthServer(address, this, TimeProvider.System, LogInfoOrWarning) : null;
         _webUi = _settings.Page.Listen is null
             ? null : new WebUiServer(_settings, routes, access, TimeProvider.System, LogInfoOrWarning);
     }
@@ -256,6 +260,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             await _webUi.DisposeAsync();
         }
 
+        await (_health?.DisposeAsync() ?? default);
         if (_metrics is not null)
         {
             await _metrics.DisposeAsync();

@@ -72,6 +72,7 @@ internal static class ClusterSamples
         }
 
         AddPlanned(snapshot, plan, view.Cib.Configuration);
+        AddDatabases(snapshot, status.Databases ?? []);
         foreach (var node in view.Cib.Status.Nodes)
         {
             foreach (var count in FailCounts(node))
@@ -84,6 +85,20 @@ internal static class ClusterSamples
     /// <summary>Returns a resource's fail count on a node, which is positive infinity for INFINITY.</summary>
     public static double FailCountOf(NodeState node, string resource) =>
         FailCounts(node).FirstOrDefault(count => count.Key == resource)?.Sum() ?? 0;
+
+    private static void AddDatabases(MetricsSnapshot snapshot, IReadOnlyList<DatabaseReply> servers)
+    {
+        foreach (var server in servers)
+        {
+            var (resource, node) = (("resource", server.Resource), ("node", server.Node));
+            snapshot.Add(ClusterMetrics.DatabaseRestart, server.RestartPending.Length > 0, resource, node);
+            snapshot.Add(ClusterMetrics.DatabaseKept, server.Kept.Count, resource, node);
+            if (server.LagSeconds is { } lag)
+            {
+                snapshot.Add(ClusterMetrics.DatabaseLag, lag, resource, node);
+            }
+        }
+    }
 
     private static void AddVotes(MetricsSnapshot snapshot, Cib cib)
     {

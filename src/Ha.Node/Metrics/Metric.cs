@@ -39,6 +39,10 @@ internal static class ClusterMetrics
     public static readonly Metric FailCount = new("ha.resource.fail_count", "Failures that count, by node");
     public static readonly Metric Failures = new("ha.resource.failures", "Operations that failed", IsCounter: true);
 
+    public static readonly Metric DatabaseLag = new("ha.database.lag", "How far a replica is behind in applying changes", "s");
+    public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the server needs a restart");
+    public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Directories with data that re-clones replaced");
+
     public static readonly Metric Operations = new(
         "ha.operations", "Operations of agents; a monitor counts when what it says is new", IsCounter: true);
 
@@ -101,6 +105,7 @@ internal static class ClusterMetrics
         ResourceNotRunning, FailCount, Failures, Operations, TimeoutRatio, Moves, Unavailable, Transitions,
         TransitionRunning, SchedulerDuration, FencingEnabled, Fencing, Revision, ConfigurationChanged, Paused,
         RouterState, RouterPriority, RouterTransitions, AdvertsSent, AdvertsReceived, AdvertErrors, Alerts,
+        DatabaseLag, DatabaseRestart, DatabaseKept,
         AlertsWaiting, Build, Memory, Processor, Pauses, FencingFailing, PeerProblem,
     ];
 

@@ -63,6 +63,8 @@ internal static class NodeFile
         new("watchdog-timeout", "The watchdog's time, 2s at least; a node that has lost the others may try to stop for as "
             + "long before", "10s", Kind.Duration,
             (settings, value) => settings with { WatchdogTimeout = DurationOf(value) }),
+        new("health.listen", "The address for load balancers' HTTP health checks, such as \"0.0.0.0:7631\"", "none", Kind.Listener,
+            (settings, value) => settings with { HealthListen = value == "none" ? null : IPEndPoint.Parse(value) }),
         new("metrics.listen", "Where Prometheus can read this node's metrics, such as \"127.0.0.1:9664\": at /metrics, for "
             + "whoever reaches the address", "none", Kind.Listener,
             (settings, value) => settings with

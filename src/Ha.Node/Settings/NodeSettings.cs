@@ -82,6 +82,9 @@ internal sealed record NodeSettings
     /// <summary>How long the watchdog may go unfed before it resets the host.</summary>
     public TimeSpan WatchdogTimeout { get; init; } = WatchdogChecks.DefaultTimeout;
 
+    /// <summary>The address for load balancers' health checks; null if they are disabled.</summary>
+    public System.Net.IPEndPoint? HealthListen { get; init; }
+
     /// <summary>Where metrics are served or pushed.</summary>
     public MetricsSettings Metrics { get; init; } = new();
 

@@ -32,6 +32,9 @@ public interface IClusterFacts
     /// set.</summary>
     string? Attribute(string node, string name);
 
+    /// <summary>Returns a permanent node attribute, or null if it is not set.</summary>
+    string? PermanentAttribute(string node, string name);
+
     /// <summary>Returns a cluster option, or null if it is not set.</summary>
     string? Option(string name);
 

@@ -47,12 +47,12 @@ internal sealed class FailoverTimings(
 
         if (now is null)
         {
-            log($"{text}, and then it went away");
+            log($"{text}, and then the server stopped responding");
             return;
         }
 
         var end = now > before ? $"first commit {Ms(promoted, time.GetTimestamp())} later" : "no client wrote yet";
-        await facts.PublishTimings($"{text}, {end}", CancellationToken.None);
+        await facts.PublishEvent($"{text}, {end}", CancellationToken.None);
     }
 
     private string Ms(long from, long to) => string.Create(

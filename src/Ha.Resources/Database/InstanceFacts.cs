@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -17,9 +18,11 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     private readonly string _record = $"{type}-record-{resource}";
     private readonly string _score = $"master-{resource}";
     private volatile CachedRecord? _read;
-    private readonly Dictionary<string, string?> _published = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string?> _published = new(StringComparer.Ordinal);
 
     public IClusterFacts Cluster => facts;
+
+    public string Resource => resource;
 
     /// <summary>The committed sync record; null before the first promotion.</summary>
     public SyncRecord? Record
@@ -65,9 +68,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     /// <summary>Publishes this node's replication position, either in answer to a promotion poll or
     /// unsolicited.</summary>
     public Task<string> PublishPosition(string pollId, DataReport own, CancellationToken cancel) => SetIfChanged(
-        _position,
-        string.Create(CultureInfo.InvariantCulture, $"{pollId} {own.SystemId} {own.Position} {(own.IsAtRest ? "rest" : "primary")}"),
-        cancel);
+        _position, $"{pollId} {own.Text}", cancel);
 
     /// <summary>Publishes this node's final position after it has stopped being the primary named in the record. A
     /// promotion candidate can use this position without asking for it. The position cannot become stale, because only
@@ -86,11 +87,8 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     /// <summary>Returns the positions that other nodes published in answer to the given poll, or to any poll if it is
     /// null.</summary>
     public ValueList<DataReport> Reports(string? pollId) => Others
-        .Select(node => (Node: node, Parts: (facts.Attribute(node, _position) ?? "").Split(' ')))
-        .Where(one => one.Parts is [var asked, _, _, _] && (pollId is null || asked == pollId))
-        .Select(one => ulong.TryParse(one.Parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var id)
-            && WalPosition.TryParse(one.Parts[2], out var position)
-                ? new DataReport(one.Node, id, position, one.Parts[3] == "rest") : null)
+        .Select(node => facts.Attribute(node, _position)?.Split(' ', 2) is [var asked, var text]
+            && (pollId is null || asked == pollId) ? DataReport.Parse(node, text) : null)
         .OfType<DataReport>()
         .ToValueList();
 
@@ -119,27 +117,13 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         facts.Attribute(node, _score), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var score)
             ? score : null;
 
-    /// <summary>True if this node is the recorded primary and a standby could replace it immediately. Only synchronous
-    /// standbys that are cluster members and have a positive promotion score count. There must be enough of them to
-    /// include one with every acknowledged transaction, and to leave enough others to acknowledge the new primary's
-    /// commits.</summary>
-    public bool HasSuccessors
-    {
-        get
-        {
-            if (Record is not { Needed: > 0 } record || record.Primary != facts.Self)
-            {
-                return false;
-            }
-
-            var heirs = facts.Members.Count(node => record.SyncStandbys.Contains(node) && ScoreOf(node) > 0);
-            return heirs > record.Needed && heirs + record.Needed > record.SyncStandbys.Count;
-        }
-    }
-
-    /// <summary>Publishes the duration of each failover phase, for the event log.</summary>
-    public Task<string> PublishTimings(string text, CancellationToken cancel) =>
+    /// <summary>Adds an entry to the event log. The text follows the names of the resource and the node.</summary>
+    public Task<string> PublishEvent(string text, CancellationToken cancel) =>
         SetIfChanged($"{type}-takeover-{resource}", SafeText.Of(text), cancel);
+
+    /// <summary>Publishes whether clients may read from this node's replica.</summary>
+    public Task<string> PublishReadable(bool isReadable, CancellationToken cancel) =>
+        SetIfChanged(DatabaseNames.Readable(resource), isReadable ? "1" : null, cancel);
 
     /// <summary>Publishes a warning about this node's server for the administrator. Empty text removes it.</summary>
     public Task<string> PublishNote(string text, CancellationToken cancel) =>
@@ -147,18 +131,62 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
 
     /// <summary>Sets an agent-specific attribute of this node, or removes it if the value is null.</summary>
     public Task<string> Publish(string word, string? value, CancellationToken cancel) =>
-        SetIfChanged($"{type}-{word}-{resource}", value, cancel);
+        SetIfChanged(DatabaseNames.Of(type, word, resource), value, cancel);
 
     /// <summary>Returns a node's agent-specific attribute, or null if it is not set.</summary>
-    public string? Published(string node, string word) => facts.Attribute(node, $"{type}-{word}-{resource}");
+    public string? Published(string node, string word) => facts.Attribute(node, DatabaseNames.Of(type, word, resource));
 
-    /// <summary>The name of the cluster option with which an administrator accepts possible data loss.</summary>
-    public string AcceptLossOption => $"{type}-accept-loss";
+    /// <summary>Returns an agent-specific cluster option, or empty if it is not set.</summary>
+    public string Option(string word) => facts.Option(DatabaseNames.Of(type, word, resource)) ?? "";
 
-    /// <summary>The serial of the sync record for which an administrator has accepted data loss; 0 for none.</summary>
-    public long AcceptedLoss => long.TryParse(
-        facts.Option(AcceptLossOption), NumberStyles.None, CultureInfo.InvariantCulture, out var serial)
-            ? serial : 0;
+    /// <summary>Changes an agent-specific cluster option. Fails if another node changes it at the same time.</summary>
+    public Task<string> UpdateOption(string word, Func<string, string> change, CancellationToken cancel) =>
+        Option(word) is var seen && change(seen) is var next && next == seen ? Task.FromResult("")
+            : facts.SetOption(DatabaseNames.Of(type, word, resource), seen, next, cancel);
+
+    /// <summary>The administrator's permission to promote a server that may lack acknowledged transactions; null if
+    /// there is none for the current record.</summary>
+    public AcceptedLoss? AcceptedLoss =>
+        AcceptedLoss.Parse(Option(DatabaseNames.AcceptLoss)) is { } own && own.Serial == (Record?.Serial ?? 0) ? own
+        : AcceptedLoss.Parse(facts.Option(SharedAcceptLoss) ?? "") is { Serial: > 0 } shared
+            && shared.Serial == Record?.Serial ? shared : null;
+
+    /// <summary>Clears the option that accepts a loss for all resources of this agent, so that it applies only
+    /// once.</summary>
+    public Task<string> ClearSharedAcceptLoss(long serial, CancellationToken cancel) =>
+        facts.Option(SharedAcceptLoss) is { } seen && AcceptedLoss.Parse(seen)?.Serial == serial
+            ? facts.SetOption(SharedAcceptLoss, seen, "0", cancel) : Task.FromResult("");
+
+    /// <summary>True if a node has the given permanent attribute, such as <see cref="DatabaseNames.NoSync"/>.</summary>
+    public bool IsMarked(string node, string mark) => BooleanText.IsTrue(facts.PermanentAttribute(node, mark));
+
+    /// <summary>Returns a snapshot of the shared state, for <see cref="DatabaseMachine"/>.</summary>
+    /// <param name="final">The position at which this node's server was last demoted, if this daemon saw it.</param>
+    public ClusterView View(FinalPosition? final)
+    {
+        var (self, record, members) = (facts.Self, Record, facts.Members);
+        final = final?.Serial == record?.Serial ? final : null;
+        final ??= record?.Primary == self ? FinalPosition.Parse(Option(DatabaseNames.Stopped)) : null;
+        return new ClusterView(resource, self, record, facts.Nodes, members)
+        {
+            Off = facts.Nodes.Where(node => !members.Contains(node) && facts.IsOff(node)).ToValueList(),
+            IsPrimaryUp = record is not null && members.Contains(record.Primary)
+                && PrimaryAt(record.Primary) is not null,
+            Reports = Reports(null),
+            Scores = members.Select(node => (Node: node, Score: ScoreOf(node))).Where(one => one.Score is not null)
+                .Select(one => (one.Node, one.Score!.Value)).ToValueList(),
+            Accepted = AcceptedLoss,
+            Final = final is not null && final.Serial == record?.Serial ? final.Position : null,
+            UncheckedAfter = UncheckedNodes.PositionOf(Option(DatabaseNames.Unchecked), self),
+            Request = Published(self, DatabaseNames.Request) ?? "",
+            NeverPromotes = IsMarked(self, DatabaseNames.NoPromote) || IsMarked(self, DatabaseNames.NoSync),
+            NeverAcknowledges = IsMarked(self, DatabaseNames.NoSync),
+            ServesNoReads = IsMarked(self, DatabaseNames.NoReads),
+        };
+    }
+
+    // The option of earlier releases, which does not name a resource.
+    private string SharedAcceptLoss => $"{type}-accept-loss";
 
     private IEnumerable<string> Others => facts.Nodes.Where(node => node != facts.Self);
 

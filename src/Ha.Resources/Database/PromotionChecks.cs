@@ -2,29 +2,13 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Database;
 
-/// <summary>A node's replication position, which it reports to a promotion candidate after the primary has stopped or
-/// was fenced.</summary>
-/// <param name="SystemId">The identifier of the node's database; 0 if it has none.</param>
-/// <param name="Position">The end of the node's replication log.</param>
-/// <param name="IsAtRest">True if the node's server accepts no writes: it is shut down or is a standby.</param>
-public sealed record DataReport(string Node, ulong SystemId, WalPosition Position, bool IsAtRest);
-
 /// <summary>The input of a promotion decision.</summary>
-/// <param name="Self">The candidate's node name.</param>
-/// <param name="Record">The committed sync record; null before the first promotion.</param>
+/// <param name="Cluster">The cluster state. Its reports are those given since the primary was lost.</param>
 /// <param name="Own">The candidate's own position.</param>
-/// <param name="Reports">The positions that other nodes have reported since the primary was lost.</param>
-/// <param name="Members">The current members, including the candidate.</param>
-/// <param name="MaxLoss">The number of bytes that may be lost under asynchronous replication; null if no loss is
-/// allowed.</param>
-/// <param name="AcceptedSerial">The serial of the sync record for which an administrator has accepted data loss; 0 for
-/// none.</param>
-public sealed record PromotionView(
-    string Self, SyncRecord? Record, DataReport Own, ValueList<DataReport> Reports, ValueList<string> Members,
-    ulong? MaxLoss, long AcceptedSerial)
+public sealed record PromotionView(ClusterView Cluster, DataReport Own, DatabasePolicy Policy)
 {
-    /// <summary>The name of the cluster option with which an administrator accepts possible data loss.</summary>
-    public string AcceptLossOption { get; init; } = PromotionChecks.AcceptLossOption;
+    /// <summary>True once the members have had enough time to report their positions.</summary>
+    public bool IsPollOver { get; init; }
 }
 
 /// <summary>The decision on whether a node may be promoted.</summary>
@@ -36,146 +20,274 @@ public abstract record PromotionAnswer
 
     /// <summary>The node may be promoted.</summary>
     /// <param name="Reason">Why no acknowledged transaction is lost, or how much may be.</param>
-    public sealed record Yes(string Reason) : PromotionAnswer;
+    public sealed record Yes(string Reason) : PromotionAnswer
+    {
+        /// <summary>The nodes that may have acknowledged transactions that the candidate lacks. They must be added to
+        /// the <see cref="UncheckedNodes"/> before the candidate accepts writes.</summary>
+        public ValueList<string> Unchecked { get; init; }
+
+        /// <summary>True if the promotion depends on an <see cref="AcceptedLoss"/>.</summary>
+        public bool IsLossAccepted { get; init; }
+    }
 
     /// <summary>The node may be promoted once it has caught up with <paramref name="Node"/>.</summary>
     public sealed record AfterCatchUp(string Node, WalPosition Position) : PromotionAnswer;
 
-    /// <summary>The node may not be promoted, based on the positions that the other nodes have reported so far.
-    /// <paramref name="Advice"/> is advice for the administrator.</summary>
-    public sealed record No(string Reason, string Advice) : PromotionAnswer;
+    /// <summary>The node may not be promoted, based on the positions that the other nodes have reported so
+    /// far.</summary>
+    /// <param name="Advice">What the administrator can do.</param>
+    public sealed record No(string Reason, string Advice) : PromotionAnswer
+    {
+        /// <summary>The reason and the advice as one message.</summary>
+        public string Text => $"{Reason}. {Advice}";
+    }
 }
 
-/// <summary>Pure logic that decides whether a standby may be promoted without losing acknowledged transactions. Two
-/// conditions must hold. Enough synchronous standbys must have reported their positions to include one that has every
-/// acknowledged transaction. And the candidate must have caught up with the most advanced of them.</summary>
+/// <summary>Decides whether a server may be promoted without losing acknowledged transactions.</summary>
+/// <remarks>
+/// <para>A standby needs the positions of enough synchronous standbys to include one that has every acknowledged
+/// transaction, and must catch up with the most advanced of them.</para>
+/// <para>The last primary is compared with its standbys too, because its disk may have been emptied, replaced or
+/// rolled back. It does not wait for absent standbys, or one lost host would prolong every power failure. Those
+/// standbys are recorded as unchecked instead, which protects their data.</para>
+/// <para>The first promotion needs a report from every configured node, because any of them may have the data.</para>
+/// </remarks>
 public static class PromotionChecks
 {
-    /// <summary>The cluster option that accepts data loss for <c>ha:postgresql</c>.</summary>
-    public const string AcceptLossOption = "postgresql-accept-loss";
-
     /// <summary>Decides whether the candidate may be promoted.</summary>
     public static PromotionAnswer Decide(PromotionView view)
     {
-        if (view.Record is not { } record)
+        var cluster = view.Cluster;
+        if (cluster.Accepted?.Node is { } chosen)
         {
-            return First(view);
+            return chosen == cluster.Self
+                ? AcceptLoss($"the administrator chose the data of {chosen}", Others(cluster))
+                : new PromotionAnswer.No($"the administrator chose the data of {chosen}", $"Start the resource on {chosen}");
+        }
+
+        if (cluster.NeverPromotes)
+        {
+            return new PromotionAnswer.No(
+                $"{cluster.Self} is excluded from promotion",
+                $"Remove its attributes {DatabaseNames.NoPromote} and {DatabaseNames.NoSync}");
+        }
+
+        if (cluster.Record is not { } record)
+        {
+            return DecideFirst(view);
         }
 
         if (view.Own.SystemId != record.SystemId)
         {
             return new PromotionAnswer.No(
-                $"its data has the system identifier {view.Own.SystemId}, the cluster's has {record.SystemId}",
-                $"clone it from the primary: stop the resource on {view.Self}, empty its data folder, and clean it up");
+                $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database")}",
+                $"Start a node that has the cluster's data. To continue with other data, run: {cluster.AdoptCommand}");
         }
 
-        if (record.Primary == view.Self)
+        var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
+            .ToList();
+        var answer = cluster.IsLastPrimary
+            ? DecideLastPrimary(view, record, peers) : DecideStandby(view, record, peers);
+        return answer is PromotionAnswer.No && cluster.Accepted is not null ? DecideAccepted(view, peers) : answer;
+    }
+
+    /// <summary>Returns evidence that the last primary's data is older than what it had as the primary, or empty if
+    /// there is none.</summary>
+    public static string RollbackEvidence(PromotionView view, SyncRecord record)
+    {
+        var own = view.Own;
+        if (MoreAdvanced(view, record) is { } ahead)
+        {
+            return $"{ahead.Node} has newer data ({ahead.Position}) than the last primary {own.Node} ({own.Position})";
+        }
+
+        // A volatile server that has restarted knows only roughly how far its data reaches.
+        var isBehind = view.Policy.IsVolatile && own.Trust == DataTrust.Partial
+            ? own.Position.Timeline < record.Reached.Timeline - 1 || view.Cluster.Final is not null
+            : own.Position < view.Cluster.Final
+                || (own.Position.Timeline <= record.Reached.Timeline && own.Position.Lsn < record.Reached.Lsn);
+        return isBehind ? $"the data of {own.Node} ({own.Position}) is older than what it had as the primary" : "";
+    }
+
+    /// <summary>Returns the sorted names, separated by commas.</summary>
+    public static string Names(IEnumerable<string> nodes) =>
+        string.Join(", ", nodes.Order(StringComparer.Ordinal)) is { Length: > 0 } names ? names : "none";
+
+    // A standby that is ahead on an earlier timeline has only transactions that the promotion discarded, unless the
+    // last primary has itself lost some since.
+    private static DataReport? MoreAdvanced(PromotionView view, SyncRecord record)
+    {
+        var timeline = view.Own.Trust == DataTrust.Partial ? 0
+            : record.Reached.Timeline + (view.Policy.RecordsOldTimeline ? 1 : 0);
+        return Best(view.Cluster.Reports.Where(report => report.SystemId == record.SystemId
+            && report.Position > view.Own.Position && report.Position.Timeline >= timeline));
+    }
+
+    private static PromotionAnswer DecideLastPrimary(PromotionView view, SyncRecord record, List<DataReport> peers)
+    {
+        var (cluster, own, policy) = (view.Cluster, view.Own, view.Policy);
+        var orAccept = $"To continue with the most advanced copy, run: {cluster.AcceptLossCommand}";
+        if (own.Trust == DataTrust.Restarted && !policy.IsVolatile && MoreAdvanced(view, record) is { } ahead
+            && ahead.Position.Timeline == own.Position.Timeline)
+        {
+            // This also happens without a rollback: a standby can receive the first part of a record that the primary
+            // never finished writing.
+            return new PromotionAnswer.AfterCatchUp(ahead.Node, ahead.Position);
+        }
+
+        if (RollbackEvidence(view, record) is { Length: > 0 } evidence)
+        {
+            return new PromotionAnswer.No(evidence, $"Its disk may have been restored from a snapshot. {orAccept}");
+        }
+
+        if (own.Trust == DataTrust.Complete)
         {
             return new PromotionAnswer.Yes("it was the last primary");
         }
 
-        var reports = view.Reports.Where(report => report.SystemId == record.SystemId && report.Node != view.Self)
-            .Append(view.Own)
-            .ToList();
-        if (reports.Find(report => report.Node == record.Primary && report.IsAtRest) is { } last
-            && record.SyncStandbys.Contains(view.Self)
-            && (view.Own.Position >= last.Position || record.Needed == 0))
+        if (own.Trust == DataTrust.Partial && WhyNotFromDisk(view, record, peers) is { Length: > 0 } reason)
         {
-            return view.Own.Position >= last.Position
-                ? new PromotionAnswer.Yes($"it has all that {last.Node} had when it stopped")
+            return new PromotionAnswer.No(reason, orAccept);
+        }
+
+        var missing = record.SyncStandbys.Where(node => !HasReported(cluster, node)).ToList();
+        var awaited = missing.Where(node => own.Trust == DataTrust.Partial
+            ? !cluster.Off.Contains(node) : cluster.Members.Contains(node) && !view.IsPollOver).ToList();
+        return awaited.Count > 0
+            ? new PromotionAnswer.No($"{Names(awaited)} may have newer data than {own.Node}", $"Start the resource there. {orAccept}")
+            : new PromotionAnswer.Yes(own.Trust == DataTrust.Partial
+                ? "all servers have restarted, and it was the last primary. Writes of the last second may be lost"
+                : "it was the last primary, and no standby that responded has newer data")
+            {
+                Unchecked = Others(cluster).Where(node => !HasReported(cluster, node)).ToValueList(),
+            };
+    }
+
+    private static string WhyNotFromDisk(PromotionView view, SyncRecord record, List<DataReport> peers)
+    {
+        var complete = peers.Where(report => report.Trust == DataTrust.Complete && report.Position != default
+            && record.SyncStandbys.Contains(report.Node)).Select(report => report.Node).ToList();
+        return !view.Policy.IsVolatile || view.Own.Position == default ? $"the data of {view.Own.Node} may lack acknowledged transactions"
+            : complete.Count > 0 ? $"the server on {view.Own.Node} has restarted, and {Names(complete)} may have writes that it lost"
+            : !view.Policy.HasLog ? "all servers have restarted, and they keep only snapshots on disk (appendonly no)" : "";
+    }
+
+    private static PromotionAnswer DecideStandby(PromotionView view, SyncRecord record, List<DataReport> peers)
+    {
+        var (cluster, own) = (view.Cluster, view.Own);
+        var orAccept = $"To accept the possible loss, run: {cluster.AcceptLossCommand}";
+        if (own.Trust != DataTrust.Complete)
+        {
+            return new PromotionAnswer.No(
+                $"the server on {own.Node} has restarted, and may have lost transactions that it had acknowledged",
+                $"Start {record.Primary}. {orAccept}");
+        }
+
+        if (!record.SyncStandbys.Contains(cluster.Self))
+        {
+            return new PromotionAnswer.No(
+                $"{own.Node} is not one of the synchronous standbys ({Names(record.SyncStandbys)})",
+                $"Start {record.Primary} or one of them. {orAccept}");
+        }
+
+        var complete = peers.Where(report => report is { Trust: DataTrust.Complete, IsAtRest: true }).ToList();
+        if (complete.Find(report => report.Node == record.Primary) is { } last
+            && (own.Position >= last.Position || record.Needed == 0 || view.Policy.IsVolatile))
+        {
+            return own.Position >= last.Position
+                ? new PromotionAnswer.Yes($"it has everything that {last.Node} had when it stopped")
                 : new PromotionAnswer.AfterCatchUp(last.Node, last.Position);
         }
 
-        if (!record.SyncStandbys.Contains(view.Self))
+        var voters = complete.Where(report => record.SyncStandbys.Contains(report.Node)).Append(own).ToList();
+        if (record.Needed > 0 && voters.Count + record.Needed <= record.SyncStandbys.Count)
         {
+            var missing = record.SyncStandbys.Append(record.Primary).Distinct(StringComparer.Ordinal)
+                .Where(node => !voters.Exists(report => report.Node == node));
             return new PromotionAnswer.No(
-                $"it is not among the standbys that have every transaction ({Names(record.SyncStandbys)})",
-                $"bring back {record.Primary} or one of them");
+                $"an acknowledged transaction may exist only on {Names(missing)}", $"Start one of these nodes. {orAccept}");
         }
 
-        var voters = reports.Where(report => record.SyncStandbys.Contains(report.Node)).ToList();
-        return record.Needed == 0 ? DecideAsynchronous(view, record, voters) : DecideSynchronous(view, record, voters);
-    }
-
-    private static PromotionAnswer DecideSynchronous(PromotionView view, SyncRecord record, List<DataReport> voters)
-    {
-        var isCertain = voters.Count + record.Needed > record.SyncStandbys.Count;
-        if (!isCertain && view.AcceptedSerial != record.Serial)
-        {
-            return new PromotionAnswer.No(
-                $"a transaction may be acknowledged that only {record.Primary} and one of "
-                + $"{Names(record.SyncStandbys.Except(voters.Select(report => report.Node), StringComparer.Ordinal))} has",
-                $"bring one of them back; or accept that loss: crm_attribute -n {view.AcceptLossOption} -v {record.Serial}");
-        }
-
-        return Best(voters) is { } best && best.Position > view.Own.Position
+        return Best(voters) is { } best && best.Position > own.Position
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
-            : new PromotionAnswer.Yes(!isCertain
-                ? $"a person accepted that transactions may be lost (record {record.Serial})"
-                : $"{record.Needed} of {Names(record.SyncStandbys)} has each transaction, and it has the most of the "
-                + $"{voters.Count} that answered");
+            : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the data yet", $"Start {record.Primary}. {orAccept}")
+            : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
+            : new PromotionAnswer.Yes($"it is the most advanced of {voters.Count} synchronous standbys that responded");
     }
 
-    private static PromotionAnswer DecideAsynchronous(PromotionView view, SyncRecord record, List<DataReport> voters)
+    private static PromotionAnswer DecideAsynchronous(PromotionView view, SyncRecord record, string orAccept)
     {
-        if (Best(voters) is { } best && best.Position > view.Own.Position)
-        {
-            return new PromotionAnswer.AfterCatchUp(best.Node, best.Position);
-        }
-
-        if (view.MaxLoss is not { } bound)
+        var own = view.Own.Position;
+        if (view.Policy.MaxLoss is not { } bound)
         {
             return new PromotionAnswer.No(
-                "commits did not wait for any standby, and no bound on loss is set",
-                $"bring back {record.Primary}; or set max_loss of the resource");
+                $"commits did not wait for a standby, so only {record.Primary} is known to have all of them",
+                $"Start {record.Primary}. {orAccept}");
         }
 
-        var behind = view.Own.Position.Timeline < record.Reached.Timeline ? ulong.MaxValue
-            : view.Own.Position.Lsn >= record.Reached.Lsn ? 0 : record.Reached.Lsn - view.Own.Position.Lsn;
+        var behind = own.Timeline < record.Reached.Timeline ? ulong.MaxValue
+            : own.Lsn >= record.Reached.Lsn ? 0 : record.Reached.Lsn - own.Lsn;
         return behind <= bound
             ? new PromotionAnswer.Yes(
-                $"commits did not wait for standbys: what {record.Primary} wrote after "
-                + $"{(view.Own.Position > record.Reached ? view.Own.Position : record.Reached)} may be lost, about {bound} bytes at most")
+                $"commits did not wait for a standby. What {record.Primary} wrote after "
+                + $"{(own > record.Reached ? own : record.Reached)} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
-                $"it lacks at least {behind} bytes that {record.Primary} had, more than max_loss ({bound})",
-                $"bring back {record.Primary}; or raise max_loss");
+                $"{view.Own.Node} lacks at least {behind} bytes that {record.Primary} had, which exceeds max_loss ({bound})",
+                $"Start {record.Primary}. {orAccept}");
     }
 
-    // Decides on the first promotion. Every member must have reported its position, and the candidate must have caught
-    // up with the most advanced one.
-    private static PromotionAnswer First(PromotionView view)
+    // Even after a loss was accepted, the candidate takes what the other members have, to lose as little as possible.
+    private static PromotionAnswer DecideAccepted(PromotionView view, List<DataReport> peers)
     {
-        var foreign = view.Reports
-            .Where(report => report.SystemId != 0 && report.SystemId != view.Own.SystemId)
-            .Select(report => report.Node).ToList();
-        if (view.Own.SystemId == 0 || foreign.Count > 0)
+        var (cluster, own) = (view.Cluster, view.Own);
+        if (!view.IsPollOver && cluster.Members.Any(node => !HasReported(cluster, node)))
         {
-            return view.Own.SystemId == 0
-                ? new PromotionAnswer.No("it has no data", "clone it from another node, or run initdb")
-                : new PromotionAnswer.No(
-                    $"{Names(foreign)} has data of another database (system identifier)",
-                    "empty the data folders of the nodes that shall be cloned");
+            return new PromotionAnswer.No("not all members have reported their positions yet", "Wait");
         }
 
-        var missing = view.Members
-            .Where(node => node != view.Self && view.Reports.All(report => report.Node != node)).ToList();
+        var ahead = peers.Where(report => report.Position > own.Position);
+        return Best(ahead) is { IsAtRest: true } best && best.Position.Timeline == own.Position.Timeline
+            && !(view.Policy.IsVolatile && (own.Trust, best.Trust) != (DataTrust.Complete, DataTrust.Complete))
+            ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
+            : AcceptLoss("the administrator accepted that transactions may be lost", Others(cluster));
+    }
+
+    private static PromotionAnswer DecideFirst(PromotionView view)
+    {
+        var (cluster, own) = (view.Cluster, view.Own);
+        var filled = cluster.Reports.Where(report => report.SystemId != 0 && report.Node != cluster.Self).ToList();
+        var foreign = filled.Where(report => report.SystemId != own.SystemId).Select(report => report.Node).ToList();
+        if (foreign.Count > 0)
+        {
+            return own.SystemId == 0
+                ? new PromotionAnswer.No($"{own.Node} is empty, and {Names(foreign)} has data", "Wait for that node to be promoted")
+                : new PromotionAnswer.No(
+                    $"{own.Node} and {Names(foreign)} have different databases",
+                    $"Choose the one that the cluster will serve: {cluster.AdoptCommand}");
+        }
+
+        var missing = cluster.Nodes.Where(node => !HasReported(cluster, node)).ToList();
         if (missing.Count > 0)
         {
             return new PromotionAnswer.No(
-                $"nobody was promoted here before, and {Names(missing)} has not said how much it has",
-                "start the resource on all nodes");
+                $"no server has been promoted yet, and {Names(missing)} has not reported whether it has data",
+                $"Start the resource on all nodes, or choose the node that has the data: {cluster.AdoptCommand}");
         }
 
-        var best = Best([.. view.Reports.Where(report => report.SystemId != 0), view.Own])!;
-        return best.Position > view.Own.Position
+        return Best(filled) is { } best && best.Position > own.Position
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
-            : new PromotionAnswer.Yes("nobody was promoted here before, and nobody has more");
+            : new PromotionAnswer.Yes("this is the first promotion, and no other node has newer data");
     }
 
-    private static DataReport? Best(List<DataReport> reports) => reports
+    private static PromotionAnswer.Yes AcceptLoss(string reason, IEnumerable<string> nodes) =>
+        new(reason) { IsLossAccepted = true, Unchecked = nodes.ToValueList() };
+
+    private static bool HasReported(ClusterView cluster, string node) =>
+        node == cluster.Self || cluster.Reports.Any(report => report.Node == node);
+
+    private static IEnumerable<string> Others(ClusterView cluster) => cluster.Nodes.Where(node => node != cluster.Self);
+
+    private static DataReport? Best(IEnumerable<DataReport> reports) => reports
         .OrderByDescending(report => report.Position).ThenBy(report => report.Node, StringComparer.Ordinal)
         .FirstOrDefault();
-
-    private static string Names(IEnumerable<string> nodes) =>
-        string.Join(", ", nodes.Order(StringComparer.Ordinal)) is { Length: > 0 } names ? names : "nobody";
 }

@@ -1,47 +1,11 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.Resources.Database;
 
-/// <summary>A database server that may be promoted, as <see cref="PromotionPoll"/> uses it.</summary>
-internal interface ICandidate
-{
-    /// <summary>The resource's node attributes and sync record.</summary>
-    InstanceFacts Facts { get; }
-
-    TimeProvider Time { get; }
-
-    Action<string> Log { get; }
-
-    /// <summary>True while the server must stay disconnected from the old primary, because it has reported its position
-    /// for a promotion (see <see cref="StandbyPromise"/>).</summary>
-    bool MustStayDetached { get; }
-
-    /// <summary>The number of bytes that may be lost under asynchronous replication; null if no loss is
-    /// allowed.</summary>
-    ulong? MaxLoss { get; }
-
-    /// <summary>True if the server process exists.</summary>
-    bool IsRunning { get; }
-
-    /// <summary>The reason why the most recent failed request to the server failed.</summary>
-    string LastError { get; }
-
-    /// <summary>Returns the server's replication position, or null if it cannot be determined at the moment.</summary>
-    Task<DataReport?> GetDataReport(CancellationToken cancel);
-
-    /// <summary>Disconnects the server from its primary and prepares it for replicas of its own. Returns false if it
-    /// may still be receiving.</summary>
-    Task<bool> Detach(CancellationToken cancel);
-
-    /// <summary>Decides whether the server may be promoted, based on the positions that the other nodes have reported
-    /// so far.</summary>
-    PromotionAnswer Decide(PromotionView view) => PromotionChecks.Decide(view);
-
-    /// <summary>Catches up with a more advanced node. Returns an error message, or empty on success.</summary>
-    Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel);
-}
-
 /// <summary>Runs the promotion poll: asks all nodes to detach from the old primary and report their replication
-/// positions, and determines when the local server may be promoted safely.</summary>
-internal sealed class PromotionPoll(ICandidate server)
+/// positions, and determines when the local server may be promoted safely. Also answers other nodes' polls.</summary>
+/// <param name="view">Returns the current cluster state.</param>
+internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> view)
 {
     // How long a promotion waits for the other nodes' positions. This timeout plus the maximum age of an early poll
     // must stay well below StandbyPromise.Length, after which those nodes may reconnect to the old primary.
@@ -50,10 +14,13 @@ internal sealed class PromotionPoll(ICandidate server)
     // The retry delay while a newly started server does not accept connections yet.
     private static readonly TimeSpan s_startingDelay = TimeSpan.FromMilliseconds(10);
 
-    // The maximum age at which a poll that Prepare started ahead of the promote action is still used. It must be far
-    // below StandbyPromise.Length, after which the other nodes may reconnect to the old primary.
+    private static readonly TimeSpan s_answerInterval = TimeSpan.FromMilliseconds(100);
+
+    // The maximum age at which a poll that Prepare started ahead of the promote action is still used.
     private static readonly TimeSpan s_maxEarlyPollAge = TimeSpan.FromSeconds(10);
 
+    private readonly DatabaseServer _server = adapter.Server;
+    private readonly HashSet<string> _answered = new(StringComparer.Ordinal);
     private long _pollCount;
     private (string Question, long At)? _prepared;
     private bool _hasFailed;
@@ -69,11 +36,12 @@ internal sealed class PromotionPoll(ICandidate server)
     /// starts if only the daemon on the primary's host is down, since that daemon will restart.</remarks>
     public async Task Prepare(CancellationToken cancel)
     {
-        var (facts, cluster) = (server.Facts, server.Facts.Cluster);
+        var (facts, cluster) = (_server.Facts, _server.Facts.Cluster);
         var isLost = facts.Record is { } record && !cluster.Members.IsEmpty
             && ((!cluster.Members.Contains(record.Primary) && !cluster.IsHostUp(record.Primary))
                 || HasEnded(record.Primary))
             && record.Primary != cluster.Self && record.SyncStandbys.Contains(cluster.Self)
+            && facts.ScoreOf(cluster.Self) > 0
             && PromotionScoreRules.IsNext(cluster.Self, cluster.Members, facts.ScoreOf);
         if (!isLost)
         {
@@ -89,14 +57,45 @@ internal sealed class PromotionPoll(ICandidate server)
             var pollId = NewPollId();
             if ((await StartPoll(pollId, cancel)).Length == 0)
             {
-                _prepared = (pollId, server.Time.GetTimestamp());
+                _prepared = (pollId, _server.Time.GetTimestamp());
             }
         }
     }
 
-    /// <summary>Waits until the server may be promoted and returns its position. Returns null and the reason if it may
-    /// not be promoted.</summary>
-    public async Task<(DataReport? Own, string Error)> WaitUntilAllowed(CancellationToken cancel)
+    /// <summary>Answers the open polls of other nodes.</summary>
+    /// <param name="role">The role that the scheduler has requested for the local server.</param>
+    public async Task Answer(ServerRole role, CancellationToken cancel)
+    {
+        var facts = _server.Facts;
+        var open = facts.OpenPolls.ToList();
+        _answered.IntersectWith(open);
+        foreach (var pollId in open.Where(pollId => !_answered.Contains(pollId)))
+        {
+            // There is no other primary to detach from if the last primary itself is the candidate.
+            var candidate = InstanceFacts.CandidateOf(pollId);
+            var detaches = candidate != facts.Record?.Primary;
+            _server.Process.Find();
+            if ((!detaches || await adapter.Detach(isCandidate: false, cancel))
+                && await Report(cancel) is { } own
+                && (await adapter.BeforeAnswer(cancel)).Length == 0
+                && (await facts.PublishPosition(pollId, own, cancel)).Length == 0)
+            {
+                _answered.Add(pollId);
+                if (detaches && role == ServerRole.Standby && _server.Process.IsAlive())
+                {
+                    adapter.AfterAnswer(candidate);
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns this node's position, or null if it is unknown at the moment.</summary>
+    public async Task<DataReport?> Report(CancellationToken cancel) => await adapter.GetDataReport(cancel) is { } own
+        ? _server.Facts.Record?.Primary == own.Node ? DatabaseMachine.Qualify(own, view()) : own : null;
+
+    /// <summary>Waits until the server may be promoted. Returns no answer and the reason if it may not be.</summary>
+    public async Task<((DataReport Own, PromotionAnswer.Yes Answer)? Allowed, string Error)> WaitUntilAllowed(
+        CancellationToken cancel)
     {
         var answer = await Choose(cancel);
         (_prepared, _hasFailed) = (null, true);
@@ -109,81 +108,86 @@ internal sealed class PromotionPoll(ICandidate server)
     // Every node detaches from the old primary before it answers, so the candidate detaches as well.
     private async Task<string> StartPoll(string pollId, CancellationToken cancel)
     {
-        var asking = server.Facts.SetPoll(pollId, cancel);
-        var isFree = await server.Detach(cancel);
+        var asking = _server.Facts.SetPoll(pollId, cancel);
+        var isFree = await adapter.Detach(isCandidate: true, cancel);
         var refused = await asking;
-        return isFree ? refused : "the server does not let go of its primary";
+        return isFree ? refused : "the server did not disconnect from the old primary";
     }
 
     // True if the primary's server has exited, which its Unfit score shows. Demoting the failed primary can clear that
     // score. The result then stays true while a poll is open, so that the poll need not be repeated.
-    private bool HasEnded(string primary) => server.Facts.ScoreOf(primary) is { } score
+    private bool HasEnded(string primary) => _server.Facts.ScoreOf(primary) is { } score
         ? score == PromotionScoreRules.Unfit
-        : _prepared is not null && server.Facts.PrimaryAt(primary) is null;
+        : _prepared is not null && _server.Facts.PrimaryAt(primary) is null;
 
     private string NewPollId() => InstanceFacts.PollIdOf(
-        server.Facts.Cluster.Self, server.Time.GetUtcNow().ToUnixTimeMilliseconds(), _pollCount++,
-        server.Facts.Record?.Primary);
+        _server.Facts.Cluster.Self, _server.Time.GetUtcNow().ToUnixTimeMilliseconds(), _pollCount++,
+        _server.Facts.Record?.Primary);
 
-    private async Task<(DataReport? Own, string Error)> Choose(CancellationToken cancel)
+    private async Task<((DataReport, PromotionAnswer.Yes)? Allowed, string Error)> Choose(CancellationToken cancel)
     {
-        var (facts, cluster) = (server.Facts, server.Facts.Cluster);
-        var began = server.Time.GetTimestamp();
-        var isAsked = _prepared is { } early && server.MustStayDetached
-            && server.Time.GetElapsedTime(early.At) < s_maxEarlyPollAge;
+        var time = _server.Time;
+        var began = time.GetTimestamp();
+        var isAsked = _prepared is { } early && _server.MustStayDetached
+            && time.GetElapsedTime(early.At) < s_maxEarlyPollAge;
         var pollId = isAsked ? _prepared!.Value.Question : NewPollId();
-        var last = "";
-        while (server.Time.GetElapsedTime(began) < s_timeout)
+        var unreachable = new List<string>();
+        while (true)
         {
-            var next = cluster.NextChange(cancel);
-            if (await server.GetDataReport(cancel) is not { } own)
+            var next = _server.Facts.Cluster.NextChange(cancel);
+            var isOver = time.GetElapsedTime(began) >= s_timeout;
+            if (await Report(cancel) is not { } own)
             {
-                last = server.LastError;
-                if (!server.IsRunning)
+                if (isOver || !_server.Process.Find())
                 {
-                    return (null, last);
+                    return (null, _server.LastError);
                 }
 
-                await Task.Delay(s_startingDelay, server.Time, cancel);
+                await Task.Delay(s_startingDelay, time, cancel);
                 continue;
             }
 
-            var answer = server.Decide(new PromotionView(
-                cluster.Self, facts.Record, own, facts.Answers(pollId), cluster.Members, server.MaxLoss,
-                facts.AcceptedLoss) { AcceptLossOption = facts.AcceptLossOption });
-            switch (answer)
+            var reports = _server.Facts.Answers(pollId).Where(one => !unreachable.Contains(one.Node)).ToValueList();
+            switch (Decide(new PromotionView(view() with { Reports = reports }, own, adapter.Policy)
+            {
+                IsPollOver = isOver,
+            }))
             {
                 case PromotionAnswer.Yes yes:
-                    server.Log($"may be promoted: {yes.Reason}");
-                    return (own, "");
+                    _server.Log($"may be promoted: {yes.Reason}");
+                    return ((own, yes), "");
                 case PromotionAnswer.AfterCatchUp after:
-                    server.Log($"fetches what {after.Node} has more, up to {after.Position}");
-                    if (await server.Fetch(after, cancel) is { Length: > 0 } error)
+                    _server.Log($"catching up with {after.Node} to {after.Position}");
+                    if (await adapter.Fetch(after, cancel) is not { Length: > 0 } error)
                     {
-                        return (null, error);
+                        await Task.Delay(isOver ? s_answerInterval : TimeSpan.Zero, time, cancel);
+                        continue;
                     }
 
+                    if (_server.Facts.AcceptedLoss is null)
+                    {
+                        return (null, $"{error}. To continue without that data, run: {view().AcceptLossCommand}");
+                    }
+
+                    unreachable.Add(after.Node);
                     continue;
-                case PromotionAnswer.No no:
-                    last = $"{no.Reason}; {no.Advice}";
-                    break;
+                case PromotionAnswer.No no when isOver:
+                    return (null, no.Text);
             }
 
-            if (!isAsked)
+            if (isAsked)
             {
-                isAsked = true;
-                if (await StartPoll(pollId, cancel) is { Length: > 0 } refused)
-                {
-                    return (null, refused);
-                }
-
-                continue;
+                await Task.WhenAny(next, Task.Delay(s_answerInterval, time, cancel));
+            }
+            else if (await StartPoll(pollId, cancel) is { Length: > 0 } refused)
+            {
+                return (null, refused);
             }
 
-            await Task.WhenAny(next, Task.Delay(TimeSpan.FromMilliseconds(100), server.Time,
-                cancel));
+            isAsked = true;
         }
-
-        return (null, last);
     }
+
+    private PromotionAnswer Decide(PromotionView promotion) => PromotionChecks.Decide(promotion) is var answer
+        && answer is PromotionAnswer.Yes yes ? adapter.Confirm(promotion, yes) : answer;
 }

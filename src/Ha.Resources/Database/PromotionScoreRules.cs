@@ -50,6 +50,23 @@ public static class PromotionScoreRules
     /// ahead of them.</summary>
     public const int SyncStandby = 500;
 
+    /// <summary>The score of a node that the administrator has excluded from promotion. Such a node still reports its
+    /// position to a candidate.</summary>
+    public const int Excluded = -2;
+
+    /// <summary>The score of the node whose data the administrator has chosen with <c>ha db adopt</c>.</summary>
+    public const int Chosen = 2000;
+
+    /// <summary>The score of the last primary if its server has restarted and so lost what it had only in
+    /// memory.</summary>
+    public const int FromDisk = 50;
+
+    /// <summary>The score of the most advanced server that may be promoted only because a loss was accepted.</summary>
+    public const int AfterLoss = 40;
+
+    /// <summary>Subtracted while a standby does not apply what it receives, as during a backup.</summary>
+    public const int StalledPenalty = 100;
+
     /// <summary>Returns a node's promotion score, or null if it must not be promoted.</summary>
     public static int? Compute(ScoreView view) => view.State switch
     {

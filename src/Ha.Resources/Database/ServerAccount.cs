@@ -25,18 +25,18 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
     // account, so no root process has these variables in its environment.
     private const string Script = "while IFS= read -r line; do export \"$line\"; done; exec \"$@\"";
 
-    /// <summary>Looks up an account in /etc/passwd. Returns null and an error message if it does not exist or is root,
-    /// since PostgreSQL does not run as root.</summary>
+    /// <summary>Looks up an account in /etc/passwd. Returns null and an error message if it does not exist or is
+    /// root.</summary>
     public static (ServerAccount? Account, string Error) Find(string name)
     {
         var fields = File.ReadLines("/etc/passwd").Select(line => line.Split(':')).FirstOrDefault(line =>
             line.Length > 3 && line[0] == name);
         return fields is null
-            ? (null, $"there is no account {SafeText.Of(name)} on this host")
+            ? (null, $"the account {SafeText.Of(name)} does not exist on this host")
             : !uint.TryParse(fields[2], NumberStyles.None, CultureInfo.InvariantCulture, out var user)
                 || !uint.TryParse(fields[3], NumberStyles.None, CultureInfo.InvariantCulture, out var group)
                     || user == 0
-                ? (null, $"PostgreSQL does not run as {SafeText.Of(name)}; parameter user names another account")
+                ? (null, $"a database server must not run as {SafeText.Of(name)}. Set the parameter user to an unprivileged account")
                 : (new ServerAccount(name, user, group, fields is [_, _, _, _, _, ['/', ..] home, ..] ? home : "/"), "");
     }
 
@@ -71,8 +71,8 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
         return true;
     });
 
-    /// <summary>Runs a slow action on a dedicated thread with this account's privileges. A Unix socket opened in the
-    /// action passes the server's peer authentication.</summary>
+    /// <summary>Runs slow, synchronous work on a dedicated thread with this account's privileges. The restrictions
+    /// of <see cref="Impersonate{T}"/> apply; see <see cref="PeerRelay"/> for libraries that start threads.</summary>
     public Task<T> ImpersonateAsync<T>(Func<T> act) => Task.Factory.StartNew(
         () => Impersonate(act), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -122,13 +122,13 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
             if (Libc.geteuid() != 0 || !FileStatus.IsRootControlled(Path.GetDirectoryName(path)!))
             {
                 throw new IOException(
-                    $"{path} does not exist, and {Name} may not make it: install -d -o {Name} -m 700 {path}");
+                    $"{path} does not exist, and {Name} may not create it. Run: install -d -o {Name} -m 700 {path}");
             }
 
             Directory.CreateDirectory(path, mode);
             if (Libc.lchown(path, UserId, GroupId) != 0)
             {
-                throw new IOException($"{path} cannot be given to {Name}: error {Marshal.GetLastPInvokeError()}");
+                throw new IOException($"cannot change the owner of {path} to {Name}: error {Marshal.GetLastPInvokeError()}");
             }
         }
     }

@@ -41,6 +41,7 @@ internal sealed class ServerLock : IDisposable
         IClusterFacts cluster, TimeProvider time, Func<CancellationToken, Task> reconcile, Func<TimeSpan> interval,
         Func<Exception, bool> isExpected, Action<string> log)
     {
+        var logged = "";
         while (!Stopping.IsCancellationRequested)
         {
             try
@@ -56,9 +57,9 @@ internal sealed class ServerLock : IDisposable
             }
             catch (Exception e) when (e is OperationCanceledException || isExpected(e))
             {
-                if (e is not OperationCanceledException)
+                if (e is not OperationCanceledException && e.Message != logged)
                 {
-                    log(SafeText.Of(e.Message));
+                    log(SafeText.Of(logged = e.Message));
                 }
 
                 await Task.Delay(s_errorDelay, time, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

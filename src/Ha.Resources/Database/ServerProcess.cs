@@ -101,6 +101,27 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         },
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    /// <summary>True if the server's executable was replaced on disk, as a package upgrade does.</summary>
+    public bool IsOutdated => ReadProc(
+        () => new FileInfo($"/proc/{Id}/exe").LinkTarget?.EndsWith(" (deleted)", StringComparison.Ordinal) == true);
+
+    /// <summary>True if the server's main thread is using the CPU or waiting for it, rather than blocked or
+    /// stopped.</summary>
+    public bool IsRunnable =>
+        ReadProc(() => File.ReadAllText($"/proc/{Id}/stat").Contains(") R", StringComparison.Ordinal));
+
+    private static bool ReadProc(Func<bool> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Sends a signal to the server's main process.</summary>
     public void Signal(int signal)
     {

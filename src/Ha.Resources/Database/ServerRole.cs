@@ -1,7 +1,7 @@
 namespace Ha.Resources.Database;
 
 /// <summary>The role that the scheduler has requested for a database server.</summary>
-internal enum ServerRole
+public enum ServerRole
 {
     /// <summary>The server should not run.</summary>
     Stopped,

@@ -25,6 +25,17 @@ public sealed record SyncRecord(
         CultureInfo.InvariantCulture,
         $"{Serial} {SystemId} {Primary} {Needed} {Reached} {(SyncStandbys.IsEmpty ? "-" : string.Join(',', SyncStandbys))}");
 
+    /// <summary>Identifies the promotion that this record belongs to. It changes even if the same node is promoted
+    /// again.</summary>
+    public string PromotionId => string.Create(CultureInfo.InvariantCulture, $"{Primary} {Reached.Timeline}");
+
+    /// <summary>Returns the position to report for a MariaDB or Redis replica. It takes the new era when it connects,
+    /// but counts as being in the previous one until it has everything that the primary had at its promotion. It would
+    /// otherwise outrank a more advanced replica that has not connected yet.</summary>
+    public WalPosition Comparable(WalPosition position) =>
+        position.Timeline == Reached.Timeline && position.Lsn < Reached.Lsn
+        ? position with { Timeline = position.Timeline - 1 } : position;
+
     /// <summary>Parses the format of <see cref="Text"/>. Returns false if the text is invalid.</summary>
     public static bool TryParse(string? text, out SyncRecord? record)
     {

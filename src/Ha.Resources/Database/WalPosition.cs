@@ -12,6 +12,10 @@ public readonly record struct WalPosition(int Timeline, ulong Lsn) : IComparable
     public int CompareTo(WalPosition other) =>
         Timeline != other.Timeline ? Timeline.CompareTo(other.Timeline) : Lsn.CompareTo(other.Lsn);
 
+    /// <summary>True if data at this position may have something that data at the other one lacks. That includes a
+    /// longer log on an earlier timeline, which may have forked.</summary>
+    public bool MayExceed(WalPosition other) => this > other || Lsn > other.Lsn;
+
     /// <summary>Formats the position as the timeline and a PostgreSQL-style LSN, such as 3:0/5000148.</summary>
     public override string ToString() => $"{Timeline}:{TextOf(Lsn)}";
 

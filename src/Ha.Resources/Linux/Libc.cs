@@ -31,6 +31,9 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fcntl(int descriptor, int command, int flags);
 
+    [LibraryImport("libc", SetLastError = true)]
+    public static partial int fsync(int descriptor);
+
     [LibraryImport("libc")]
     public static partial uint geteuid();
 
@@ -55,6 +58,9 @@ internal static unsafe partial class Libc
     // lchown changes a symlink itself rather than its target.
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     public static partial int lchown(string path, uint user, uint group);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int link(string existing, string path);
 
     [LibraryImport("libc")]
     public static partial int malloc_trim(nuint left);
@@ -122,6 +128,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial nint recvmsg(int descriptor, void* message, int flags);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int rename(string from, string to);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int sched_setscheduler(int thread, int policy, int* priority);

@@ -40,14 +40,14 @@ public sealed class PostgresAgentTests
         await farm.Ask("n2", "insert into t values (2); select 1");
 
         // Switchover: the old primary follows without being rewound.
-        var before = farm.Log.Split("rewinds").Length;
+        var before = farm.Log.Split("rewinding").Length;
         var demotion = await farm.Done("n2", "demote");
         var promotion = await farm.Done("n1", "promote");
         Console.WriteLine($"failover promotion {took.TotalMilliseconds:0} ms; switchover: demotion {demotion.TotalMilliseconds:0} ms, promotion {promotion.TotalMilliseconds:0} ms");
         await farm.Until("n2 to follow", () => Task.FromResult(farm.Record is { Primary: "n1", Needed: 1, SyncStandbys: [ "n2" ] }));
         Assert.Equal("2", await farm.Ask("n1", "select count(*) from t"));
         Assert.Equal("2", await farm.Ask("n2", "select count(*) from t"));
-        Assert.Equal(before, farm.Log.Split("rewinds").Length);
+        Assert.Equal(before, farm.Log.Split("rewinding").Length);
         await farm.Done("n1", "demote");
         await farm.Done("n1", "stop");
         await farm.Done("n2", "stop");

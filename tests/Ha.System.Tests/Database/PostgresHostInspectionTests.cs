@@ -91,7 +91,7 @@ public sealed class PostgresHostInspectionTests
 
         // There is no such role: nothing is cloned, and the reason says what to do.
         await farm.Until("the reason", async () => (await farm.Order("n2", "monitor")).Reason.Contains(
-            "n1 lets no standby in as 'rep'", StringComparison.Ordinal));
+            "n1 rejects the replication user 'rep'", StringComparison.Ordinal));
         var (code, reason, _) = await farm.Order("n2", "monitor");
         Assert.Equal(190, code);
         Assert.Contains("create role rep login replication", reason, StringComparison.Ordinal);
@@ -110,9 +110,11 @@ public sealed class PostgresHostInspectionTests
         await farm.Done("n2", "stop");
         Directory.Delete(farm.DataOf("n2"), recursive: true);
         Directory.Move(other, farm.DataOf("n2"));
-        var refused = await farm.Order("n2", "start");
-        Assert.Equal(5, refused.Code);
-        Assert.Contains("another system identifier", refused.Reason, StringComparison.Ordinal);
+        await farm.Done("n2", "start");
+        var refused = await farm.Order("n2", "monitor");
+        Assert.Equal(190, refused.Code);
+        Assert.Matches("a different database.*ha db reclone db n2", refused.Reason);
+        await farm.Done("n2", "stop");
 
         // Its data becomes another version's.
         Directory.Delete(farm.DataOf("n2"), recursive: true);

@@ -90,8 +90,8 @@ public sealed class RunningServerTests
         await farm.Done("n2", "stop");
         await farm.Done("n2", "start");
         await farm.Until("n2 to stream again", async () => await farm.Ask("n1", "select count(*) from pg_stat_replication") is "1");
-        Assert.DoesNotContain("cannot follow", farm.Log, StringComparison.Ordinal);
-        Assert.Equal(2, farm.Log.Split("takes a fresh copy").Length);
+        Assert.DoesNotContain("cannot stream", farm.Log, StringComparison.Ordinal);
+        Assert.Equal(2, farm.Log.Split("copying the data of").Length);
     }
 
     [Fact, Requires(Need.Postgres)]
@@ -110,6 +110,6 @@ public sealed class RunningServerTests
         // What is set for a role alone is its owner's choice, and is told.
         await farm.Ask("n1", "create role careless; alter role careless set synchronous_commit = off; select 1");
         await farm.Until("the note", () => Task.FromResult(farm.Cluster.Attribute("n1", "postgresql-note-db")?.Contains(
-            "acknowledges without a copy what comes from role careless (synchronous_commit=off)", StringComparison.Ordinal) == true));
+            "commits do not wait for a standby for role careless (synchronous_commit=off)", StringComparison.Ordinal) == true));
     }
 }

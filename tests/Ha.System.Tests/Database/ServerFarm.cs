@@ -18,7 +18,7 @@ internal sealed class ServerFarm : IDisposable
 
     private readonly Dictionary<string, PostgresAgent> _agents = new(StringComparer.Ordinal);
     private readonly List<string> _log = [];
-    private readonly IReadOnlyDictionary<string, string> _parameters;
+    private readonly Dictionary<string, string> _parameters;
 
     private ServerFarm(string folder, int port, string[] nodes, Dictionary<string, string> parameters)
     {
@@ -128,6 +128,9 @@ internal sealed class ServerFarm : IDisposable
     /// <summary>Adds to a node's configuration.</summary>
     public void Set(string node, params string[] lines) => File.AppendAllLines(DataOf(node) + ".conf", lines);
 
+    /// <summary>Sets a resource parameter for later actions.</summary>
+    public void SetParameter(string name, string value) => _parameters[name] = value;
+
     public string DataOf(string node) => Path.Combine(Folder, node);
 
     /// <summary>Orders something of a node's agent.</summary>
@@ -220,6 +223,18 @@ internal sealed class ServerFarm : IDisposable
     }
 
     public SyncRecord? Record => SyncRecord.TryParse(Cluster.Option("postgresql-record-db"), out var record) ? record : null;
+
+    /// <summary>The latest monitor result and the warnings of a node's agent.</summary>
+    public async Task<string> Messages(string node) =>
+        $"{(await Order(node, "monitor")).Reason} {Cluster.Attribute(node, "postgresql-note-db")}";
+
+    /// <summary>Waits until a node's agent reports a text.</summary>
+    public Task Reports(string node, string text) => Until(
+        $"{node} to report '{text}'", async () => (await Messages(node)).Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Waits until the agents of these nodes report no problem.</summary>
+    public Task Healthy(params string[] nodes) => Eventually.EqualAsync(
+        "", async () => string.Concat(await Task.WhenAll(nodes.Select(Messages))).Trim(), () => Log);
 
     public void Dispose()
     {

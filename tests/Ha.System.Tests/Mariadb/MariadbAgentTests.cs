@@ -70,7 +70,7 @@ public sealed class MariadbAgentTests
             await farm.Rows(node, "1,3,4");
         }
 
-        Assert.True(farm.Log.Split("takes a fresh copy").Length == 3, $"only n2 and n3 need a copy, once each:\n{farm.Log}");
+        Assert.True(farm.Copies == 2, $"only n2 and n3 need a copy, once each:\n{farm.Log}");
     }
 
     [Fact, Requires(Need.Mariadb)]
@@ -101,7 +101,7 @@ public sealed class MariadbAgentTests
         await farm.Voters("n1");
         await farm.Ask("n2", "insert into d.t values (2)", seconds: 25);
         await farm.Rows("n1", "2");
-        Assert.True(farm.Log.Contains("cannot take back what it never acknowledged", StringComparison.Ordinal), farm.Log);
+        Assert.True(farm.Log.Contains("crash recovery cannot remove", StringComparison.Ordinal), farm.Log);
     }
 
     [Fact, Requires(Need.Mariadb)]
@@ -127,7 +127,7 @@ public sealed class MariadbAgentTests
         await farm.Done("n2", "start");
         var (code, reason, _) = await farm.Order("n2", "promote");
         Assert.Equal(1, code);
-        Assert.Contains("rows that it had acknowledged and not applied", reason, StringComparison.Ordinal);
+        Assert.Contains("may have lost transactions that it had acknowledged", reason, StringComparison.Ordinal);
 
         // The primary has it, and gives it to the replica again.
         await farm.Done("n1", "start");
@@ -136,6 +136,6 @@ public sealed class MariadbAgentTests
         await farm.Rows("n2", "1");
         await farm.Ask("n1", "insert into d.t values (2)");
         await farm.Rows("n2", "1,2");
-        Assert.Equal(2, farm.Log.Split("takes a fresh copy").Length);
+        Assert.Equal(2, farm.Log.Split("copying the data of").Length);
     }
 }

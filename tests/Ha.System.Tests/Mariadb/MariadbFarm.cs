@@ -71,6 +71,47 @@ internal sealed class MariadbFarm : IDisposable
         return farm;
     }
 
+    /// <summary>Additional resource parameters.</summary>
+    public Dictionary<string, string> Parameters { get; } = new() { ["replication_password"] = "it's \\ secret" };
+
+    /// <summary>Adds lines to the configuration of every node.</summary>
+    public void Configure(params string[] lines) =>
+        _agents.Keys.ToList().ForEach(node => File.AppendAllLines(ConfigOf(node), lines));
+
+    /// <summary>Runs a shell command as the servers' account, in the directory that has the data directories.</summary>
+    public Task Shell(string command) =>
+        Say("/usr/bin/setpriv", $"--reuid={User}", $"--regid={User}", "--init-groups", "/bin/sh", "-ec", $"cd {_folder}; {command}");
+
+    /// <summary>Starts a server as an administrator would without a cluster.</summary>
+    public async Task StartByHand(string node, string options = "")
+    {
+        await Shell(
+            $"setsid -f /usr/sbin/mariadbd --defaults-file={ConfigOf(node)} --datadir={DataOf(node)} --socket={_folder}/{node}.sock "
+            + $"--port={_port} {options} > {node}.log 2>&1");
+        await Until($"{node} to respond", async () => await Rule(node, "select 1") == "1");
+    }
+
+    /// <summary>Starts all nodes, promotes the first, and creates the table d.t for the user app.</summary>
+    public async Task StartAll()
+    {
+        string[] nodes = [.. _agents.Keys];
+        foreach (var node in nodes)
+        {
+            await Done(node, "start");
+        }
+
+        await Done(nodes[0], "promote");
+        await Voters(nodes[1..]);
+        await Rule(
+            nodes[0], "create user if not exists app; grant all on d.* to app; create database if not exists d; "
+            + "create table if not exists d.t (i int primary key)");
+    }
+
+    public int Port => _port;
+
+    /// <summary>The number of copies that the nodes have begun.</summary>
+    public int Copies => Log.Split("copying the data of").Length - 1;
+
     public string DataOf(string node) => Path.Combine(_folder, node);
 
     /// <summary>The program on a host ends, its server goes on; and a new one begins.</summary>
@@ -104,7 +145,7 @@ internal sealed class MariadbFarm : IDisposable
                 Parameters = ValueMap<string>.Of(
                 [
                     new("datadir", DataOf(node)), new("config", ConfigOf(node)), new("socket", Path.Combine(_folder, node + ".sock")),
-                    new("port", _port.ToString(CultureInfo.InvariantCulture)), new("replication_password", "it's \\ secret"),
+                    new("port", _port.ToString(CultureInfo.InvariantCulture)), .. Parameters,
                     new("binary", _mysql ?? ""), new("copy_port", _copyPort.ToString(CultureInfo.InvariantCulture)),
                 ]),
             },
@@ -171,7 +212,7 @@ internal sealed class MariadbFarm : IDisposable
             {
                 return await holds();
             }
-            catch (MySqlException e)
+            catch (Exception e) when (e is MySqlException or IOException)
             {
                 last = e.Message;
                 return false;
@@ -186,6 +227,18 @@ internal sealed class MariadbFarm : IDisposable
     /// <summary>Waits until these nodes and no others count as having each row.</summary>
     public Task Voters(params string[] nodes) =>
         Until($"the voters {string.Join(", ", nodes)}", () => Task.FromResult(Record?.SyncStandbys.SequenceEqual(nodes) == true));
+
+    /// <summary>The latest monitor result and the warnings of a node's agent.</summary>
+    public async Task<string> Messages(string node) =>
+        $"{(await Order(node, "monitor")).Reason} {Cluster.Attribute(node, "mariadb-note-db")}";
+
+    /// <summary>Waits until a node's agent reports a text.</summary>
+    public Task Reports(string node, string text) => Until(
+        $"{node} to report '{text}'", async () => (await Messages(node)).Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Waits until the agents of these nodes report no problem.</summary>
+    public Task Healthy(params string[] nodes) => Eventually.EqualAsync(
+        "", async () => string.Concat(await Task.WhenAll(nodes.Select(Messages))).Trim(), () => Log);
 
     public void Dispose()
     {

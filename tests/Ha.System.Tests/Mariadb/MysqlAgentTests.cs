@@ -60,6 +60,6 @@ public sealed class MysqlAgentTests
         await farm.Until("the end to be seen", async () => (await farm.Order("n1", "monitor")).Code == 7);
         await farm.Done("n2", "promote");
         await farm.Rows("n2", "1,2,3,4,5");
-        Assert.Equal(2, farm.Log.Split("cannot follow the primary").Length);
+        Assert.Equal(2, farm.Log.Split("cannot replicate with the current data").Length);
     }
 }

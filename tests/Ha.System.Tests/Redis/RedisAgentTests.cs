@@ -111,7 +111,7 @@ public sealed class RedisAgentTests
         await farm.Until("the end to be seen", async () => (await farm.Order("n2", "monitor")).Code == 7);
         await farm.Done("n1", "start");
         var (code, reason) = await farm.Order("n1", "promote");
-        Assert.True(code == 1 && reason.Contains("n2 may still have", StringComparison.Ordinal), $"{code} {reason}\n{farm.Log}");
+        Assert.True(code == 1 && reason.Contains("may have lost transactions", StringComparison.Ordinal), $"{code} {reason}\n{farm.Log}");
         await farm.Done("n2", "start");
         await farm.Done("n2", "promote");
         await farm.Answers("n2", "1 1 OK 1", "get a", "get b", "set c 1", "wait 1 2000");

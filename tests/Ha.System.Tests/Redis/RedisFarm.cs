@@ -40,8 +40,19 @@ internal sealed class RedisFarm : IDisposable
         }
     }
 
+    /// <summary>Additional resource parameters.</summary>
+    public Dictionary<string, string> Parameters { get; } = [];
+
     /// <summary>A farm whose servers run, and whose first is primary: all others have what it has.</summary>
     public static async Task<RedisFarm> Make(params string[] nodes)
+    {
+        var farm = await Prepare(nodes);
+        await farm.StartAll(nodes);
+        return farm;
+    }
+
+    /// <summary>A farm whose servers have not been started.</summary>
+    public static async Task<RedisFarm> Prepare(params string[] nodes)
     {
         var farm = new RedisFarm(TestPorts.Next(), nodes);
         File.SetUnixFileMode(farm._folder, (UnixFileMode)0b111_101_101);
@@ -54,13 +65,36 @@ internal sealed class RedisFarm : IDisposable
                 $"bind {farm.Cluster.Of(node).AddressOf(node)}\nrequirepass \"{Password.Replace("\\", "\\\\", StringComparison.Ordinal)}\"\n"
                 + $"appendonly yes\nsave \"\"\nlogfile {farm.DataOf(node)}/log\n");
             farm.Begin(node);
-            await farm.Done(node, "start");
         }
 
-        await farm.Done(nodes[0], "promote");
-        await farm.Voters(nodes[1..]);
-        await farm.Until("heirs", () => Task.FromResult(nodes[1..].All(farm.IsHeir)));
         return farm;
+    }
+
+    /// <summary>Starts the nodes, promotes the first, and waits for the others to replicate.</summary>
+    public async Task StartAll(params string[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            await Done(node, "start");
+        }
+
+        await Done(nodes[0], "promote");
+        await Voters([.. nodes[1..].Order()]);
+        await Until("the replicas' scores", () => Task.FromResult(nodes[1..].All(IsHeir)));
+    }
+
+    /// <summary>Adds lines to a node's configuration.</summary>
+    public void Configure(string node, params string[] lines) => File.AppendAllLines(DataOf(node) + ".conf", lines);
+
+    /// <summary>Runs a shell command as the servers' account, in a node's data directory.</summary>
+    public Task Shell(string node, string command) => Say(
+        "/usr/bin/setpriv", $"--reuid={Account}", $"--regid={Account}", "--init-groups", "/bin/sh", "-ec", $"cd {DataOf(node)}; {command}");
+
+    /// <summary>Starts a server as an administrator would without a cluster.</summary>
+    public async Task StartByHand(string node, string options = "")
+    {
+        await Shell(node, $"{Server} {DataOf(node)}.conf --port {Port} --daemonize yes --dir {DataOf(node)} {options}");
+        await Answers(node, "PONG", "ping");
     }
 
     /// <summary>A node says that it can be promoted.</summary>
@@ -103,7 +137,7 @@ internal sealed class RedisFarm : IDisposable
                 Parameters = ValueMap<string>.Of(
                 [
                     new("datadir", DataOf(node)), new("config", DataOf(node) + ".conf"), new("password", Password), new("program", Server),
-                    new("port", _port.ToString(CultureInfo.InvariantCulture)),
+                    new("port", _port.ToString(CultureInfo.InvariantCulture)), .. Parameters,
                 ]),
             },
             default);
@@ -194,6 +228,18 @@ internal sealed class RedisFarm : IDisposable
     /// <summary>Waits until these nodes and no others count as having what clients wait for.</summary>
     public Task Voters(params string[] nodes) =>
         Until($"the voters {string.Join(", ", nodes)}", () => Task.FromResult(Record?.SyncStandbys.SequenceEqual(nodes) == true));
+
+    /// <summary>The latest monitor result and the warnings of a node's agent.</summary>
+    public async Task<string> Messages(string node) =>
+        $"{(await Order(node, "monitor")).Reason} {Cluster.Attribute(node, "redis-note-db")}";
+
+    /// <summary>Waits until a node's agent reports a text.</summary>
+    public Task Reports(string node, string text) => Until(
+        $"{node} to report '{text}'", async () => (await Messages(node)).Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Waits until the agents of these nodes report no problem.</summary>
+    public Task Healthy(params string[] nodes) => Eventually.EqualAsync(
+        "", async () => string.Concat(await Task.WhenAll(nodes.Select(Messages))).Trim(), () => Log);
 
     public void Dispose()
     {

@@ -1,4 +1,5 @@
 using Ha.Postgres;
+using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 
@@ -14,34 +15,48 @@ public sealed class DataCopyTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Log_and_tablespaces_stay_where_they_are(bool isAgain)
+    public void The_old_data_is_kept_and_the_WAL_and_tablespaces_stay_in_their_directories(bool isAgain)
     {
         // The data folder is a link, as where it is on a disk of its own.
         Directory.CreateDirectory($"{_root}/disk");
         Directory.CreateSymbolicLink(Data, $"{_root}/disk");
         Write("disk/PG_VERSION", "15");
         Write("disk/base/1", "old");
+        Write("disk/server.key", "this host's");
         Write("log/000000010000000000000001", "old");
         Write("space/PG_15_1/5/1", "old");
         Write("space/PG_14_1/5/1", "another server's");
         Directory.CreateSymbolicLink($"{Data}/pg_wal", $"{_root}/log");
+        Directory.CreateDirectory($"{Data}/pg_tblspc");
+        Directory.CreateSymbolicLink($"{Data}/pg_tblspc/7", $"{_root}/space");
 
         var copy = DataCopy.Begin(Data, [$"{_root}/space"]);
         Assert.Equal([$"--waldir={_root}/log/ha-new", $"--tablespace-mapping={_root}/space={_root}/space/ha-new"], copy.Arguments);
         Make();
         if (isAgain)
         {
-            // Ended in the middle, when the old data was gone already.
+            // The daemon was killed after it had begun to move the old data aside.
             Directory.Move(copy.StagingPath, $"{Data}/ha-complete");
-            File.Delete($"{Data}/PG_VERSION");
-            Directory.Delete($"{Data}/base", recursive: true);
+            Write("disk/.ha-kept-as", "first");
+            Directory.CreateDirectory($"{_root}/disk.ha-kept/first");
+            File.Move($"{Data}/PG_VERSION", $"{_root}/disk.ha-kept/first/PG_VERSION");
             copy = DataCopy.Begin(Data, [$"{_root}/space"]);
             Assert.True(copy.IsComplete);
         }
 
-        copy.PutInPlace();
+        copy.PutInPlace(isAgain ? "second" : "first");
+
+        // The old data is complete, and its links lead to its own WAL and tablespace.
+        var kept = Assert.Single(KeptData.List(Data));
+        Assert.Equal($"{_root}/disk.ha-kept/first", kept);
+        foreach (var name in (string[])["base/1", "pg_wal/000000010000000000000001", "pg_tblspc/7/PG_15_1/5/1"])
+        {
+            Assert.Equal("old", File.ReadAllText($"{kept}/{name}"));
+        }
+
+        Assert.Equal("this host's", File.ReadAllText($"{Data}/server.key"));
         Assert.Equal(
-            ["PG_VERSION", "base", "pg_tblspc", "pg_wal"], Directory.GetFileSystemEntries(Data).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+            ["PG_VERSION", "base", "pg_tblspc", "pg_wal", "server.key"], Directory.GetFileSystemEntries(Data).Select(Path.GetFileName).Order(StringComparer.Ordinal));
         Assert.Equal("new", File.ReadAllText($"{_root}/disk/base/1"));
         Assert.Equal("new", File.ReadAllText($"{Data}/pg_tblspc/7/PG_15_1/5/1"));
         Assert.Equal("another server's", File.ReadAllText($"{_root}/space/PG_14_1/5/1"));
@@ -56,7 +71,7 @@ public sealed class DataCopyTests : IDisposable
     {
         Write("data/15/main/PG_VERSION", "15");
         var error = Assert.Throws<IOException>(() => DataCopy.Begin(Data, []));
-        Assert.Contains("is no data folder, and it is not empty (15)", error.Message, StringComparison.Ordinal);
+        Assert.Contains("but is not empty (15)", error.Message, StringComparison.Ordinal);
         Assert.True(File.Exists($"{Data}/15/main/PG_VERSION"));
     }
 
@@ -65,6 +80,7 @@ public sealed class DataCopyTests : IDisposable
     {
         Write("disk/ha-new/PG_VERSION", "15");
         Write("disk/ha-new/base/1", "new");
+        Write("disk/ha-new/server.key", "the primary's");
         Write("log/ha-new/000000020000000000000002", "new");
         Write("space/ha-new/PG_15_1/5/1", "new");
         Directory.CreateDirectory($"{Data}/ha-new/pg_tblspc");

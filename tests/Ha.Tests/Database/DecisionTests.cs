@@ -12,42 +12,49 @@ public sealed class DecisionTests
     [Theory]
     // self, record, others that answered, and the beginning of the answer.
     [InlineData("n1 1:0/100", "7 9 n1 1 1:0/100 n2", "", "yes it was the last primary")]
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2", "", "yes 1 of n2 has each")]
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "no a transaction may be acknowledged that only n1 and one of n3 has")]
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/90", "yes 1 of n2, n3")]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2", "", "yes it is the most advanced of 1")]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "no an acknowledged transaction may exist only on n1, n3")]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/90", "yes it is the most advanced of 2")]
     [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/110", "after n3 1:0/110")]
-    [InlineData("n2 1:0/100", "7 9 n1 2 1:0/100 n2,n3", "", "yes 2 of n2, n3")]
+    [InlineData("n2 1:0/100", "7 9 n1 2 1:0/100 n2,n3", "", "yes it is the most advanced of 1")]
     // The later timeline has more, however short.
     [InlineData("n2 1:0/900", "7 9 n1 1 1:0/100 n2,n3", "n3 2:0/110", "after n3 2:0/110")]
-    [InlineData("n4 1:0/900", "7 9 n1 1 1:0/100 n2,n3", "n2 1:0/100;n3 1:0/100", "no it is not among the standbys")]
+    [InlineData("n4 1:0/900", "7 9 n1 1 1:0/100 n2,n3", "n2 1:0/100;n3 1:0/100", "no n4 is not one of the synchronous standbys")]
     // Another database's data counts for nothing.
-    [InlineData("n2 1:0/100 8", "7 9 n1 1 1:0/100 n2", "", "no its data has the system identifier 8")]
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/110 8", "no a transaction")]
+    [InlineData("n2 1:0/100 8", "7 9 n1 1 1:0/100 n2", "", "no n2 has the data of another database")]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/110 8", "no an acknowledged transaction")]
     // The old primary is there, at rest.
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n1 1:0/100", "yes it has all that n1 had")]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n1 1:0/100", "yes it has everything that n1 had")]
     [InlineData("n2 1:0/100", "7 9 n1 0 1:0/100 n2", "n1 1:0/120", "after n1 1:0/120")]
-    // Commits wait for nobody: the bound decides.
+    // Under asynchronous replication, max_loss decides.
     [InlineData("n2 1:0/100", "7 9 n1 0 1:0/100 n2", "", "no commits did not wait")]
     [InlineData("n2 1:0/F0", "7 9 n1 0 1:0/100 n2", "", "yes commits did not wait", 16)]
-    [InlineData("n2 1:0/EF", "7 9 n1 0 1:0/100 n2", "", "no it lacks at least 17 bytes", 16)]
-    [InlineData("n2 1:0/F0", "7 9 n1 0 2:0/100 n2", "", "no it lacks", 16)]
-    // Nobody was promoted before.
-    [InlineData("n1 1:0/100", "", "n2 1:0/90;n3 0:0/0 0", "yes nobody was promoted here before")]
-    [InlineData("n1 1:0/100", "", "n2 1:0/90", "no nobody was promoted here before, and n3")]
+    [InlineData("n2 1:0/EF", "7 9 n1 0 1:0/100 n2", "", "no n2 lacks at least 17 bytes", 16)]
+    [InlineData("n2 1:0/F0", "7 9 n1 0 2:0/100 n2", "", "no n2 lacks", 16)]
+    // The first promotion.
+    [InlineData("n1 1:0/100", "", "n2 1:0/90;n3 0:0/0 0", "yes this is the first promotion")]
+    [InlineData("n1 1:0/100", "", "n2 1:0/90", "no no server has been promoted yet, and n3")]
     [InlineData("n1 1:0/100", "", "n2 1:0/190;n3 0:0/0 0", "after n2")]
-    [InlineData("n1 1:0/100", "", "n2 1:0/90 8;n3 0:0/0 0", "no n2 has data of another database")]
-    [InlineData("n3 0:0/0 0", "", "n1 1:0/90;n2 1:0/90", "no it has no data")]
-    // A person said so, of this record and no other.
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "yes a person accepted", -1, 7)]
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "no a transaction", -1, 6)]
-    public void Promotes_only_who_surely_has_everything(
+    [InlineData("n1 1:0/100", "", "n2 1:0/90 8;n3 0:0/0 0", "no n1 and n2 have different databases")]
+    [InlineData("n3 0:0/0 0", "", "n1 1:0/90;n2 1:0/90", "no n3 is empty")]
+    // An accepted loss applies only to the record that it names.
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "yes the administrator accepted", -1, 7)]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "no an acknowledged transaction", -1, 6)]
+    public void Only_a_server_with_every_acknowledged_transaction_is_promoted(
         string own, string record, string reports, string expected, long maxLoss = -1, long accepted = 0)
     {
         var self = Report(own);
-        var answer = PromotionChecks.Decide(new PromotionView(
-            self.Node, SyncRecord.TryParse(record, out var parsed) ? parsed : null, self,
-            reports.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(Report).ToValueList(),
-            ["n1", "n2", "n3"], maxLoss < 0 ? null : (ulong)maxLoss, accepted));
+        var cluster = new ClusterView("db", self.Node, SyncRecord.TryParse(record, out var parsed) ? parsed : null, ["n1", "n2", "n3"], ["n1", "n2", "n3"])
+        {
+            Reports = reports.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(Report).ToValueList(),
+            Accepted = accepted == parsed?.Serial ? new AcceptedLoss(accepted, null) : null,
+        };
+        var answer = PromotionChecks.Decide(
+            new PromotionView(cluster, self,
+                new DatabasePolicy { MaxLoss = maxLoss < 0 ? null : (ulong)maxLoss, RecordsOldTimeline = true })
+            {
+                IsPollOver = true,
+            });
         Assert.StartsWith(
             expected,
             answer switch
@@ -91,38 +98,20 @@ public sealed class DecisionTests
     }
 
     [Theory]
-    [InlineData(DataState.Empty, "", false, JoinStep.Wait)]
-    [InlineData(DataState.Empty, "7 9 n1 1 1:0/100 n2", true, JoinStep.Clone)]
-    [InlineData(DataState.Standby, "7 9 n1 1 1:0/100 n2", true, JoinStep.Start)]
-    [InlineData(DataState.Standby, "7 8 n1 1 1:0/100 n2", true, JoinStep.Refuse)]
-    [InlineData(DataState.PrimaryCrashed, "7 9 n2 1 1:0/100 n1", false, JoinStep.Start)]
-    [InlineData(DataState.PrimaryCrashed, "7 9 n1 1 1:0/100 n2", false, JoinStep.Wait)]
-    [InlineData(DataState.PrimaryCrashed, "7 9 n1 1 1:0/100 n2", true, JoinStep.Rewind)]
-    [InlineData(DataState.PrimaryAtRest, "7 9 n1 1 1:0/100 n2", true, JoinStep.Start)]
-    [InlineData(DataState.PrimaryAtRest, "7 9 n1 1 1:0/100 n2", true, JoinStep.Rewind, 0x90UL)]
-    [InlineData(DataState.Standby, "7 9 n1 1 1:0/100 n2", true, JoinStep.Rewind, 0x100UL, true)]
-    [InlineData(DataState.Standby, "7 9 n1 1 1:0/100 n2", true, JoinStep.Clone, 0x100UL, true, true)]
-    [InlineData(DataState.PrimaryCrashed, "", false, JoinStep.Start)]
-    [InlineData(DataState.PrimaryCrashed, "7 9 n2 1 1:0/100 n1", false, JoinStep.Wait, 0x100UL, false, false, true)]
-    [InlineData(DataState.PrimaryAtRest, "7 9 n2 1 1:0/100 n1", false, JoinStep.Wait, 0x100UL, false, false, true)]
-    [InlineData(DataState.PrimaryAtRest, "7 9 n2 1 1:0/100 n1", false, JoinStep.Start)]
-    [InlineData(DataState.Standby, "7 9 n2 1 1:0/100 n1", false, JoinStep.Start, 0x100UL, false, false, true)]
-    public void Joins_by_the_least_that_is_safe(
-        DataState data, string record, bool isPrimaryUp, JoinStep expected, ulong fork = 0x100, bool isAside = false,
-        bool rewindFailed = false, bool hasHeirs = false) =>
-        Assert.Equal(expected, JoinMachine.Next(new JoinView(
-            "n2", SyncRecord.TryParse(record, out var parsed) ? parsed : null, data, 9, new WalPosition(1, 0x100), isPrimaryUp,
-            fork, rewindFailed, isAside, hasHeirs)));
-
-    [Theory]
-    [InlineData(DataState.PrimaryCrashed, JoinStep.WaitForCheckpoint)]
-    [InlineData(DataState.Standby, JoinStep.Start)]
-    public void Only_a_rewind_waits_for_the_first_checkpoint(DataState data, JoinStep expected)
+    [InlineData(DataState.Standby, null, true, "start")]
+    [InlineData(DataState.Standby, 0x90UL, false, "start")]
+    [InlineData(DataState.PrimaryCrashed, null, true, "waiting for a primary")]
+    [InlineData(DataState.PrimaryAtRest, null, true, "waiting for a primary")]
+    [InlineData(DataState.PrimaryCrashed, 0x200UL, true, "rewind")]
+    [InlineData(DataState.PrimaryCrashed, 0x200UL, false, "waiting for the primary's first checkpoint")]
+    [InlineData(DataState.PrimaryAtRest, 0x178UL, false, "start")]
+    [InlineData(DataState.PrimaryAtRest, 0x100UL, true, "rewind")]
+    [InlineData(DataState.PrimaryAtRest, 0x90UL, true, "rewind")]
+    public void A_former_primary_is_rewound_unless_the_new_one_has_its_shutdown_checkpoint(
+        DataState data, ulong? fork, bool isReady, string expected)
     {
-        Assert.True(SyncRecord.TryParse("7 9 n1 1 1:0/100 n2", out var record));
-        Assert.Equal(expected, JoinMachine.Next(new JoinView(
-            "n2", record, data, 9, new WalPosition(1, 0x100), IsPrimaryUp: true, Fork: null, RewindFailed: false,
-            IsDiverged: false, HasSuccessors: false) { IsPrimaryReady = false }));
+        var (wait, divergence) = RejoinRules.Of(data, 0x100, fork is { } at ? (at, isReady) : null);
+        Assert.Equal(expected, divergence is { CanRewind: true } ? "rewind" : wait.Length > 0 ? wait : "start");
     }
 
     [Theory]

@@ -40,6 +40,15 @@ internal sealed class MemoryCluster(params string[] nodes)
         }
     });
 
+    /// <summary>Sets a cluster option, as an administrator would.</summary>
+    public void SetOption(string name, string value) => Change(() => _options[name] = value);
+
+    /// <summary>Sets a transient node attribute, as a command would.</summary>
+    public void SetAttribute(string node, string name, string value) => Change(() => _attributes[(node, name)] = value);
+
+    /// <summary>Sets a permanent node attribute to true.</summary>
+    public void Mark(string node, string name) => SetOption($"{node}/{name}", "true");
+
     public void Return(string node) => Change(() => _gone.Remove(node));
 
     private void Change(Action change)
@@ -72,6 +81,8 @@ internal sealed class MemoryCluster(params string[] nodes)
         public string AddressOf(string node) => $"127.0.77.{node[1..]}";
 
         public string? Attribute(string node, string name) => cluster.Attribute(node, name);
+
+        public string? PermanentAttribute(string node, string name) => cluster.Option($"{node}/{name}");
 
         public string? Option(string name) => cluster.Option(name);
 

@@ -222,10 +222,12 @@ public sealed class PromiseTests
             for (var round = 0; round < 3; round++)
             {
                 var answer = PromotionChecks.Decide(new PromotionView(
-                    candidate, _record, ReportOf(candidate),
-                    answering.Select(name => Mistake == "majority forgotten"
-                        ? ReportOf(name) with { Position = default } : ReportOf(name)).ToValueList(),
-                    All, MaxLoss: null, AcceptedSerial: 0));
+                    new ClusterView("db", candidate, _record, All, All)
+                    {
+                        Reports = answering.Select(name => Mistake == "majority forgotten"
+                            ? ReportOf(name) with { Position = default } : ReportOf(name)).ToValueList(),
+                    },
+                    ReportOf(candidate), new DatabasePolicy { RecordsOldTimeline = true }));
                 switch (answer)
                 {
                     case PromotionAnswer.AfterCatchUp after:

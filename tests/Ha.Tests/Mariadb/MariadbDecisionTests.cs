@@ -14,8 +14,8 @@ public sealed class MariadbDecisionTests
     [InlineData("n2,n3", 4, "n2/follows/-/4/0 n3/apart/4/0/0", "point 5")]
     [InlineData("n2,n3", 5, "n2/follows/-/4/0 n3/apart/4/0/0", "rest")]
     [InlineData("n2,n3", 5, "n2/follows/-/5/0 n3/apart/4/0/0", "voters n2")]
-    [InlineData("n2,n3", 5, "n2/apart/-/5/0 n3/apart/4/0/0", "rest COMMITS WAIT")]
-    [InlineData("n2", 5, "n2/apart/5/0/0 n3/apart/4/0/0", "rest COMMITS WAIT")]
+    [InlineData("n2,n3", 5, "n2/apart/-/5/0 n3/apart/4/0/0", "rest commits are blocked")]
+    [InlineData("n2", 5, "n2/apart/5/0/0 n3/apart/4/0/0", "rest commits are blocked")]
     [InlineData("n2", 5, "n2/follows/-/5/0 n3/follows/1/0/7", "point 7")]
     [InlineData("n2", 7, "n2/follows/-/5/0 n3/follows/1/6/7", "rest")]
     [InlineData("n2", 7, "n2/follows/-/5/0 n3/follows/1/7/7", "voters n2,n3")]
@@ -23,7 +23,7 @@ public sealed class MariadbDecisionTests
     // After its promotion the primary is among its own voters until another has all.
     [InlineData("n1,n2", 0, "n2/follows/-/0/0 n3/apart/-/0/0", "point 1")]
     [InlineData("n1,n2", 1, "n2/follows/-/1/0 n3/apart/-/0/0", "voters n2")]
-    [InlineData("n1", 1, "n2/apart/-/0/0", "rest COMMITS WAIT")]
+    [InlineData("n1", 1, "n2/apart/-/0/0", "rest commits are blocked")]
     [InlineData("", 0, "n2/follows/0/0/2", "point 2")]
     public void Voters_follow_the_replicas_and_never_promise_too_much(
         string voters, long point, string others, string expected)
@@ -53,28 +53,6 @@ public sealed class MariadbDecisionTests
     [InlineData(1, 5, false)]
     public void Data_is_the_beginning_of_the_primarys_or_that_is_not_known(int era, ulong number, bool expected) =>
         Assert.Equal(expected, SyncStandbyMachine.IsPrefix(new SyncRecord(7, 9, "n1", [], 1, new(3, 100)), new(era, number)));
-
-    [Theory]
-    [InlineData(DataKind.None, "", 0UL, false, MariadbJoinStep.Wait)]
-    [InlineData(DataKind.Fresh, "", 0UL, false, MariadbJoinStep.StartWhole)]
-    [InlineData(DataKind.Unmarked, "", 0UL, false, MariadbJoinStep.StartWhole)]
-    [InlineData(DataKind.None, "n1", 0UL, true, MariadbJoinStep.Clone)]
-    [InlineData(DataKind.Fresh, "n1", 0UL, true, MariadbJoinStep.Clone)]
-    [InlineData(DataKind.Fresh, "n1", 0UL, false, MariadbJoinStep.Wait)]
-    // What somebody filled, and the cluster never had, is nobody's to throw away.
-    [InlineData(DataKind.Unmarked, "n1", 0UL, true, MariadbJoinStep.Refuse)]
-    [InlineData(DataKind.Marked, "n1", 8UL, true, MariadbJoinStep.Refuse)]
-    [InlineData(DataKind.Marked, "n1", 9UL, false, MariadbJoinStep.StartToFollow)]
-    [InlineData(DataKind.Marked, "n1", 9UL, true, MariadbJoinStep.Clone, true)]
-    [InlineData(DataKind.Marked, "n1", 9UL, false, MariadbJoinStep.Wait, true)]
-    [InlineData(DataKind.Marked, "n2", 9UL, false, MariadbJoinStep.StartWhole)]
-    [InlineData(DataKind.Marked, "n2", 9UL, false, MariadbJoinStep.Wait, false, true)]
-    public void Joins_by_the_least_that_is_safe(
-        DataKind data, string primary, ulong identity, bool isPrimaryUp, MariadbJoinStep expected,
-            bool isAstray = false,
-        bool hasHeirs = false) => Assert.Equal(expected, MariadbJoinMachine.Next(new MariadbJoinView(
-            "n2", primary.Length == 0 ? null : new SyncRecord(7, 9, primary, ["n2"], 1, new(3, 100)), data, identity, isPrimaryUp,
-            isAstray, hasHeirs)));
 
     [Theory]
     [InlineData("0-1-105", 105UL, "0-1-105")]
@@ -114,7 +92,7 @@ public sealed class MariadbDecisionTests
 
     [Theory]
     [InlineData("", "")]
-    [InlineData("datadir=d", "parameter datadir is 'd'; write a path from the root")]
+    [InlineData("datadir=d", "parameter datadir is 'd'; write an absolute path")]
     [InlineData("port=0", "parameter port is '0'; write 1 to 65535")]
     [InlineData("rejoin=rewind", "parameter rejoin is 'rewind'; write clone or none")]
     [InlineData("silence_timeout=0s", "parameter silence_timeout is '0s'; write seconds, 1s to 600s")]

@@ -296,8 +296,11 @@ public sealed class MariadbPromiseTests
             }
 
             switch (PromotionChecks.Decide(new PromotionView(
-                candidate, _record, own, answering.Select(ReportOf).OfType<DataReport>().ToValueList(), _names, null,
-                    0)))
+                new ClusterView("db", candidate, _record, _names, _names)
+                {
+                    Reports = answering.Select(ReportOf).OfType<DataReport>().ToValueList(),
+                },
+                own, new DatabasePolicy())))
             {
                 case PromotionAnswer.AfterCatchUp after:
                     _servers[candidate].Log.Clear();

@@ -58,10 +58,16 @@ public sealed class MysqlDecisionTests
     [InlineData("A:1-9,B:1", "A:1-12", 2, 0, "Yes")]
     public void To_have_more_is_not_to_have_all(string own, string other, int era, long accepted, string expected)
     {
-        var view = new PromotionView(
-            "n2", new SyncRecord(7, 9, "n1", ["n2", "n3"], 1, new(3, 0)), new DataReport("n2", 9, new(3, Set(own).Count), true),
-            [new DataReport("n3", 9, new(era, Set(other).Count), true)], ["n2", "n3"], null, accepted);
-        Assert.Equal(expected, LineageChecks.Decide(view, Set(own), _ => Set(other)).GetType().Name);
+        var cluster = new ClusterView("db", "n2", new SyncRecord(7, 9, "n1", ["n2", "n3"], 1, new(3, 0)), ["n1", "n2", "n3"], ["n2", "n3"])
+        {
+            Reports = [new DataReport("n3", 9, new(era, Set(other).Count), true)],
+            Accepted = accepted == 7 ? new AcceptedLoss(7, null) : null,
+        };
+        var view = new PromotionView(cluster, new DataReport("n2", 9, new(3, Set(own).Count), true), new DatabasePolicy());
+        var answer = PromotionChecks.Decide(view);
+        answer = answer is PromotionAnswer.Yes yes ? LineageChecks.Confirm(
+            view, yes, Set(own), _ => Set(other)) : answer;
+        Assert.Equal(expected, answer.GetType().Name);
     }
 
     [Theory]
@@ -74,7 +80,7 @@ public sealed class MysqlDecisionTests
 
     [Theory]
     [InlineData("8.0.26", 32, "")]
-    [InlineData("8.4.2", 33, "MySQL's replicas take passwords of 32 bytes at most")]
+    [InlineData("8.4.2", 33, "MySQL limits replication passwords to 32 bytes")]
     [InlineData("8.0.25", 1, "MySQL 8.0.25 cannot be used")]
     [InlineData("9.0.1", 1, "MySQL 9.0.1 cannot be used")]
     public void What_cannot_work_is_refused(string version, int password, string expected) => Assert.Equal(

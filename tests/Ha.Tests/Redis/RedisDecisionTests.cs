@@ -10,48 +10,56 @@ namespace Ha.Tests.Redis;
 public sealed class RedisDecisionTests
 {
     [Theory]
-    // self, record, others that answered (identity 0: they have nothing, or forgot), nodes that are off, answer.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "yes it has the most")]
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "", "", "no a client may have waited for a write that only n1 and one of n3")]
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7", "", "yes it has the most of the 2")]
+    // The candidate, the record, the other reports (? marks a restarted server), the nodes that are off, the answer.
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "yes it is the most advanced")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "", "", "no an acknowledged transaction may exist only on n1, n3")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7", "", "yes it is the most advanced of 2")]
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:110 7", "", "after n3")]
     [InlineData("n2 2:900 7", "5 7 n1 1 2:0/0 n2,n3", "n3 3:10 7", "", "after n3")]
-    // One whose server ended has forgotten what it may have acknowledged; one that is off, too.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 0", "", "no a client may have waited")]
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 0", "", "yes a person accepted", 5)]
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 0", "", "no a client may have waited", 4)]
-    // The old primary was demoted in order, and says where it ended.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:100 7", "", "yes it has the most")]
+    // A restarted server may have lost what it acknowledged. Earlier releases report it with the identifier 0.
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 0", "", "no an acknowledged")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7?", "", "no an acknowledged")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 0", "", "yes the administrator accepted", true)]
+    // The old primary was demoted, and reports its final position.
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:100 7", "", "yes it has everything")]
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:120 7", "", "after n1")]
     [InlineData("n1 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "", "", "yes it was the last primary")]
-    // It is primary still: nothing is taken from it.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:120 7!", "", "no a client may have waited")]
-    // Let in, and no copy yet: it counts as one that lacks nothing of its own, and is not promoted.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 7", "", "yes it has the most")]
+    // The old primary still accepts writes.
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:120 7!", "", "no an acknowledged")]
+    // A listed replica without a copy has acknowledged nothing, and is not promoted.
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 7", "", "yes it is the most advanced")]
     [InlineData("n3 0:0 7", "5 7 n1 1 2:0/0 n2,n3", "n2 2:100 7", "", "after n2")]
-    [InlineData("n3 0:0 7", "5 7 n1 1 2:0/0 n3", "", "", "no it has no copy yet")]
-    [InlineData("n4 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "no it was not connected to n1")]
-    // Its server ended: only when nobody else can have more, and only the last primary.
-    [InlineData("n1 0:0 0", "5 7 n1 1 2:0/0 n2,n3", "n2 2:100 7", "", "no its server ended, and n2 still has")]
-    [InlineData("n1 0:0 0", "5 7 n1 1 2:0/0 n2,n3", "n2 0:0 0", "", "no its server ended, and n3 may still")]
-    [InlineData("n1 0:0 0", "5 7 n1 1 2:0/0 n2,n3", "n2 0:0 0", "n3", "yes all servers ended")]
-    [InlineData("n2 0:0 0", "5 7 n1 1 2:0/0 n2,n3", "n1 0:0 0;n3 0:0 0", "", "no its server ended, and n1 may still")]
-    [InlineData("n2 0:0 0", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 0", "n1", "yes a person accepted", 5)]
-    // Nobody was promoted before.
-    [InlineData("n1 0:0 0", "", "n2 0:0 0;n3 0:0 0", "", "yes nobody")]
-    [InlineData("n1 0:1 8", "", "n2 0:0 0;n3 0:0 0", "", "yes nobody")]
-    [InlineData("n1 0:1 8", "", "n2 0:0 0", "", "no nobody was promoted here before, and n3")]
-    [InlineData("n1 0:0 0", "", "n2 0:1 8;n3 0:0 0", "", "no it is empty, and n2 has data")]
-    [InlineData("n1 0:1 8", "", "n2 0:1 9;n3 0:0 0", "", "no it has data, and n2 has other data")]
-    public void Promotes_only_who_surely_has_what_clients_waited_for(
-        string own, string record, string reports, string off, string expected, long accepted = 0)
+    [InlineData("n3 0:0 7", "5 7 n1 1 2:0/0 n3", "", "", "no n3 has no copy")]
+    [InlineData("n4 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "no n4 is not one of the synchronous standbys")]
+    // After all servers have restarted, only the last primary continues from its disk, and only with its own data.
+    [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:100 7", "", "no the server on n1 has restarted, and n2")]
+    [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?", "", "no n3 may have newer data")]
+    [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?", "n3", "yes all servers have restarted")]
+    [InlineData("n1 0:0 0", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n1 has no data")]
+    [InlineData("n1 2:0 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n2 has newer data")]
+    [InlineData("n1 1:500 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n2 has newer data")]
+    [InlineData("n2 2:90 7?", "5 7 n1 1 2:0/0 n2,n3", "n1 2:100 7?;n3 2:90 7?", "", "no the server on n2 has restarted")]
+    [InlineData("n2 2:90 7?", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7?", "n1", "yes the administrator accepted", true)]
+    // The first promotion.
+    [InlineData("n1 0:0 0", "", "n2 0:0 0;n3 0:0 0", "", "yes this is the first")]
+    [InlineData("n1 0:1 8", "", "n2 0:0 0;n3 0:0 0", "", "yes this is the first")]
+    [InlineData("n1 0:0 0", "", "n2 0:0 0", "n3", "no no server has been promoted yet, and n3")]
+    [InlineData("n1 0:0 0", "", "n2 0:1 8;n3 0:0 0", "", "no n1 is empty, and n2 has data")]
+    [InlineData("n1 0:1 8", "", "n2 0:1 9;n3 0:0 0", "", "no n1 and n2 have different databases")]
+    public void Only_a_server_with_every_confirmed_write_is_promoted(
+        string own, string record, string reports, string off, string expected, bool isAccepted = false)
     {
         var self = Report(own);
-        var answer = RedisPromotionChecks.Decide(
-            new PromotionView(
-                self.Node, SyncRecord.TryParse(record, out var parsed) ? parsed : null, self,
-                reports.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(Report).ToValueList(), ["n1", "n2", "n3"], null, accepted),
-            off.Split(' ', StringSplitOptions.RemoveEmptyEntries).ToValueList(), isAofEnabled: true);
+        ValueList<string> nodes = ["n1", "n2", "n3"];
+        var cluster = new ClusterView(
+            "db", self.Node, SyncRecord.TryParse(record, out var parsed) ? parsed : null, nodes, nodes.Where(node => node != off).ToValueList())
+        {
+            Off = off.Length == 0 ? [] : [off],
+            Reports = reports.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(Report).ToValueList(),
+            Accepted = isAccepted ? new AcceptedLoss(5, null) : null,
+        };
+        var answer = PromotionChecks.Decide(
+            new PromotionView(cluster, self, new DatabasePolicy { IsVolatile = true }) { IsPollOver = true });
         Assert.StartsWith(
             expected,
             answer switch
@@ -152,10 +160,14 @@ public sealed class RedisDecisionTests
     [InlineData("appendonly yes", "", "HA2174 without")]
     [InlineData("requirepass y|appendonly yes", "x", "HA2174 requirepass")]
     [InlineData("requirepass x|appendonly no|cluster-enabled yes", "x", "HA2174 cluster-enabled HA2175 appendonly")]
-    public void Knows_what_a_configuration_must_say(string lines, string password, string expected)
+    [InlineData("include /more|appendonly yes", "a b", "")]
+    [InlineData("aclfile /users|appendonly yes", "x", "")]
+    [InlineData("requirepass x|appendonly yes|rename-command config \"\"|rename-command KEYS x", "x", "HA2174 rename-command")]
+    [InlineData("requirepass x|appendonly yes|user ha-n2 on +psync", "x", "HA2174 CONFIG")]
+    public void A_configuration_that_cannot_work_is_reported(string lines, string password, string expected)
     {
         var (settings, _) = RedisSettings.Read(ValueMap<string>.Of([new("password", password), new("config", "/c")]));
-        var found = RedisHostInspection.Settings(settings!, lines.Split('|'));
+        var found = RedisHostInspection.Settings(settings!, RedisConfig.Read("/c", path => path == "/c" ? lines.Split('|') : ["requirepass 'a b'"]));
         Assert.Equal(expected, string.Join(' ', found.Select(one => $"{one.Code} {one.Text.Split(' ')[1]}")));
     }
 
@@ -171,8 +183,11 @@ public sealed class RedisDecisionTests
     // "n2 2:100 7": node, position, identity; with a ! that of a primary.
     private static DataReport Report(string text)
     {
-        var words = text.TrimEnd('!').Split(' ', ':');
+        var words = text.TrimEnd('!', '?').Split(' ', ':');
         var numbers = words.Skip(1).Select(word => ulong.Parse(word, CultureInfo.InvariantCulture)).ToList();
-        return new DataReport(words[0], numbers[2], new WalPosition((int)numbers[0], numbers[1]), !text.EndsWith('!'));
+        return new DataReport(words[0], numbers[2], new WalPosition((int)numbers[0], numbers[1]), !text.EndsWith('!'))
+        {
+            Trust = text.EndsWith('?') ? DataTrust.Partial : DataTrust.Complete,
+        };
     }
 }

@@ -15,6 +15,7 @@ const crowd = 8;
 
 const verdict = h('section', { class: 'verdict', 'aria-labelledby': 'verdict' });
 const attention = h('section', { 'aria-labelledby': 'attention' });
+const databases = h('section', { 'aria-labelledby': 'databases' });
 const nodes = h('ul', { class: 'nodes' });
 const picture = new Picture(name => why(name));
 const search = h('input', { type: 'search', id: 'search', placeholder: 'name, state or node', autocomplete: 'off', spellcheck: 'false' });
@@ -23,7 +24,8 @@ const screen = h('div', { class: 'screen' }, verdict, attention,
   h('section', {}, nodesTitle, nodes),
   h('section', {},
     h('div', { class: 'bar' }, h('h2', {}, 'What runs where'), h('label', { class: 'search' }, h('span', {}, 'Find'), search)),
-    picture.element));
+    picture.element),
+  databases);
 
 let showsAll = false;
 let last = null;
@@ -48,6 +50,17 @@ function show(status) {
   nodes.classList.toggle('crowd', isCrowd);
   fill(nodes, status.nodes.map(node => card(node, isCrowd)));
   picture.show(status);
+  showDatabases(status.databases ?? []);
+}
+
+function showDatabases(servers) {
+  databases.hidden = servers.length === 0;
+  fill(databases, h('h2', { id: 'databases' }, 'Databases'), h('ul', {}, servers.map(server => h('li', {},
+    h('b', {}, `${server.resource} on ${server.node}: `),
+    [server.synchronous ? 'synchronous replica' : server.role,
+      typeof server.lagSeconds === 'number' && `lag ${server.lagSeconds} s`,
+      server.restartPending && `restart pending (${server.restartPending})`,
+      server.kept.length > 0 && `replaced data is kept in ${server.kept.join(', ')}`].filter(Boolean).join('; ')))));
 }
 
 function leaves(resources) {

@@ -30,6 +30,10 @@ public sealed record BuiltInAgent
     /// <summary>Checks whether this host can run the resource; null if the agent has no such checks.</summary>
     public HostInspector? InspectHost { get; init; }
 
+    /// <summary>Given a resource's parameters, describes what the cluster will do with the data that is already on this
+    /// host. The text is empty if there is nothing to say.</summary>
+    public Func<ValueMap<string>, string> DescribeData { get; init; } = static _ => "";
+
     /// <summary>The workload that <c>ha test failover</c> runs against the agent's servers; null if there is
     /// none.</summary>
     public WorkloadKind? Workload { get; init; }

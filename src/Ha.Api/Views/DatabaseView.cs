@@ -1,0 +1,74 @@
+using System.Globalization;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+
+namespace Ha.Api.Views;
+
+/// <summary>A resource of one of the built-in database agents, and the state that its instances publish.</summary>
+/// <param name="Id">The ID of the primitive.</param>
+/// <param name="CloneId">The ID of the clone that contains it.</param>
+/// <param name="Type">The agent's name without its class.</param>
+internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string Type)
+{
+    /// <summary>The committed sync record; null before the first promotion.</summary>
+    public SyncRecord? Record =>
+        SyncRecord.TryParse(Cib.Configuration.Property(NameOf(DatabaseNames.Record)), out var record) ? record : null;
+
+    /// <summary>The node whose server runs as the primary; null if there is none.</summary>
+    public string? Primary => Record?.Primary is { } node && Published(node, DatabaseNames.Primary) is not null
+        && ActivityOn(node) == Activity.Promoted ? node : null;
+
+    /// <summary>Returns all database resources of the configuration.</summary>
+    public static IEnumerable<DatabaseView> All(Cib cib) =>
+        from top in cib.Configuration.Resources
+        from primitive in ResourceTree.Of(top).OfType<Primitive>()
+        let agent = primitive.Agent
+            ?? cib.Configuration.Templates.FirstOrDefault(template => template.Id == primitive.TemplateId)?.Agent
+        where agent is { Class: "ha" } && DatabaseNames.AgentTypes.Contains(agent.Type)
+        select new DatabaseView(cib, primitive.Id, top.Id, agent.Type);
+
+    /// <summary>Returns the database with the given primitive or clone ID, or null if there is none.</summary>
+    public static DatabaseView? Find(Cib cib, string id) =>
+        All(cib).FirstOrDefault(database => database.Id == id || database.CloneId == id);
+
+    /// <summary>Returns the full name of one of the database's attributes or options.</summary>
+    public string NameOf(string word) => DatabaseNames.Of(Type, word, Id);
+
+    /// <summary>Returns an attribute that a member's agent has published, or null if it is not set.</summary>
+    public string? Published(string node, string word) => Attribute(node, NameOf(word));
+
+    /// <summary>True if clients may read from the node's replica.</summary>
+    public bool IsReadable(string node) => Attribute(node, DatabaseNames.Readable(Id)) is not null;
+
+    /// <summary>Returns a server for each member that runs the database or keeps replaced data.</summary>
+    public IEnumerable<DatabaseReply> Servers() => Cib.Status.Nodes.Where(state => state.IsMember == true)
+        .Select(state => state.Name).Order(StringComparer.Ordinal).Select(ServerOn)
+        .Where(server => server.Role != "stopped" || server.Kept.Count > 0);
+
+    private DatabaseReply ServerOn(string node)
+    {
+        var role = ActivityOn(node) switch
+        {
+            Activity.Promoted => "primary",
+            Activity.Started => "replica",
+            Activity.Stopped => "stopped",
+            _ => "unknown",
+        };
+        var isReplica = role == "replica";
+        return new DatabaseReply(
+            Id, node, role,
+            Synchronous: isReplica && Record is { Needed: > 0 } record && record.SyncStandbys.Contains(node),
+            Readable: isReplica && IsReadable(node),
+            isReplica && int.TryParse(Published(node, DatabaseNames.Lag), CultureInfo.InvariantCulture, out var lag)
+                ? lag : null,
+            Published(node, DatabaseNames.RestartPending) ?? "", Published(node, DatabaseNames.Kept)?.Split(", ") ?? []);
+    }
+
+    private Activity ActivityOn(string node) => Cib.Status.Find(node)?.History
+        .Where(history => InstanceId.ResourceOf(history.ResourceId) == Id).Select(ActivityChecks.Of)
+        .DefaultIfEmpty(Activity.Stopped).Max() ?? Activity.Stopped;
+
+    private string? Attribute(string node, string name) => Cib.Status.Find(node) is { IsMember: true } state
+        ? state.Attributes.SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == name).Value : null;
+}

@@ -1,0 +1,131 @@
+using System.CommandLine;
+using Ha.Api;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+
+namespace Ha.Cli.Commands.Changes;
+
+/// <summary>The <c>ha db</c> commands for the built-in database agents. Each sets an option or a node attribute, which
+/// the agents act on.</summary>
+internal static class DatabaseCommands
+{
+    public static void AddTo(RootCommand root) => root.Add(new Command("db", "Manage the servers of a PostgreSQL, MariaDB or Redis resource")
+    {
+        Request(DatabaseNames.RecloneRequest, "Move a replica's data aside and copy the primary"),
+        Request(DatabaseNames.PurgeRequest, "Delete the data that re-clones have moved aside on a node"),
+        RollingRestart.Make(),
+        AcceptLoss("accept-loss", "Promote the most advanced copy, although it may lack acknowledged transactions", null),
+        AcceptLoss(
+            "adopt", "Make one node's data the cluster's database, such as a restored backup",
+            Arguments.Name("node", "The node that has the data")),
+        Mark(),
+    });
+
+    /// <summary>Reads the CIB and finds a database resource. Returns null and the exit code after printing an
+    /// error.</summary>
+    public static async Task<(DatabaseView? Database, int Code)> Read(
+        ParseResult parsed, string resource, CancellationToken cancel)
+    {
+        var call = CommandRoot.InvocationOf(parsed);
+        using var client = call.Connect();
+        var (_, cib, error) = await client.ReadCib(cancel);
+        return cib is null ? (null, call.Fail(error!))
+            : DatabaseView.Find(cib, resource) is { } database ? (database, ExitCode.Ok)
+            : (null, call.Fail(
+                ExitCode.NoSuchObject,
+                NameLookup.UnknownResource(cib, resource) ?? $"{resource} does not use ha:postgresql, ha:mariadb or ha:redis"));
+    }
+
+    /// <summary>Returns the reason why a node's agent cannot take a request now, or null if it can.</summary>
+    public static string? Refusal(DatabaseView database, string node, string request) =>
+        database.Cib.Status.Find(node) is not { IsMember: true } ? $"{node} is not online"
+        : request == DatabaseNames.PurgeRequest ? null
+        : database.Primary is not { } primary ? $"{database.Id} has no primary, so the data of {node} may be needed. For details, run: ha why {database.Id}"
+        : primary == node ? $"{node} is the primary. Switch over first: ha move {database.CloneId}"
+        : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
+        : $"{database.Id} is not running on {node}. For details, run: ha why {database.Id}";
+
+    private static Command Request(string request, string description)
+    {
+        var (name, target, flags) = (Arguments.Name("resource", "The database"), Arguments.Name("node", "The node"), new ChangeFlags());
+        var command = new Command(request, description) { name, target };
+        flags.AddTo(command);
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var node = parsed.GetRequiredValue(target);
+            var (database, code) = await Read(parsed, parsed.GetRequiredValue(name), cancel);
+            return database is null ? code
+                : NameLookup.UnknownNode(database.Cib, node) is null && Refusal(database, node, request) is { } refusal
+                    ? CommandRoot.InvocationOf(parsed).Fail(ExitCode.Refused, refusal)
+                : await ChangeRun.Submit(
+                    parsed, flags, cancel, named: [database.CloneId], cib => NameLookup.UnknownNode(cib, node),
+                    (reason, _) => new CibChange.SetAttribute(
+                        node, database.NameOf(DatabaseNames.Request), request, false, reason));
+        });
+        return command;
+    }
+
+    private static Command AcceptLoss(string verb, string description, Argument<string>? target)
+    {
+        var (name, flags) = (Arguments.Name("resource", "The database"), new ChangeFlags());
+        var command = new Command(verb, description) { name };
+        if (target is not null)
+        {
+            command.Add(target);
+        }
+
+        flags.AddTo(command);
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var (call, node) =
+                (CommandRoot.InvocationOf(parsed), target is null ? null : parsed.GetRequiredValue(target));
+            var (database, code) = await Read(parsed, parsed.GetRequiredValue(name), cancel);
+            if (database is null)
+            {
+                return code;
+            }
+
+            if (database.Primary is not null || (database.Record is null && node is null))
+            {
+                return call.Fail(ExitCode.Refused, database.Primary is { } primary
+                    ? $"{database.Id} has a primary on {primary}. To replace its data, stop it first: ha stop {database.CloneId}"
+                    : $"{database.Id} has never had a primary. Choose the node that has the data: ha db adopt {database.Id} NODE");
+            }
+
+            // Refused promotions may have banned the candidates, so their failures are cleared as well.
+            var accepted = new AcceptedLoss(database.Record?.Serial ?? 0, node);
+            var isDryRun = parsed.GetValue(flags.DryRun);
+            code = await ChangeRun.Submit(
+                parsed, flags, cancel, named: null, cib => node is null ? null : NameLookup.UnknownNode(cib, node),
+                (reason, _) => new CibChange.SetProperty(
+                    database.NameOf(DatabaseNames.AcceptLoss), accepted.Text, reason),
+                isDryRun ? call : call with { Out = TextWriter.Null, Interactive = false });
+            return isDryRun || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.NotAchieved) ? code
+                : await ChangeRun.Submit(
+                    parsed, flags, cancel, named: null, _ => null,
+                    (reason, _) => new CibChange.Cleanup(database.Id, null, reason));
+        });
+        return command;
+    }
+
+    private static Command Mark()
+    {
+        var target = Arguments.Name("node", "The node");
+        var mark = new Argument<string>("mark") { Description = "The role that the node's databases must not take" };
+        mark.AcceptOnlyFromAmong("no-promote", "no-sync", "no-reads");
+        var off = new Option<bool>("--off") { Description = "Remove the mark" };
+        var flags = new ChangeFlags();
+        var command = new Command("mark", "Exclude a node from promotion, synchronous replication or reads") { target, mark, off };
+        flags.AddTo(command);
+        command.SetAction((parsed, cancel) =>
+        {
+            var node = parsed.GetRequiredValue(target);
+            return ChangeRun.Submit(
+                parsed, flags, cancel, named: null, cib => NameLookup.UnknownNode(cib, node),
+                (reason, _) => new CibChange.SetAttribute(
+                    node, $"db-{parsed.GetRequiredValue(mark)}", parsed.GetValue(off) ? null : "true", IsPermanent: true, reason));
+        });
+        return command;
+    }
+}

@@ -1,0 +1,111 @@
+using System.CommandLine;
+using Ha.Api;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+
+namespace Ha.Cli.Commands.Changes;
+
+/// <summary>The <c>ha db restart</c> command: restarts the replicas one at a time, switches over, and restarts the old
+/// primary. Each step waits until the database is healthy again, so an interruption leaves it running.</summary>
+internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, string resource)
+{
+    private static readonly TimeSpan s_stepTimeout = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(300);
+
+    private readonly Invocation _call = CommandRoot.InvocationOf(parsed);
+
+    public static Command Make()
+    {
+        var (name, flags) = (Arguments.Name("resource", "The database"), new ChangeFlags());
+        var command = new Command("restart", "Restart the replicas one at a time, then switch over and restart the old primary") { name };
+        flags.AddTo(command);
+        command.SetAction(
+            (parsed, cancel) => new RollingRestart(parsed, flags, parsed.GetRequiredValue(name)).Run(cancel));
+        return command;
+    }
+
+    private static bool IsReady(DatabaseView database) => database.Primary is { } primary
+        && database.Servers().Where(server => server.Role != "stopped").All(server => server.Node == primary
+            || (server.LagSeconds is not null && database.Published(server.Node, DatabaseNames.Request) is null
+                && !AgentNotes.Of(database.Cib).Any(
+                    note => note.ResourceId == database.Id && note.Node == server.Node)));
+
+    private async Task<int> Run(CancellationToken cancel)
+    {
+        var (database, code) = await DatabaseCommands.Read(parsed, resource, cancel);
+        if (database is null)
+        {
+            return code;
+        }
+
+        var replicas = database.Servers().Where(server => server.Role == "replica").Select(server => server.Node).ToList();
+        if (database.Primary is not { } primary || replicas.Count == 0 || !IsReady(database))
+        {
+            return _call.Fail(
+                ExitCode.Refused, $"a rolling restart needs a primary, and replicas that all replicate. For details, run: ha why {database.Id}");
+        }
+
+        if (parsed.GetValue(flags.DryRun))
+        {
+            _call.Note($"Would restart {string.Join(", ", replicas)}, then switch over and restart {primary}.");
+            return await SwitchOver(database, _call, cancel);
+        }
+
+        foreach (var node in replicas)
+        {
+            code = code == ExitCode.Ok ? await Restart(database, node, Silent, cancel) : code;
+        }
+
+        if (code == ExitCode.Ok)
+        {
+            _call.Note($"Switching over from {primary}.");
+            code = await SwitchOver(database, Silent, cancel);
+        }
+
+        code = code == ExitCode.Ok ? await WaitUntil(now => now.Primary != primary && IsReady(now), "the switchover", cancel) : code;
+        return code == ExitCode.Ok ? await Restart(database, primary, _call, cancel) : code;
+    }
+
+    private Invocation Silent => _call with { Out = TextWriter.Null, Interactive = false };
+
+    // Resources that follow the primary, such as its virtual IP, move with it.
+    private Task<int> SwitchOver(DatabaseView database, Invocation call, CancellationToken cancel) => ChangeRun.Submit(
+        parsed, flags, cancel, named: null, _ => null,
+        (reason, now) => new CibChange.RequestMove(database.CloneId, null, reason, now), call);
+
+    private async Task<int> Restart(DatabaseView database, string node, Invocation call, CancellationToken cancel)
+    {
+        _call.Note($"Restarting {node}.");
+        var code = await ChangeRun.Submit(
+            parsed, flags, cancel, named: null, _ => null,
+            (reason, _) => new CibChange.SetAttribute(
+                node, database.NameOf(DatabaseNames.Request), DatabaseNames.RestartRequest, IsPermanent: false, reason),
+            call with { Interactive = false });
+        return code != ExitCode.Ok ? code : await WaitUntil(
+            now => IsReady(now) && now.Servers().Any(server => server.Node == node && server.LagSeconds is not null),
+            $"the restart of {node}", cancel);
+    }
+
+    // The state must hold for longer than a replica's monitor interval, because its last result may be out of date.
+    private async Task<int> WaitUntil(Func<DatabaseView, bool> isDone, string what, CancellationToken cancel)
+    {
+        const int confirmations = 5;
+        var time = TimeProvider.System;
+        var (began, limit) = (time.GetTimestamp(), Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_stepTimeout);
+        for (var seen = 0; seen < confirmations; await Task.Delay(s_pollInterval, time, cancel))
+        {
+            var (database, code) = await DatabaseCommands.Read(parsed, resource, cancel);
+            if (database is null || time.GetElapsedTime(began) > limit)
+            {
+                return database is null ? code : _call.Fail(
+                    ExitCode.TimedOut,
+                    $"{what} did not complete within {limit.TotalSeconds:0} s, so the rolling restart was stopped. For details, run: ha why {database.Id}");
+            }
+
+            seen = isDone(database) ? seen + 1 : 0;
+        }
+
+        return ExitCode.Ok;
+    }
+}

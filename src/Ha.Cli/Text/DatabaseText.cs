@@ -1,0 +1,23 @@
+using Ha.Api.Replies;
+using Ha.Hocon;
+
+namespace Ha.Cli.Text;
+
+/// <summary>Formats the table of database servers in <c>ha status</c>.</summary>
+internal static class DatabaseText
+{
+    public static string Of(IReadOnlyList<DatabaseReply> servers) => servers.Count == 0 ? ""
+        : "\n" + Row("DATABASES", "role", "lag", "note") + string.Concat(servers.Select(server => Row(
+            $"  {server.Resource} on {server.Node}", server.Synchronous ? "sync replica" : server.Role,
+            server.LagSeconds is { } lag ? $"{lag} s" : "-", NoteOf(server))));
+
+    private static string Row(string name, string role, string lag, string note) =>
+        $"{name,-22}  {role,-13} {lag,7}  {note}".TrimEnd() + "\n";
+
+    private static string NoteOf(DatabaseReply server) => PlainText.Line(string.Join("; ", new[]
+    {
+        server is { Role: "replica", Readable: false } ? "no reads" : "",
+        server.RestartPending.Length > 0 ? $"restart pending ({server.RestartPending})" : "",
+        server.Kept.Count > 0 ? $"replaced data is kept in {string.Join(", ", server.Kept)}" : "",
+    }.Where(note => note.Length > 0)));
+}

@@ -1,0 +1,148 @@
+using System.Globalization;
+using Ha.Resources.Agents;
+using Ha.Resources.Database;
+
+namespace Ha.Mariadb;
+
+/// <summary>Finds and restores the settings of a running server that would let it lose acknowledged
+/// transactions.</summary>
+internal sealed class MariadbDrifts(MariadbServer server)
+{
+    private const string EventScheduler = "event_scheduler";
+
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
+
+    // These checks start a process or log in to another server.
+    private static readonly TimeSpan s_slowInterval = TimeSpan.FromSeconds(30);
+
+    private readonly PeriodicCheck<string> _accounts = new(server.Time, s_interval, "", MariadbServer.IsExpected);
+    private readonly PeriodicCheck<string> _outsiders = new(server.Time, s_interval, "", MariadbServer.IsExpected);
+    private readonly PeriodicCheck<string> _login = new(server.Time, s_slowInterval, "", MariadbServer.IsExpected);
+
+    private readonly PeriodicCheck<IReadOnlyList<string>?> _options =
+        new(server.Time, s_slowInterval, null, MariadbServer.IsExpected);
+
+    private (int Process, IReadOnlyList<string> Options)? _startedWith;
+    private string? _otherDomains;
+    private string? _password;
+
+    /// <summary>Why the server needs a restart; empty if it does not.</summary>
+    public string RestartReason { get; private set; } = "";
+
+    /// <summary>Discards the results for the previous role.</summary>
+    public void Reset()
+    {
+        _accounts.Reset();
+        _outsiders.Reset();
+        _login.Reset();
+        _otherDomains = null;
+    }
+
+    /// <summary>Returns the settings that differ from what the role requires.</summary>
+    public List<SettingDrift> Of(ServerRole role, MariadbStatus status)
+    {
+        var drifts = status.Dialect.RequiredSettings.Zip(status.Settings)
+            .Where(pair => !pair.Second.Equals(pair.First.Value, StringComparison.OrdinalIgnoreCase)
+                && (pair.Second, pair.First.Value) is not ("ON", "1"))
+            .Select(pair => new SettingDrift(
+                pair.First.Name, $"{pair.First.Name} is {SafeText.Of(pair.Second)} instead of {pair.First.Value}", CanRestore: true))
+            .ToList();
+        if (role == ServerRole.Standby && status.IsSchedulerOn)
+        {
+            drifts.Add(new SettingDrift(EventScheduler, "event_scheduler is ON on a replica", CanRestore: true));
+        }
+
+        string[] problems = role == ServerRole.Primary ? ProblemsOfPrimary(status) : ProblemsOfReplica(status);
+        drifts.AddRange(problems.Append(CheckOptions()).Where(problem => problem.Length > 0)
+            .Select(problem => new SettingDrift("", problem, CanRestore: false)));
+        return drifts;
+    }
+
+    /// <summary>Restores a setting. Returns an error message, or empty on success.</summary>
+    public Task<string> Restore(SettingDrift drift, CancellationToken cancel) => server.Execute(
+        sql => $"set global {drift.Name} = "
+            + (drift.Name == EventScheduler ? "OFF" : sql.RequiredSettings.First(one => one.Name == drift.Name).Value),
+        cancel);
+
+    private string[] ProblemsOfPrimary(MariadbStatus status)
+    {
+        var others = GtidText.OtherDomains(status.Logged);
+        _otherDomains ??= others;
+        return
+        [
+            _outsiders.Poll(FindOutsiders),
+            status.Dialect.ReadOnlyBlocksAll ? "" : _accounts.Poll(FindPrivilegedAccounts),
+            others == _otherDomains ? ""
+                : "a client writes with a gtid_domain_id other than 0. A failover compares only domain 0, and can lose those transactions",
+        ];
+    }
+
+    private string[] ProblemsOfReplica(MariadbStatus status)
+    {
+        if (_password != server.Settings.ReplicationPassword)
+        {
+            _password = server.Settings.ReplicationPassword;
+            _login.Reset();
+        }
+
+        // An existing connection survives a change of the password, which would otherwise go unnoticed.
+        return status.Source is not { } source ? [] :
+        [
+            source.Filters.Length == 0 ? "" : $"the replica skips transactions because of {source.Filters}. Remove the filter",
+            !source.IsRunning ? "" : _login.Poll(async () =>
+                await MariadbInspection.LoginError(
+                    server.Settings, source.Host, CancellationToken.None) is { Length: > 0 } error
+                    ? $"the replica could not reconnect to the primary ({error}). Correct replication_password" : ""),
+        ];
+    }
+
+    // The binlog filters cannot be changed at run time, so the options at the start of the server count.
+    private string CheckOptions()
+    {
+        if (_startedWith is { } known && known.Process != server.Process.Id)
+        {
+            _startedWith = null;
+            _options.Reset();
+        }
+
+        var programs = server.Programs;
+        if (_options.Poll(async () => await programs.ConfiguredOptions(CancellationToken.None)) is not { } options)
+        {
+            RestartReason = "";
+            return "";
+        }
+
+        _startedWith ??= (server.Process.Id, programs.StartedWith ?? options);
+        RestartReason = options.SequenceEqual(_startedWith.Value.Options) ? "" : "the configuration files were changed";
+        return MariadbInspection.BinlogFilter(_startedWith.Value.Options);
+    }
+
+    private async Task<string> FindPrivilegedAccounts() =>
+        await server.QueryColumn(MariadbInspection.PrivilegedAccountsSql, CancellationToken.None) is [_, ..] accounts
+            ? MariadbInspection.PrivilegedAccountsText(accounts) : "";
+
+    // Any semi-synchronous replica can acknowledge a commit, but a promotion asks only the nodes.
+    private async Task<string> FindOutsiders()
+    {
+        var facts = server.Facts;
+        var hosts = await server.QueryColumn(
+            "select distinct host from information_schema.processlist where command like 'Binlog Dump%'", CancellationToken.None);
+        var expected = facts.Record?.SyncStandbys.Count(node => node != facts.Cluster.Self) ?? 0;
+        if (hosts is null || hosts.Count <= expected)
+        {
+            return "";
+        }
+
+        // SHOW STATUS blocks while a commit waits for a replica, so it gets its own connection.
+        using var side = await MariadbSession.Open(server.Settings, server.Account);
+        var rows = await side.QueryRows("show global status like 'Rpl_semi_sync_%_clients'", CancellationToken.None);
+        var clients = rows.Sum(row => int.TryParse(row[1], CultureInfo.InvariantCulture, out var count) ? count : 0);
+        var addresses = facts.Cluster.Nodes.SelectMany(node => (string[])[node, facts.Cluster.AddressOf(node)])
+            .ToList();
+        var outside = hosts.Select(host => host[..Math.Max(0, host.LastIndexOf(':'))])
+            .Where(host => !addresses.Contains(host)).Distinct(StringComparer.Ordinal).ToList();
+        return clients <= Math.Max(expected, facts.Record?.SyncStandbys.Count ?? 0) || outside.Count == 0 ? "" : SafeText.Of(
+            $"a replica outside the cluster ({string.Join(", ", outside)}) acknowledges commits, so a failover can lose them. "
+            + $"On that replica, set {side.Dialect.SemiSyncReplica} = 0 and restart replication");
+    }
+}

@@ -1,0 +1,69 @@
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+
+namespace Ha.Node.Health;
+
+/// <summary>Decides the answers to load balancers' health checks, from the committed state alone.</summary>
+/// <remarks>The paths are /active, /promoted and /unpromoted, followed by a resource. /primary and /replica are
+/// Patroni's names; for a built-in database, /replica also requires that the replica may serve reads. The resource may
+/// be left out if the cluster has exactly one promotable clone.</remarks>
+internal static class HealthChecks
+{
+    /// <summary>The resource has the role on this node.</summary>
+    public const int Yes = 200;
+
+    /// <summary>The path or the resource does not exist.</summary>
+    public const int Unknown = 404;
+
+    /// <summary>The resource does not have the role, or this node cannot be sure of it.</summary>
+    public const int No = 503;
+
+    /// <summary>Returns the HTTP status for a path.</summary>
+    /// <param name="isActive">False if this node has no quorum, so that its state may be out of date.</param>
+    public static int StatusOf(Cib cib, string self, bool isActive, string path)
+    {
+        var words = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        if (words is not ["active" or "promoted" or "unpromoted" or "primary" or "replica", ..] || words.Length > 2)
+        {
+            return Unknown;
+        }
+
+        if (!isActive)
+        {
+            return No;
+        }
+
+        if (Find(cib.Configuration, words.ElementAtOrDefault(1)) is not { } resource)
+        {
+            return Unknown;
+        }
+
+        var roles = ResourceTree.Of(resource).OfType<Primitive>().Select(one => ActivityOf(cib, self, one.Id)).ToList();
+        var isServing = roles.Count > 0 && words[0] switch
+        {
+            "active" => roles.TrueForAll(role => role is Activity.Started or Activity.Promoted),
+            "promoted" or "primary" => roles.TrueForAll(role => role == Activity.Promoted),
+            _ => roles.TrueForAll(role => role == Activity.Started)
+                && (words[0] == "unpromoted" || DatabaseView.Find(cib, resource.Id)?.IsReadable(self) != false),
+        };
+        return isServing ? Yes : No;
+    }
+
+    private static Resource? Find(Configuration configuration, string? id) => id is not null
+        ? configuration.Resources.SelectMany(ResourceTree.Of).FirstOrDefault(resource => resource.Id == id)
+        : configuration.Resources.OfType<Clone>().Where(clone => clone.Meta.SelectMany(set => set.Values)
+            .Any(pair => pair.Name == "promotable" && BooleanText.IsTrue(pair.Value))).ToList() is [var only] ? only : null;
+
+    // A pending stop or demotion makes the activity unknown, so clients are sent elsewhere before the agent runs.
+    private static Activity ActivityOf(Cib cib, string self, string id) => cib.Status.Find(self)?.History
+        .Where(history => InstanceId.ResourceOf(history.ResourceId) == id)
+        .Select(history => HasFailed(history) ? Activity.Unknown : ActivityChecks.Of(history))
+        .DefaultIfEmpty(Activity.Stopped).Max() ?? Activity.Stopped;
+
+    private static bool HasFailed(ResourceHistory history) => history.Entries
+        .Where(entry => entry.Status != OperationStatus.Pending && !entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal))
+        .MaxBy(entry => entry.CallId) is { Interval.Ticks: > 0 } monitor
+        && (monitor.Status != OperationStatus.Done
+            || monitor.ExitCode is not (OcfExit.Ok or OcfExit.RunningPromoted or OcfExit.Degraded
+                or OcfExit.DegradedPromoted));
+}

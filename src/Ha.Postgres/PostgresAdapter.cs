@@ -1,0 +1,248 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+
+namespace Ha.Postgres;
+
+/// <summary>Observes and controls a PostgreSQL server for <see cref="DatabaseInstance"/>.</summary>
+internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
+{
+    private const string SynchronousCommit = "synchronous_commit";
+
+    // A new backend is forked for each client that reconnects after a promotion.
+    private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
+
+    private static readonly TimeSpan s_settingsInterval = TimeSpan.FromSeconds(10);
+
+    private readonly PostgresFollower _follower = new(server);
+    private readonly PostgresPrimaryLoop _primaryLoop = new(server);
+    private readonly PostgresPromotion _promotion = new(server);
+
+    private readonly PeriodicCheck<(string Overrides, string Pending)> _settings =
+        new(server.Time, s_settingsInterval, ("", ""), PostgresServer.IsExpected);
+
+    private int _orphansOf;
+    private volatile int _lastProcess;
+
+    public PostgresServer Postgres => server;
+
+    /// <inheritdoc/>
+    public DatabaseServer Server => server;
+
+    /// <inheritdoc/>
+    public DatabasePolicy Policy => new()
+    {
+        RecordsOldTimeline = true,
+        MaxLoss = server.Settings.MaxLoss,
+        Rejoin = server.Settings.Rejoin,
+        SilenceTimeout = server.Settings.SilenceTimeout,
+        MaxLag = server.Settings.MaxLag,
+        ClientGracePeriod = s_clientGracePeriod,
+    };
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> DataDirectories => server.DataDirectory.Directories;
+
+    /// <inheritdoc/>
+    public bool WasWritable => server.LastStatus is { IsPrimary: true };
+
+    /// <inheritdoc/>
+    public bool IsUrgent => _follower.NeedsRepoint;
+
+    /// <inheritdoc/>
+    public bool IsExpected(Exception failure) => PostgresServer.IsExpected(failure);
+
+    /// <inheritdoc/>
+    public Task<string> CheckInstalled(CancellationToken cancel) => Task.FromResult(server.Programs.CheckInstalled());
+
+    /// <inheritdoc/>
+    public Task<string> CheckBeforeStart(CancellationToken cancel) =>
+        Task.FromResult(server.DataDirectory.HasData ? server.DataDirectory.Control().Error : "");
+
+    /// <inheritdoc/>
+    public async Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel) =>
+        await server.QueryStatus(cancel) is not { } status ? (null, "")
+        : server.Facts.Record is { } record && record.SystemId != status.SystemId
+            ? (ServerRole.Standby, "a server is running with a different database than the cluster's")
+        : (status.IsPrimary ? ServerRole.Primary : ServerRole.Standby, "");
+
+    /// <inheritdoc/>
+    public void Reset(bool isPromoted)
+    {
+        _follower.Reset();
+        _primaryLoop.Reset(isPromoted ? _promotion.List : null);
+        _settings.Reset();
+    }
+
+    /// <inheritdoc/>
+    public async Task<ServerView> Observe(ServerRole role, CancellationToken cancel)
+    {
+        var disk = server.DiskWarning();
+        if (!server.Process.Find())
+        {
+            return ObserveFiles() with { DiskWarning = disk };
+        }
+
+        _lastProcess = server.Process.Id;
+        if (await server.QueryStatus(cancel) is not { } status)
+        {
+            return new ServerView(ServerPhase.Silent) { Problem = server.LastError, DiskWarning = disk };
+        }
+
+        var (overrides, pending) = _settings.Poll(QuerySettings);
+        var isReplicating = status.IsStreaming && !_follower.NeedsRepoint;
+        return new ServerView(ServerPhase.Up)
+        {
+            IsWritable = status.IsPrimary,
+            Identity = status.SystemId,
+            Position = new WalPosition(server.DataDirectory.LatestTimeline(), status.Lsn),
+            MayFindMoreLog = !status.IsPrimary,
+            IsReplicating = isReplicating,
+            IsAcknowledging = true,
+            Progress = status.IsPrimary ? default : status.Progress,
+            Divergence = status.IsStreaming ? null : _follower.Divergence,
+            Problem = status.IsStreaming ? "" : _follower.Error,
+            DiskWarning = disk,
+            Drifts = DriftsOf(role, status, overrides, isReplicating).ToValueList(),
+            RestartReason = pending.Length > 0 ? $"changed settings: {pending}" : "",
+        };
+    }
+
+    /// <inheritdoc/>
+    public bool HasRoomForCopy() => DataDirectories.All(directory =>
+        DiskSpace.HasRoomForCopy(server.Account, directory, name => name is not ("pg_wal" or "ha-new") && name.Length != 24));
+
+    /// <inheritdoc/>
+    public Task<string> Restore(SettingDrift drift, CancellationToken cancel)
+    {
+        server.Configure((drift.Name, drift.Name == SynchronousCommit ? "on" : _primaryLoop.AppliedNames));
+        return Task.FromResult("");
+    }
+
+    /// <inheritdoc/>
+    public Task<string> Launch(CancellationToken cancel) => _follower.Launch(cancel);
+
+    /// <inheritdoc/>
+    public async Task Follow(CancellationToken cancel)
+    {
+        if (server.LastStatus is { } status)
+        {
+            await _follower.Follow(status, cancel);
+            _promotion.PresetSyncList(status);
+        }
+    }
+
+    /// <summary>Does nothing: a primary does not stream to a standby with other data or a diverged timeline.</summary>
+    public Task Hold(CancellationToken cancel) => Task.CompletedTask;
+
+    /// <summary>Reports a failure, because only a restart turns a PostgreSQL primary into a standby.</summary>
+    public Task<string> Seal(CancellationToken cancel) =>
+        Task.FromResult("the server was promoted outside the cluster");
+
+    /// <inheritdoc/>
+    public Task<RepairResult> Rewind(CancellationToken cancel) => _follower.Rewind(cancel);
+
+    /// <inheritdoc/>
+    public Task<RepairResult> Clone(string keptName, CancellationToken cancel) => _follower.Clone(keptName, cancel);
+
+    /// <inheritdoc/>
+    public async Task<string> Lead(CancellationToken cancel) => server.LastStatus is { } status
+        ? await _primaryLoop.Reconcile(status, server.DataDirectory.LatestTimeline(), cancel) : "";
+
+    /// <inheritdoc/>
+    public Task<DataReport?> GetDataReport(CancellationToken cancel) => server.GetDataReport(cancel);
+
+    /// <inheritdoc/>
+    public Task<bool> Detach(bool isCandidate, CancellationToken cancel) =>
+        isCandidate ? _promotion.Detach(cancel) : server.Detach(cancel);
+
+    /// <inheritdoc/>
+    public void AfterAnswer(string candidate) => _follower.FollowCandidate(candidate);
+
+    /// <inheritdoc/>
+    public Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel) =>
+        _promotion.Fetch(after, cancel);
+
+    /// <inheritdoc/>
+    public Task<(SyncRecord? Record, string Error)> PreparePromotion(
+        SyncRecord? previous, DataReport own, TimeSpan limit, CancellationToken cancel) =>
+        Task.FromResult<(SyncRecord?, string)>((_promotion.Prepare(previous, own), ""));
+
+    /// <inheritdoc/>
+    public Task<string> RequireStandbys(SyncRecord record, TimeSpan limit, CancellationToken cancel) =>
+        _promotion.RequireStandbys(limit, cancel);
+
+    /// <inheritdoc/>
+    public Task<string> EnableWrites(SyncRecord record, TimeSpan limit, CancellationToken cancel) =>
+        _promotion.Promote(limit, cancel);
+
+    /// <inheritdoc/>
+    public Task<long?> CountCommits() => server.CountCommits();
+
+    /// <summary>Stops the server, because PostgreSQL cannot be demoted while it runs.</summary>
+    public Task<StopOutcome> Demote(TimeSpan limit) => server.Terminate(limit);
+
+    /// <inheritdoc/>
+    public Task<StopOutcome> Stop(TimeSpan limit) => server.Terminate(limit);
+
+    /// <summary>Kills the backends of a dead postmaster, which could otherwise keep serving their clients.</summary>
+    public void OnExit()
+    {
+        var id = _lastProcess;
+        if (id == 0 || Volatile.Read(ref _orphansOf) != id)
+        {
+            server.Process.KillOrphans();
+            Volatile.Write(ref _orphansOf, id);
+        }
+    }
+
+    private ServerView ObserveFiles()
+    {
+        var (files, record) = (server.DataDirectory, server.Facts.Record);
+        var (state, control) = (files.State(), files.Control().Control);
+        var (wait, divergence) = record is null || record.Primary == server.Facts.Cluster.Self ? ("", null)
+            : RejoinRules.Of(state, control?.Checkpoint ?? 0, server.Facts.PrimaryAt(record.Primary));
+        return new ServerView(ServerPhase.Down)
+        {
+            Identity = state == DataState.Empty ? 0 : control?.SystemId ?? 0,
+            CanStart = state != DataState.Empty,
+            NeedsFirstCopy = state == DataState.Empty,
+            Divergence = _follower.Divergence ?? divergence,
+            WaitReason = wait,
+            Problem = files.ReadLastError(),
+        };
+    }
+
+    private IEnumerable<SettingDrift> DriftsOf(
+        ServerRole role, PostgresStatus status, string overrides, bool isReplicating)
+    {
+        var isSynchronous = server.Settings.Rule.Needed > 0;
+        if (isSynchronous && !CommitChecks.WaitsForStandbys(status.Commit))
+        {
+            yield return new SettingDrift(
+                SynchronousCommit, $"synchronous_commit is {status.Commit}, so commits do not wait for a standby", CanRestore: true);
+        }
+
+        if (role == ServerRole.Primary && _primaryLoop.HasLostList(status))
+        {
+            yield return new SettingDrift(
+                "synchronous_standby_names", "synchronous_standby_names was changed outside the cluster", CanRestore: true);
+        }
+
+        if (role == ServerRole.Primary && isSynchronous && overrides.Length > 0)
+        {
+            yield return new SettingDrift(
+                SynchronousCommit, $"commits do not wait for a standby for {overrides}. Reset that setting", CanRestore: false);
+        }
+
+        if (isReplicating && _follower.LoginError() is { Length: > 0 } refusal)
+        {
+            yield return new SettingDrift("login", $"the standby could not reconnect: {refusal}", CanRestore: false);
+        }
+    }
+
+    private async Task<(string Overrides, string Pending)> QuerySettings() =>
+        await server.Session(CancellationToken.None) is not { } session ? ("", "") : (
+            await session.QueryText(CommitChecks.OverridesSql, CancellationToken.None),
+            await session.QueryText(
+                "select string_agg(name, ', ' order by name) from pg_settings where pending_restart", CancellationToken.None));
+}

@@ -1,0 +1,303 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+
+namespace Ha.Redis;
+
+/// <summary>Observes and controls a Redis server for <see cref="DatabaseInstance"/>.</summary>
+internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
+{
+    private const string AppendOnly = "appendonly";
+
+    private static readonly TimeSpan s_appearTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_configInterval = TimeSpan.FromSeconds(10);
+
+    // A primary saves its current offset often, and a replica saves an older one. A replica's saved offset can then be
+    // the higher one only if the primary's disk was rolled back.
+    private static readonly TimeSpan s_primaryProgress = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_replicaProgress = TimeSpan.FromSeconds(15);
+
+    private readonly RedisFollower _follower = new(server);
+    private readonly RedisPrimaryLoop _primaryLoop = new(server);
+    private readonly RedisPromotion _promotion = new(server);
+    private readonly RedisDemotion _demotion = new(server);
+    private readonly PeriodicCheck<RedisConfig?> _config = new(
+        server.Time, s_configInterval, null, RedisServer.IsExpected);
+    private readonly PeriodicCheck<bool> _primarySave = new(
+        server.Time, s_primaryProgress, false, RedisServer.IsExpected);
+    private readonly PeriodicCheck<bool> _replicaSave = new(
+        server.Time, s_replicaProgress, false, RedisServer.IsExpected);
+    private WalPosition _saved;
+    private WalPosition _sampled;
+
+    // True from a launch until the server has loaded its data.
+    private bool _isLoading;
+
+    public RedisServer Redis => server;
+
+    /// <inheritdoc/>
+    public DatabaseServer Server => server;
+
+    /// <inheritdoc/>
+    public DatabasePolicy Policy => new()
+    {
+        IsVolatile = true,
+        HasLog = server.LastStatus is not { IsAofEnabled: false } || server.Config.IsAppendOnly,
+        SilenceTimeout = server.Settings.SilenceTimeout,
+        MaxLag = server.Settings.MaxLag,
+    };
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> DataDirectories => [server.Settings.Data];
+
+    /// <inheritdoc/>
+    public bool WasWritable => server.LastStatus is { IsPrimary: true };
+
+    /// <summary>True while the replica is not connected to the current primary, because client writes wait for the
+    /// first replica.</summary>
+    public bool IsUrgent => _follower.IsConnecting;
+
+    /// <inheritdoc/>
+    public bool IsBusy => server.IsRunningScript || server.Process.IsRunnable;
+
+    /// <inheritdoc/>
+    public bool IsExpected(Exception failure) => RedisServer.IsExpected(failure);
+
+    /// <inheritdoc/>
+    public Task<string> CheckInstalled(CancellationToken cancel) => Task.FromResult(server.CheckInstalled());
+
+    /// <inheritdoc/>
+    public Task<string> CheckBeforeStart(CancellationToken cancel)
+    {
+        var config = server.ReadConfig();
+        return Task.FromResult(RedisHostInspection.RenamedCommands(config) is { Length: > 0 } renamed ? renamed
+            : server.Facts.Record is null && server.Files.DataFiles(config).Count == 0
+                ? RedisHostInspection.OtherDataDirectory(server.Settings, config, server.Account) : "");
+    }
+
+    /// <inheritdoc/>
+    public async Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel) =>
+        await server.QueryStatus(cancel) is not { } status ? (null, "")
+        : (status.IsPrimary && server.Facts.Record?.Primary == server.Facts.Cluster.Self && server.IsComplete(status)
+            ? ServerRole.Primary : ServerRole.Standby, "");
+
+    /// <inheritdoc/>
+    public void Reset(bool isPromoted)
+    {
+        _follower.Reset();
+        _primaryLoop.Reset();
+        _primarySave.Reset();
+        if (!server.Process.IsAlive())
+        {
+            server.Files.Forget();
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<ServerView> Observe(ServerRole role, CancellationToken cancel)
+    {
+        var (files, disk) = (server.Files, server.DiskWarning());
+        if (!server.Process.Find())
+        {
+            return new ServerView(ServerPhase.Down)
+            {
+                Problem = $"see the log that {server.Settings.ConfigFile} names",
+                DiskWarning = disk,
+                Divergence = _isLoading && _follower.HasPrimary && files.DataFiles(server.Config).Count > 0
+                    ? new Divergence("the server exited while it loaded its data") : null,
+            };
+        }
+
+        if (await server.QueryStatus(cancel) is not { IsLoading: false } status)
+        {
+            await EndScriptWhenDue(cancel);
+            var problem = server.LastStatus is { IsLoading: true } ? "the server is loading its data" : server.LastError;
+            return new ServerView(ServerPhase.Silent) { Problem = problem, DiskWarning = disk };
+        }
+
+        _isLoading = false;
+        var own = server.Describe(status);
+        var isReplicating = _follower.IsReplicating(status);
+        SaveProgress(role, own, isReplicating);
+        var config = _config.Poll(() => Task.FromResult<RedisConfig?>(server.ReadConfig())) ?? server.Config;
+        return new ServerView(ServerPhase.Up)
+        {
+            // During a promotion, a replica is briefly a primary that rejects writes; see RedisPromotion.Fetch.
+            IsWritable = status.IsPrimary && (role == ServerRole.Primary || !server.MustStayDetached),
+            Identity = own.SystemId,
+            Position = own.Position,
+            IsComplete = own.Trust == DataTrust.Complete,
+            IsReplicating = isReplicating,
+            IsAcknowledging = true,
+            Divergence = role == ServerRole.Standby && _follower.MustKeepData(status)
+                ? new Divergence("a full resync will replace the data") { IsRoutine = true } : null,
+            Problem = role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
+            DiskWarning = disk,
+            Drifts = await FindDrifts(role, status, config, cancel),
+            RestartReason = config.IsSameAs(server.Config) ? "" : "the configuration file was changed",
+        };
+    }
+
+    /// <inheritdoc/>
+    public bool HasRoomForCopy() =>
+        DiskSpace.HasRoomForCopy(server.Account, server.Settings.Data, server.Files.DataFiles(server.Config).Contains);
+
+    /// <inheritdoc/>
+    public Task<string> Restore(SettingDrift drift, CancellationToken cancel) =>
+        drift.Name == RedisPrimaryLoop.AclDrift ? _primaryLoop.RestoreAcl(cancel) : server.Execute(
+            cancel, ["config", "set", drift.Name, drift.Name == AppendOnly ? "yes" : Required(true).First(one => one.Name == drift.Name).Value]);
+
+    /// <inheritdoc/>
+    public async Task<string> Launch(CancellationToken cancel)
+    {
+        server.ClearStatus();
+        _config.Reset();
+        var error = await server.Start(cancel);
+        _isLoading = error.Length == 0;
+        return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
+            : $"the server exited during startup. See the log that {server.Settings.ConfigFile} names";
+    }
+
+    /// <inheritdoc/>
+    public Task Follow(CancellationToken cancel) =>
+        server.LastStatus is { } status ? _follower.Step(status, cancel) : Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task Hold(CancellationToken cancel) => _follower.Hold(cancel);
+
+    /// <inheritdoc/>
+    public async Task<string> Seal(CancellationToken cancel)
+    {
+        await server.Execute(cancel, RedisServer.BlockWritesCommand, RedisServer.DetachCommand);
+        return "";
+    }
+
+    /// <summary>Keeps the current data. The server itself takes the copy when it connects to the primary.</summary>
+    public async Task<RepairResult> Clone(string keptName, CancellationToken cancel)
+    {
+        var record = server.Facts.Record!;
+        if (!KeptData.IsPinned(keptName) && server.Process.IsAlive() && server.LastStatus is { IsOnDisk: true } status)
+        {
+            server.Files.LinkAside(server.Config, keptName);
+            _follower.MarkKept(status);
+            return RepairResult.Done;
+        }
+
+        if (await _demotion.Stop(s_stopTimeout) is StopOutcome.TimedOut or StopOutcome.Stuck)
+        {
+            return new RepairResult("the server could not save its data before the re-clone");
+        }
+
+        server.Files.MoveAside(server.Config, keptName);
+        server.Files.Write(RedisMarker.Joining(record.SystemId));
+        _isLoading = false;
+        return RepairResult.Done;
+    }
+
+    /// <inheritdoc/>
+    public async Task<string> Lead(CancellationToken cancel) =>
+        server.LastStatus is { } status ? await _primaryLoop.Reconcile(status, cancel) : "";
+
+    /// <inheritdoc/>
+    public Task<DataReport?> GetDataReport(CancellationToken cancel) => server.GetDataReport(cancel);
+
+    /// <inheritdoc/>
+    public Task<bool> Detach(bool isCandidate, CancellationToken cancel) => server.Detach(cancel);
+
+    /// <inheritdoc/>
+    public Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel) =>
+        _promotion.Fetch(after, cancel);
+
+    /// <inheritdoc/>
+    public async Task<(SyncRecord? Record, string Error)> PreparePromotion(
+        SyncRecord? previous, DataReport own, TimeSpan limit, CancellationToken cancel) =>
+        await server.QueryStatus(cancel) is not { } status ? (null, server.LastError) : (
+            RedisSyncStandbyMachine.AtPromotion(
+                own.Node, previous, own.SystemId != 0 ? own.SystemId : RedisServer.IdentityOf(status), status.Offset),
+            "");
+
+    /// <inheritdoc/>
+    public Task<string> RequireStandbys(SyncRecord record, TimeSpan limit, CancellationToken cancel) => server.Execute(
+        cancel,
+        [server.MinReplicasCommand, .. record.SyncStandbys.Where(node => node != record.Primary).Select(
+            server.AllowReplica)]);
+
+    /// <inheritdoc/>
+    public Task<string> EnableWrites(SyncRecord record, TimeSpan limit, CancellationToken cancel) =>
+        _promotion.EnableWrites(record, cancel);
+
+    /// <inheritdoc/>
+    public Task<long?> CountCommits() => _promotion.CountCommits();
+
+    /// <inheritdoc/>
+    public Task<StopOutcome> Demote(TimeSpan limit) => _demotion.Demote(limit);
+
+    /// <inheritdoc/>
+    public Task<StopOutcome> Stop(TimeSpan limit) => _demotion.Stop(limit);
+
+    private List<(string Name, string Value)> Required(bool isPrimary) =>
+    [
+        ("replica-read-only", "yes"), ("min-replicas-max-lag", "1"), ("repl-diskless-sync-delay", "0"),
+        ("replica-announce-ip", server.Facts.Cluster.AddressOf(server.Facts.Cluster.Self)),
+        .. isPrimary ? [(server.MinReplicasCommand[2], server.MinReplicasCommand[3])] : Array.Empty<(string, string)>(),
+    ];
+
+    private async Task<ValueList<SettingDrift>> FindDrifts(
+        ServerRole role, RedisStatus status, RedisConfig config, CancellationToken cancel)
+    {
+        var required = Required(role == ServerRole.Primary);
+        var replies = await server.Send(
+            cancel, [.. required.Select(setting => (string[])["config", "get", setting.Name]), ["acl", "list"]]);
+        var drifts = new List<SettingDrift>();
+        foreach (var (setting, reply) in required.Zip(replies ?? []))
+        {
+            if (reply is RespReply.Items { Values: [_, RespReply.Text actual] } && actual.Value != setting.Value)
+            {
+                drifts.Add(new SettingDrift(setting.Name, $"{setting.Name} is '{actual.Value}' instead of {setting.Value}", true));
+            }
+        }
+
+        if (config.IsAppendOnly && !status.IsAofEnabled)
+        {
+            drifts.Add(new SettingDrift(AppendOnly, "appendonly is off, although the configuration file enables it", true));
+        }
+
+        if (role == ServerRole.Primary && replies is [.., RespReply.Items users])
+        {
+            drifts.AddRange(
+                _primaryLoop.AclDrifts([.. users.Values.OfType<RespReply.Text>().Select(user => user.Value)]));
+        }
+
+        return drifts.ToValueList();
+    }
+
+    // SCRIPT KILL ends only a script that has not written anything, so it is safe and comes before SIGKILL.
+    private async Task EndScriptWhenDue(CancellationToken cancel)
+    {
+        if (server.IsRunningScript && server.Silence > Policy.SilenceTimeout * (MonitorRules.BusyFactor / 2)
+            && (await server.Execute(cancel, ["script", "kill"])).Length == 0)
+        {
+            server.Log($"ended a script that had blocked the server for {server.Silence.TotalSeconds:0} s");
+        }
+    }
+
+    private void SaveProgress(ServerRole role, DataReport own, bool isReplicating)
+    {
+        if (role == ServerRole.Primary)
+        {
+            _primarySave.Poll(() => Save(own.Position));
+        }
+        else if (isReplicating && own.Trust == DataTrust.Complete)
+        {
+            _replicaSave.Poll(() =>
+            {
+                (var earlier, _sampled) = (_sampled, own.Position);
+                return Save(earlier);
+            });
+        }
+    }
+
+    private Task<bool> Save(WalPosition position) =>
+        position == _saved || position == default ? Task.FromResult(true) : server.Files.SaveProgress(
+            _saved = position);
+}

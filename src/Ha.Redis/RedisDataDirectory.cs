@@ -1,0 +1,111 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Ha.Resources.Database;
+using Ha.Resources.Linux;
+
+namespace Ha.Redis;
+
+/// <summary>The files in a Redis data directory. They are read and written with the privileges of the server's
+/// account.</summary>
+internal sealed class RedisDataDirectory(string path, ServerAccount account)
+{
+    private const string ProgressFile = "ha-offset";
+
+    private (RedisMarker? Mark, bool IsRead) _marker;
+
+    /// <summary>The contents of the agent's marker file, or null if there is none.</summary>
+    public RedisMarker? Marker
+    {
+        get
+        {
+            if (!_marker.IsRead)
+            {
+                _marker = (RedisMarker.Parse(Read(RedisMarker.FileName)), true);
+            }
+
+            return _marker.Mark;
+        }
+    }
+
+    /// <summary>A position that the data on disk has reached; see <see cref="SaveProgress"/>.</summary>
+    public WalPosition Progress =>
+        WalPosition.TryParse(Read(ProgressFile).Trim(), out var position) ? position : default;
+
+    /// <summary>Writes the marker file and flushes it to disk.</summary>
+    public void Write(RedisMarker marker)
+    {
+        if (Marker != marker)
+        {
+            account.Impersonate(() => DurableFile.Write(PathOf(RedisMarker.FileName), marker.Text + "\n"));
+            _marker = (marker, true);
+        }
+    }
+
+    /// <summary>Forgets the cached marker, because the administrator may have replaced the files.</summary>
+    public void Forget() => _marker = default;
+
+    /// <summary>Saves the replication offset, which an append-only file does not contain. After a power failure, it
+    /// shows whose data is older.</summary>
+    public Task<bool> SaveProgress(WalPosition position) => account.ImpersonateAsync(() =>
+    {
+        DurableFile.Write(PathOf(ProgressFile), string.Create(CultureInfo.InvariantCulture, $"{position}\n"));
+        return true;
+    });
+
+    /// <summary>Returns the names of the snapshots and append-only files.</summary>
+    public List<string> DataFiles(RedisConfig config) => account.Impersonate(() => !Directory.Exists(path) ? []
+        : DataDirectorySwap.Entries(path).Where(name => IsData(name, config)).ToList());
+
+    /// <summary>True if there is a snapshot but no append-only file. A server with <c>appendonly yes</c> would ignore
+    /// the snapshot and start empty.</summary>
+    public bool HasOnlySnapshot(RedisConfig config) => account.Impersonate(
+        () => File.Exists(PathOf(config.SnapshotFile)) && !config.LogFiles.Any(name => File.Exists(PathOf(name))));
+
+    /// <summary>Moves the data of a stopped server aside.</summary>
+    public void MoveAside(RedisConfig config, string keptName)
+    {
+        var names = DataFiles(config);
+        account.Impersonate(() => DataDirectorySwap.MoveAside(path, names, KeptData.Inside(path, keptName)));
+    }
+
+    /// <summary>Keeps the data of a running server that is about to do a full resync. Hard links are enough, because
+    /// the server replaces its files instead of overwriting them.</summary>
+    public void LinkAside(RedisConfig config, string keptName)
+    {
+        var names = DataFiles(config);
+        account.Impersonate(() =>
+        {
+            foreach (var name in names)
+            {
+                KeptData.Create(KeptData.Inside(path, keptName));
+                Link(PathOf(name), Path.Combine(KeptData.Inside(path, keptName), name));
+            }
+        });
+    }
+
+    private static void Link(string from, string to)
+    {
+        if (Directory.Exists(from))
+        {
+            Directory.CreateDirectory(to);
+            foreach (var entry in Directory.GetFileSystemEntries(from))
+            {
+                Link(entry, Path.Combine(to, Path.GetFileName(entry)));
+            }
+        }
+        else if (Libc.link(from, to) != 0 && Marshal.GetLastPInvokeError() is var error && File.Exists(from))
+        {
+            throw new IOException($"cannot link {from} to {to}: {Marshal.GetPInvokeErrorMessage(error)}");
+        }
+
+        DurableFile.SyncDirectory(Path.GetDirectoryName(to)!);
+    }
+
+    private bool IsData(string name, RedisConfig config) => name == config.SnapshotFile
+        || config.LogFiles.Any(file => file.Split('/')[0] == name && File.Exists(PathOf(file)));
+
+    private string PathOf(string name) => Path.Combine(path, name);
+
+    private string Read(string name) =>
+        account.Impersonate(() => File.Exists(PathOf(name)) ? File.ReadAllText(PathOf(name)) : "");
+}

@@ -1,0 +1,20 @@
+namespace Ha.Resources.Database;
+
+/// <summary>The texts with which <c>ha check</c> describes what will happen to data that the cluster has not managed
+/// yet.</summary>
+internal static class DataPlans
+{
+    /// <summary>Describes a directory without user data.</summary>
+    public static string Empty(string directory) => $"{directory} has no data. This node will copy the primary";
+
+    /// <summary>Describes a directory with data of its own.</summary>
+    /// <param name="contents">What the directory has, such as "the databases shop, blog".</param>
+    public static string Filled(string directory, string contents) =>
+        $"{directory} has {contents}. If the other nodes are empty or have replicas of the same database, the cluster serves the "
+        + "most advanced copy. Otherwise the data stays untouched until you choose with ha db adopt or ha db reclone";
+
+    /// <summary>Describes a directory with the data of a replica.</summary>
+    public static string Replica(string directory, string source) =>
+        $"{directory} has a replica of {source}. If that is the node that becomes the primary, this one continues to replicate "
+        + "with its data. Otherwise the data stays untouched until you run ha db reclone";
+}

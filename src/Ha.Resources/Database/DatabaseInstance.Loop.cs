@@ -1,0 +1,352 @@
+using System.Globalization;
+using Ha.Resources.Agents;
+
+namespace Ha.Resources.Database;
+
+/// <summary>The reconcile loop: observe, decide, act and publish.</summary>
+internal sealed partial class DatabaseInstance
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_urgentInterval = TimeSpan.FromMilliseconds(20);
+
+    // How often directories are measured and listed.
+    private static readonly TimeSpan s_diskInterval = TimeSpan.FromSeconds(5);
+
+    // The published lag is rounded down to one of these, because each change is a commit to the replicated log.
+    private static readonly int[] s_lagSteps = [0, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600];
+
+    private TimeSpan? _steppedAt;
+    private TimeSpan? _listedAt;
+    private (TimeSpan At, bool HasRoom)? _room;
+    private (long Serial, ulong SystemId, DataTrust Trust, bool IsRunning)? _volunteered;
+    private string _logged = "";
+    private string _restored = "";
+
+    private bool IsUrgent => _state.Role == ServerRole.Standby && _last.Action == DatabaseAction.Follow
+        && Adapter.IsUrgent;
+
+    private async Task Reconcile(CancellationToken cancel)
+    {
+        var role = _state.Role;
+        if (!_facts.Cluster.IsActive
+            || (_promotedAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.ClientGracePeriod))
+        {
+            return;
+        }
+
+        WatchProcess();
+        if (role != ServerRole.Standby)
+        {
+            // The poll of a promotion is withdrawn only now, so that the commit does not delay clients.
+            await _facts.SetPoll(null, cancel);
+        }
+
+        await _poll.Answer(role, cancel);
+        if (role == ServerRole.Standby)
+        {
+            await _poll.Prepare(cancel);
+        }
+
+        if (Now - _steppedAt < s_interval / 2 && !IsUrgent)
+        {
+            return;
+        }
+
+        _steppedAt = Now;
+        if (role != ServerRole.Stopped && _failure.Length == 0)
+        {
+            await Step(cancel);
+        }
+        else if (!_server.Process.Find())
+        {
+            await Adapter.Hold(cancel);
+        }
+
+        await Volunteer(cancel);
+        await ManageKeptData(cancel);
+    }
+
+    private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(CancellationToken cancel)
+    {
+        var server = await Adapter.Observe(_state.Role, cancel);
+        var cluster = View();
+        if (cluster.IsPrimaryUp && !cluster.IsLastPrimary && (server.NeedsFirstCopy || server.Divergence is not null
+            || cluster.Request == DatabaseNames.RecloneRequest))
+        {
+            server = server with { HasRoomForCopy = await HasRoom(cancel) };
+        }
+
+        (_state, var decision) = DatabaseMachine.Step(Adapter.Policy, _state, cluster, server, Now);
+
+        // A server that does not respond once keeps its last result until the monitor's timeout for silence.
+        _last = server.Phase == ServerPhase.Silent && _state.WasUp && decision.Action == DatabaseAction.Wait
+            ? _last : decision;
+        return (server, decision);
+    }
+
+    private async Task Step(CancellationToken cancel)
+    {
+        var hadFailed = _last.Failure.Length > 0;
+        var (server, decision) = await Decide(cancel);
+        if (decision.Failure.Length > 0 && !hadFailed)
+        {
+            _ended();
+        }
+
+        if (decision.HasExited && _state.Role == ServerRole.Primary)
+        {
+            // The monitor publishes the score, which depends on whether a standby can take over.
+            return;
+        }
+
+        await RestoreSettings(decision, cancel);
+        if (server.Phase == ServerPhase.Down || server.Divergence is not null || decision.Action == DatabaseAction.Hold)
+        {
+            await Adapter.Hold(cancel);
+        }
+
+        if (decision.Action is DatabaseAction.Clone or DatabaseAction.Rewind or DatabaseAction.Restart)
+        {
+            await Publish(server, decision, "", cancel);
+            await Act(decision, cancel);
+            return;
+        }
+
+        var warning = await Act(decision, cancel);
+        if (server.Phase != ServerPhase.Silent || !_state.WasUp)
+        {
+            await Publish(server, decision, warning, cancel);
+        }
+    }
+
+    // Returns warnings for the administrator.
+    private async Task<string> Act(DatabaseDecision decision, CancellationToken cancel)
+    {
+        if (decision.Action is DatabaseAction.Hold or DatabaseAction.Seal or DatabaseAction.Kill
+            && decision.Problem != _logged)
+        {
+            _server.Log(_logged = decision.Problem);
+        }
+
+        switch (decision.Action)
+        {
+            case DatabaseAction.Lead:
+                return await Adapter.Lead(cancel);
+            case DatabaseAction.Follow:
+                await Adapter.Follow(cancel);
+                break;
+            case DatabaseAction.Launch:
+                var error = await Adapter.Launch(cancel);
+                _state = DatabaseMachine.Finish(_state, decision, new RepairResult(error), Now);
+                break;
+            case DatabaseAction.Rewind or DatabaseAction.Clone or DatabaseAction.Restart:
+                await Repair(decision, cancel);
+                break;
+            case DatabaseAction.MarkChecked:
+                await MarkChecked(cancel);
+                break;
+            case DatabaseAction.Seal:
+                _failure = await Adapter.Seal(cancel);
+                break;
+            case DatabaseAction.Kill:
+                await _server.Kill(StopOutcome.Aborted, s_killTimeout);
+                break;
+            case DatabaseAction.Adopt when await Adapter.GetDataReport(cancel) is { } own:
+                // The record promises nothing at first. The primary strengthens it as its standbys connect.
+                var record = new SyncRecord(1, own.SystemId, own.Node, [], Needed: 0, own.Position);
+                if ((await _facts.CommitRecord(null, record, cancel)).Length == 0)
+                {
+                    await Announce("was adopted as the primary without a restart", cancel);
+                }
+
+                break;
+        }
+
+        return "";
+    }
+
+    private async Task Repair(DatabaseDecision decision, CancellationToken cancel)
+    {
+        var before = _state;
+        var isRequested = decision.Action == DatabaseAction.Restart
+            || (decision.Action == DatabaseAction.Clone && before.IsRecloning);
+
+        // The monitor must not mistake the agent's own stop of the server for a failure.
+        _state = before with { WasUp = false };
+        var result = decision.Action switch
+        {
+            DatabaseAction.Restart => new RepairResult(MonitorRules.OfStop(await Adapter.Stop(_stopTimeout)).Warning),
+            DatabaseAction.Rewind => await Adapter.Rewind(cancel),
+            _ => await Clone(decision, cancel),
+        };
+        cancel.ThrowIfCancellationRequested();
+        _state = DatabaseMachine.Finish(before, decision, result, Now);
+        if (result.Error.Length > 0 && result.Error != before.LastError)
+        {
+            _server.Log(result.Error);
+        }
+
+        _last = result.Error.Length > 0 ? decision with { Problem = result.Error } : decision;
+        if (isRequested && (result.Error.Length == 0 || decision.Action == DatabaseAction.Restart))
+        {
+            await _facts.Publish(DatabaseNames.Request, null, cancel);
+        }
+    }
+
+    private async Task<RepairResult> Clone(DatabaseDecision decision, CancellationToken cancel)
+    {
+        var name = KeptData.NameOf(_server.Time.GetUtcNow(), decision.PinsOldData);
+        if (decision.Cause is { } cause && cause.Reason != _logged)
+        {
+            _server.Log($"cannot replicate with the current data: {_logged = cause.Reason}");
+        }
+
+        var earlier = KeptPaths();
+        var result = await Adapter.Clone(name, cancel);
+        if (result.Error.Length > 0)
+        {
+            return result;
+        }
+
+        await MarkChecked(cancel);
+        if (KeptPaths().Except(earlier).FirstOrDefault() is { } kept)
+        {
+            await Announce($"was re-cloned, and its previous data is in {kept}", cancel);
+            await RemoveKept(RepairRules.Expired(NamesOf(earlier), needsRoom: false), cancel);
+        }
+
+        (_listedAt, _room, _logged) = (null, null, "");
+        return result;
+    }
+
+    private Task<string> MarkChecked(CancellationToken cancel) => _facts.UpdateOption(
+        DatabaseNames.Unchecked, list => UncheckedNodes.Without(list, _facts.Cluster.Self), cancel);
+
+    private async Task RestoreSettings(DatabaseDecision decision, CancellationToken cancel)
+    {
+        var problems = string.Join("; ", decision.Restore.Select(drift => drift.Problem));
+        foreach (var drift in decision.Restore)
+        {
+            var error = await Adapter.Restore(drift, cancel);
+            if (problems != _restored)
+            {
+                await Announce(
+                    error.Length == 0 ? $"restored a setting: {drift.Problem}" : $"cannot restore {drift.Name}: {error}", cancel);
+            }
+        }
+
+        _restored = problems;
+    }
+
+    private async Task Publish(ServerView server, DatabaseDecision decision, string warning, CancellationToken cancel)
+    {
+        if (!_poll.HasOpenPoll || decision.Score is not > 0)
+        {
+            await _facts.PublishScore(decision.Score, cancel);
+        }
+
+        var restart = server.Phase != ServerPhase.Up ? "" : server.RestartReason.Length > 0 ? server.RestartReason
+            : _server.Process.IsOutdated ? "the server's package was upgraded" : "";
+        var notes = decision.Notes.Prepend(warning).Where(note => note.Length > 0);
+        await Task.WhenAll(
+            _facts.PublishNote(string.Join("; ", notes), cancel), PublishService(decision, restart, cancel),
+            decision.DropsRequest ? _facts.Publish(DatabaseNames.Request, null, cancel) : Task.CompletedTask);
+    }
+
+    private Task PublishService(DatabaseDecision decision, string restart, CancellationToken cancel) => Task.WhenAll(
+        _facts.PublishReadable(decision.IsReadable, cancel),
+        _facts.Publish(DatabaseNames.RestartPending, restart.Length > 0 ? SafeText.Of(restart) : null, cancel),
+        _facts.Publish(
+            DatabaseNames.Lag,
+            decision.Lag is { } lag
+                ? s_lagSteps.Last(step => step <= lag.TotalSeconds).ToString(CultureInfo.InvariantCulture) : null,
+            cancel));
+
+    // Publishes this node's position without being asked, where the scores depend on it: before the first promotion,
+    // and when a server may have lost transactions and there is no primary to recover them from.
+    private async Task Volunteer(CancellationToken cancel)
+    {
+        var record = _facts.Record;
+        var isNeeded = record is null || (_state.Role == ServerRole.Standby && _last.Score is not > 100
+            && _server.Process.IsAlive() && _facts.PrimaryAt(record.Primary) is null);
+        if (!isNeeded || _facts.OpenPolls.Any() || await _poll.Report(cancel) is not { } own
+            || (record is not null && own.Trust != DataTrust.Partial))
+        {
+            return;
+        }
+
+        var current = (record?.Serial ?? 0, own.SystemId, own.Trust, _server.Process.IsAlive());
+        if ((_volunteered != current || _facts.Published(own.Node, "position") is null)
+            && (await _facts.PublishPosition("first", own, cancel)).Length == 0)
+        {
+            _volunteered = current;
+        }
+    }
+
+    private async Task<bool> HasRoom(CancellationToken cancel)
+    {
+        if (_room is not { } known || Now - known.At >= s_diskInterval)
+        {
+            var hasRoom = Adapter.HasRoomForCopy();
+            if (!hasRoom && RepairRules.Expired(NamesOf(KeptPaths()), needsRoom: true) is { IsEmpty: false } expired)
+            {
+                await RemoveKept(expired, cancel);
+                hasRoom = Adapter.HasRoomForCopy();
+            }
+
+            _room = known = (Now, hasRoom);
+        }
+
+        return known.HasRoom;
+    }
+
+    private async Task ManageKeptData(CancellationToken cancel)
+    {
+        var isPurge = _facts.Published(_facts.Cluster.Self, DatabaseNames.Request) == DatabaseNames.PurgeRequest;
+        if (isPurge)
+        {
+            await RemoveKept(NamesOf(KeptPaths()), cancel);
+        }
+
+        if (isPurge || _listedAt is null || Now - _listedAt >= s_diskInterval)
+        {
+            _listedAt = Now;
+            var paths = string.Join(", ", KeptPaths());
+            await _facts.Publish(DatabaseNames.Kept, paths.Length > 0 ? SafeText.Of(paths) : null, cancel);
+        }
+
+        if (isPurge)
+        {
+            await _facts.Publish(DatabaseNames.Request, null, cancel);
+        }
+    }
+
+    private List<string> KeptPaths() => Adapter.DataDirectories is var directories
+        ? _server.Account.Impersonate(() => directories.SelectMany(KeptData.List).ToList()) : [];
+
+    private static List<string> NamesOf(List<string> paths) =>
+        [.. paths.Select(path => Path.GetFileName(path)).Distinct(StringComparer.Ordinal)];
+
+    private async Task RemoveKept(IReadOnlyList<string> names, CancellationToken cancel)
+    {
+        if (names.Count == 0)
+        {
+            return;
+        }
+
+        var directories = Adapter.DataDirectories;
+        await _server.Account.ImpersonateAsync(() =>
+        {
+            directories.ToList().ForEach(directory => KeptData.Remove(directory, names));
+            return true;
+        });
+        (_listedAt, _room) = (null, null);
+        await Announce($"deleted the replaced data {string.Join(", ", names)}", cancel);
+    }
+
+    private Task<string> Announce(string text, CancellationToken cancel)
+    {
+        _server.Log(text);
+        return _facts.PublishEvent(text, cancel);
+    }
+}

@@ -1,0 +1,225 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Resources.Database;
+
+/// <summary>Decides what to do with a database server on one node. All database agents share it, so that each
+/// enforces the same rules. An adapter (<see cref="IDatabaseAdapter"/>) only observes the server and acts on
+/// it.</summary>
+/// <remarks>
+/// <para>1. Data is never deleted. A clone moves the old data aside, and does not start without room for both
+/// (<see cref="RepairRules"/>).</para>
+/// <para>2. Identity and position are compared before every promotion (<see cref="PromotionChecks"/>) and before a
+/// server replicates. Otherwise an empty, older or unrelated data set could overwrite the only copy.</para>
+/// <para>3. The settings that the guarantee rests on are checked in every step, and restored or reported.</para>
+/// <para>4. The resource is degraded unless a failover would lose nothing (<see cref="ReadinessRules"/>).</para>
+/// <para>5. A repair that did not help is not repeated (<see cref="RepairRules"/>). Whenever the machine waits for an
+/// administrator, its message has the command that lets it continue.</para>
+/// <para>6. A busy or slow server has not failed, and is killed only when its time has run out
+/// (<see cref="MonitorRules"/>).</para>
+/// </remarks>
+public static class DatabaseMachine
+{
+    private const int MaxLaunches = 3;
+
+    // How long a former primary delays its restart. A standby can be promoted at once, whereas crash recovery takes
+    // time, and clients should not reach a replica before the virtual IP has moved.
+    private static readonly TimeSpan s_successorTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns the state after the scheduler has requested a role.</summary>
+    public static DatabaseState Enter(DatabaseState state, ServerRole role, TimeSpan now) =>
+        new() { Role = role, RoleSince = now, Repairs = state.Repairs, IsRecloning = state.IsRecloning };
+
+    /// <summary>Returns the next state and what to do.</summary>
+    public static (DatabaseState Next, DatabaseDecision Decision) Step(
+        DatabasePolicy policy, DatabaseState state, ClusterView cluster, ServerView server, TimeSpan now)
+    {
+        state = RepairRules.Track(ReadinessRules.Track(state, server, now), cluster, now);
+        if (server.Phase == ServerPhase.Up)
+        {
+            state = state with { WasUp = true, Launches = 0 };
+        }
+
+        var decision = state.Role switch
+        {
+            ServerRole.Primary => AsPrimary(policy, cluster, server),
+            ServerRole.Standby => AsStandby(policy, state, cluster, server, now),
+            _ => new DatabaseDecision(DatabaseAction.Wait),
+        };
+        decision = decision with
+        {
+            Restore = server.Drifts.Where(drift => drift.CanRestore).ToValueList(),
+            Notes = [.. server.Drifts.Select(drift => drift.Problem), .. decision.Notes],
+        };
+        return (state, ReadinessRules.Complete(policy, state, cluster, server, decision, now));
+    }
+
+    /// <summary>Returns the state after the adapter has carried out a start, a restart, a rewind or a clone.</summary>
+    public static DatabaseState Finish(
+        DatabaseState state, DatabaseDecision decision, RepairResult result, TimeSpan now)
+    {
+        var isLaunch = decision.Action == DatabaseAction.Launch;
+        return state with
+        {
+            WasUp = state.WasUp && !result.WasStarted,
+            Launches = isLaunch ? state.Launches + 1 : result.Error.Length == 0 ? 0 : state.Launches,
+            LastError = result.Error,
+            RetryAt = isLaunch || result.Error.Length > 0 ? now + RepairRules.RetryInterval : now,
+            Repairs = RepairRules.Record(state.Repairs, decision, result),
+            ReplicatedAt = null,
+        };
+    }
+
+    /// <summary>Adds to a node's report what only the cluster knows: whether the last primary still has the position
+    /// at which it stopped.</summary>
+    public static DataReport Qualify(DataReport own, ClusterView cluster) =>
+        !cluster.IsLastPrimary || own is not { Trust: DataTrust.Complete, IsAtRest: true, SystemId: not 0 } ? own
+        : cluster.Final is not { } final ? own with { Trust = DataTrust.Restarted }
+        : own.Position < final ? own with { Trust = DataTrust.Partial } : own;
+
+    /// <summary>Returns the record from which the adapter derives the record of a promotion. After an accepted loss,
+    /// the former standbys no longer hold the acknowledged transactions.</summary>
+    public static SyncRecord? BaseRecord(SyncRecord? record, DataReport own, PromotionAnswer.Yes allowed) =>
+        record is null || !allowed.IsLossAccepted ? record : record with { SystemId = own.SystemId, SyncStandbys = [] };
+
+    /// <summary>Returns the report that corresponds to an observation.</summary>
+    public static DataReport ReportOf(ClusterView cluster, ServerView server) => Qualify(
+        new DataReport(cluster.Self, server.Identity, server.Position ?? default, !server.IsWritable)
+        {
+            Trust = server.IsComplete ? DataTrust.Complete : DataTrust.Partial,
+        },
+        cluster);
+
+    private static DatabaseDecision AsPrimary(DatabasePolicy policy, ClusterView cluster, ServerView server)
+    {
+        if (server.Phase == ServerPhase.Down)
+        {
+            return new DatabaseDecision(DatabaseAction.Wait) { HasExited = true };
+        }
+
+        if (cluster.Record is { } record && !cluster.IsLastPrimary)
+        {
+            return new DatabaseDecision(DatabaseAction.Kill, $"{record.Primary} has been promoted");
+        }
+
+        if (server.Phase == ServerPhase.Silent || !server.IsWritable)
+        {
+            return new DatabaseDecision(DatabaseAction.Wait)
+            {
+                Failure = server.Phase == ServerPhase.Up ? "the primary was turned into a replica outside the cluster" : "",
+            };
+        }
+
+        return cluster.Record is not null ? new DatabaseDecision(DatabaseAction.Lead)
+            : PromotionChecks.Decide(new PromotionView(cluster, ReportOf(cluster, server), policy)) switch
+            {
+                PromotionAnswer.Yes => new DatabaseDecision(DatabaseAction.Adopt),
+                PromotionAnswer.No no => new DatabaseDecision(DatabaseAction.Wait) { Notes = [no.Text] },
+                _ => new DatabaseDecision(DatabaseAction.Wait)
+                {
+                    Notes = [$"another node has newer data than this primary. Choose one: {cluster.AdoptCommand}"],
+                },
+            };
+    }
+
+    private static DatabaseDecision AsStandby(
+        DatabasePolicy policy, DatabaseState state, ClusterView cluster, ServerView server, TimeSpan now)
+    {
+        if (server is { Phase: ServerPhase.Up, IsWritable: true })
+        {
+            return new DatabaseDecision(DatabaseAction.Seal, "the server accepts writes although it was not promoted");
+        }
+
+        if (server is { Phase: ServerPhase.Down, DiskWarning: "", Divergence: null } && state.WasUp)
+        {
+            return new DatabaseDecision(DatabaseAction.Wait) { HasExited = true };
+        }
+
+        if (server.Phase == ServerPhase.Up && cluster.Request == DatabaseNames.RestartRequest)
+        {
+            return new DatabaseDecision(DatabaseAction.Restart, "the server is restarting");
+        }
+
+        var isChosen = cluster.Accepted?.Node == cluster.Self;
+        if (cluster.Record is not { } record || isChosen)
+        {
+            return server.CanStart ? Run(state, server, DatabaseAction.Wait, now) : WaitForPrimary;
+        }
+
+        if (!cluster.IsLastPrimary)
+        {
+            return AsReplica(policy, state, cluster, record, server, now);
+        }
+
+        var mayLaunch = server.CanStart && !server.NeedsFirstCopy && !IsForeign(record, server)
+            && (policy.IsVolatile || now - state.RoleSince >= s_successorTimeout
+                || !ReadinessRules.HasSuccessors(policy, cluster));
+        return mayLaunch || server.Phase != ServerPhase.Down
+            ? Run(state, server, DatabaseAction.Wait, now) : WaitForPrimary;
+    }
+
+    private static DatabaseDecision AsReplica(
+        DatabasePolicy policy, DatabaseState state, ClusterView cluster, SyncRecord record, ServerView server,
+        TimeSpan now)
+    {
+        if (state.IsRecloning || server.NeedsFirstCopy)
+        {
+            return RepairRules.Copy(state, cluster, server, now);
+        }
+
+        if (IsForeign(record, server))
+        {
+            return Hold("the data belongs to a different database than the cluster's", cluster);
+        }
+
+        if (cluster.UncheckedAfter is { } promotedAt)
+        {
+            var isKnown = server is { Phase: ServerPhase.Up, MayFindMoreLog: false, Position: not null };
+            if (server.IsReplicating || (isKnown && !server.Position!.Value.MayExceed(promotedAt)))
+            {
+                return new DatabaseDecision(DatabaseAction.MarkChecked, "the server is joining as a replica");
+            }
+
+            if (isKnown || server.Divergence is not null)
+            {
+                return Hold(
+                    "the data may have acknowledged transactions that the primary lacks, because the primary was promoted without them",
+                    cluster);
+            }
+        }
+
+        return server.Divergence is { } divergence ? RepairRules.Repair(policy, state, cluster, server, divergence, now)
+            : server is { Phase: ServerPhase.Down, WaitReason: { Length: > 0 } reason }
+                ? new DatabaseDecision(DatabaseAction.Wait, reason)
+            : Run(state, server, DatabaseAction.Follow, now);
+    }
+
+    /// <summary>The decision of a node that cannot continue until there is a primary.</summary>
+    internal static DatabaseDecision WaitForPrimary { get; } = new(DatabaseAction.Wait, "waiting for a primary");
+
+    /// <summary>Returns the decision to leave the data to the administrator.</summary>
+    internal static DatabaseDecision Hold(string reason, ClusterView cluster) => new(
+        DatabaseAction.Hold, $"{reason}. To move the data aside and copy the primary, run: {cluster.RecloneCommand}");
+
+    /// <summary>True if the node has data of another database than the record's.</summary>
+    internal static bool IsForeign(SyncRecord record, ServerView server) =>
+        server.Identity != 0 && server.Identity != record.SystemId;
+
+    // Starts the server if necessary, and takes the given action once it responds.
+    private static DatabaseDecision Run(DatabaseState state, ServerView server, DatabaseAction whenUp, TimeSpan now)
+    {
+        if (server.Phase != ServerPhase.Down)
+        {
+            return server.Phase == ServerPhase.Up ? new DatabaseDecision(whenUp)
+                : new DatabaseDecision(DatabaseAction.Wait, server.Problem.Length > 0 ? server.Problem : "the server is starting");
+        }
+
+        var error = state.LastError.Length > 0 ? state.LastError
+            : state.Launches > 0 ? $"the server exited during startup: {server.Problem}" : "the server is starting";
+        if (state.Launches >= MaxLaunches && server.DiskWarning.Length == 0)
+        {
+            return new DatabaseDecision(DatabaseAction.Wait, error) { Failure = error };
+        }
+
+        return new DatabaseDecision(now < state.RetryAt ? DatabaseAction.Wait : DatabaseAction.Launch, error);
+    }
+}

@@ -1,0 +1,61 @@
+using static Ha.InformationBase.Model.OcfExit;
+
+namespace Ha.Resources.Database;
+
+/// <summary>Decides when a slow or silent server counts as failed, and what a monitor, a stop or a demotion
+/// reports.</summary>
+public static class MonitorRules
+{
+    /// <summary>A server that is visibly working may stay silent this many times longer than an idle one.</summary>
+    public const int BusyFactor = 12;
+
+    // The kernel can take seconds to free a large amount of memory.
+    private static readonly TimeSpan s_killTime = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns how long a server may take to stop by itself: all of the timeout, except what a kill
+    /// needs.</summary>
+    public static TimeSpan GraceOf(TimeSpan timeout) => timeout - (timeout / 4 < s_killTime ? timeout / 4 : s_killTime);
+
+    /// <summary>Returns the result of a monitor while the server process exists.</summary>
+    /// <param name="last">The latest decision.</param>
+    /// <param name="silence">How long a server that used to respond has not done so.</param>
+    /// <param name="isBusy">True if the server is running a long command.</param>
+    /// <param name="isDiskFull">True if the disk is full. The server then hangs, but recovers when space is freed, and
+    /// its replicas have the same amount of data.</param>
+    public static (int Code, string Reason) OfRunning(
+        DatabasePolicy policy, ServerRole role, DatabaseDecision last, TimeSpan silence, bool isBusy, bool isDiskFull)
+    {
+        var isPrimary = role == ServerRole.Primary;
+        var failure = last.Failure.Length > 0 ? last.Failure
+            : !isDiskFull && silence > policy.SilenceTimeout * (isBusy ? BusyFactor : 1)
+                ? $"the server has not responded for {silence.TotalSeconds:0.0} s" : "";
+        return failure.Length > 0 ? (isPrimary ? FailedPromoted : Failed, failure)
+            : isPrimary ? (RunningPromoted, "")
+            : last.Problem.Length > 0 ? (Degraded, last.Problem) : (Ok, "");
+    }
+
+    /// <summary>Returns the result of a monitor while there is no server process. A replica that the agent is still
+    /// preparing counts as running, so that the scheduler does not interrupt a copy.</summary>
+    public static (int Code, string Reason) OfStopped(DatabaseState state, DatabaseDecision last, bool isDiskFull) =>
+        state.Role != ServerRole.Standby ? (NotRunning, "")
+        : last.Failure.Length > 0 ? (Failed, last.Failure)
+        : last.HasExited || (state.WasUp && !isDiskFull && last.Cause is null) ? (NotRunning, "the server exited")
+        : (Degraded, last.Problem.Length > 0 ? last.Problem : "the server is starting");
+
+    /// <summary>Returns the result of a demotion.</summary>
+    public static (int Code, string Reason) OfDemotion(StopOutcome outcome) => outcome switch
+    {
+        StopOutcome.Stuck => (Failed, "a process of the server survived SIGKILL"),
+        StopOutcome.TimedOut => (Failed, "the server did not finish its work in time and was killed. Raise the timeout of demote"),
+        _ => (Ok, ""),
+    };
+
+    /// <summary>Returns the result of a stop. A server that had to be killed is stopped, and a failed stop would fence
+    /// the node, so the kill is reported in a warning instead.</summary>
+    public static (int Code, string Reason, string Warning) OfStop(StopOutcome outcome) => outcome switch
+    {
+        StopOutcome.Stuck => (Failed, "a process of the server survived SIGKILL", ""),
+        StopOutcome.TimedOut => (Ok, "", "the server did not shut down in time and was killed. Raise the timeout of stop"),
+        _ => (Ok, "", ""),
+    };
+}

@@ -1,0 +1,100 @@
+using Ha.Resources.Database;
+
+namespace Ha.Tests.Database;
+
+/// <summary>ha:postgresql with real servers that already have data, or whose disks change under it.</summary>
+[Trait("Tier", "full/databases")]
+public sealed class PostgresExistingDataTests
+{
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_running_primary_and_its_standby_are_adopted_without_a_restart()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartByHand(farm, "n1");
+        await ServerFarm.As(
+            $"{ServerFarm.Programs}/pg_basebackup", "-D", farm.DataOf("n2"), "-h", "127.0.77.1", "-p", $"{farm.Port}", "-R", "-N", "-c", "fast");
+        await StartByHand(farm, "n2");
+        var started = await farm.Ask("n1", "create table t as select 1 as i; select pg_postmaster_start_time()::text");
+
+        Assert.Equal(8, (await farm.Order("n1", "monitor")).Code);
+        await farm.Order("n2", "monitor");
+        await farm.Follows("n2", "n1");
+        await farm.Healthy("n1", "n2");
+        Assert.Equal(started, await farm.Ask("n1", "select pg_postmaster_start_time()::text"));
+
+        // The list of standbys is restored, and a setting that needs a restart is shown until the restart.
+        await farm.Ask("n1", "alter system set synchronous_standby_names = ''");
+        await farm.Ask("n1", "select pg_reload_conf()");
+        await farm.Until("the list", () => Task.FromResult(farm.Log.Contains("restored a setting", StringComparison.Ordinal)));
+        await farm.Until("the list", async () => await farm.Ask("n1", "show synchronous_standby_names") == "ANY 1 (\"n2\")");
+        await farm.Until("a pending restart", () => Task.FromResult(farm.Cluster.Attribute("n2", "postgresql-restart-db") is not null));
+        farm.Cluster.SetAttribute("n2", "postgresql-request-db", "restart");
+        await farm.Until("the restart", async () => await farm.Ask("n2", "show wal_log_hints") == "on");
+        await farm.Healthy("n1", "n2");
+        Assert.Null(farm.Cluster.Attribute("n2", "postgresql-restart-db"));
+        Assert.DoesNotContain("copying", farm.Log, StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_rolled_back_primary_is_promoted_only_as_a_restored_backup_and_the_newer_data_is_kept()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Ask("n1", "create table t as select 1 as i; select 1");
+        await farm.Done("n1", "stop");
+        await ServerFarm.As("/bin/cp", "-a", farm.DataOf("n1"), farm.DataOf("backup"));
+        await farm.Done("n1", "start");
+        await farm.Done("n1", "promote");
+        await farm.Ask("n1", "insert into t values (2); select 1");
+        await farm.Done("n1", "stop");
+        await farm.Done("n2", "stop");
+        Directory.Delete(farm.DataOf("n1"), recursive: true);
+        Directory.Move(farm.DataOf("backup"), farm.DataOf("n1"));
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "is older than what it had as the primary");
+
+        farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n1");
+        await farm.Done("n1", "promote");
+        await farm.Done("n2", "start");
+        await farm.Reports("n2", "ha db reclone db n2");
+        Assert.Equal("2", await farm.Ask("n2", "select count(*) from t"));
+
+        farm.Cluster.SetAttribute("n2", "postgresql-request-db", "reclone");
+        await farm.Until("the copy", async () => await farm.Ask("n2", "select count(*) from t") == "1");
+        await farm.Healthy("n1", "n2");
+        var kept = Assert.Single(KeptData.List(farm.DataOf("n2")));
+        Assert.StartsWith(farm.DataOf("n2") + ".ha-kept/", kept, StringComparison.Ordinal);
+        Assert.True(File.Exists($"{kept}/PG_VERSION"));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_is_built_by_the_clone_command_and_a_marked_node_is_neither_synchronous_nor_promoted()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2", "n3"]);
+        farm.Cluster.Mark("n3", DatabaseNames.NoSync);
+        farm.SetParameter("clone_command", $"{ServerFarm.Programs}/pg_basebackup -h 127.0.77.1 -p {farm.Port} -N -c fast -D \"$HA_TARGET\"");
+        await farm.Done("n3", "start");
+        await StartAll(farm);
+        await farm.Healthy("n1", "n2", "n3");
+        Assert.Equal(["n2"], farm.Record!.SyncStandbys);
+        Assert.Null(farm.Cluster.Attribute("n3", "master-db"));
+        Assert.Equal("1", farm.Cluster.Attribute("n3", "readable-db"));
+        Assert.Contains("restoring a backup with clone_command", farm.Log, StringComparison.Ordinal);
+    }
+
+    private static async Task StartAll(ServerFarm farm)
+    {
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+        await farm.Done("n1", "promote");
+        await farm.Follows("n2", "n1");
+    }
+
+    private static async Task StartByHand(ServerFarm farm, string node)
+    {
+        await ServerFarm.As("/bin/mkdir", $"{farm.Folder}/run-{node}");
+        await ServerFarm.As(
+            $"{ServerFarm.Programs}/pg_ctl", "start", "-D", farm.DataOf(node), "-l", $"{farm.DataOf(node)}.log", "-o",
+            $"-p {farm.Port} -k {farm.Folder}/run-{node} -c config_file={farm.DataOf(node)}.conf");
+    }
+}

@@ -1,0 +1,151 @@
+using Ha.Resources.Database;
+
+namespace Ha.Tests.Redis;
+
+/// <summary>ha:redis with real servers that already have data, or whose disks and settings change under it.</summary>
+[Trait("Tier", "full/databases")]
+public sealed class RedisExistingDataTests
+{
+    [Fact, Requires(Need.Redis)]
+    public async Task A_primary_that_returns_with_an_empty_disk_is_not_promoted_and_the_suggested_command_works()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        Assert.Equal("OK 1", await farm.Ask("n1", "set a 1", "wait 1 2000"));
+        farm.Signal("n1", "KILL");
+        await farm.Kill("n2");
+        await farm.Done("n1", "stop");
+        await farm.Shell("n1", "rm -r ./*");
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+        await farm.Reports("n2", "ha db accept-loss db");
+        Assert.Null(farm.Cluster.Attribute("n1", "master-db"));
+        Assert.Contains("n1 has no data", (await farm.Order("n1", "promote")).Reason, StringComparison.Ordinal);
+
+        farm.Cluster.SetOption("redis-accept-loss-db", $"{farm.Record!.Serial}");
+        await farm.Done("n2", "promote");
+        await farm.Answers("n1", "1", "get a");
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_snapshot_is_loaded_although_the_configuration_now_enables_the_append_only_file()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        await farm.StartByHand("n2", "--appendonly no");
+        Assert.Equal("OK OK", await farm.Ask("n2", "set a 1", "save"));
+        farm.Signal("n2", "KILL");
+        await farm.Done("n2", "stop");
+        await farm.StartAll("n2", "n1");
+        await farm.Answers("n1", "1", "get a");
+        await farm.Answers("n2", "1 OK 1", "get a", "set b 2", "wait 1 2000");
+
+        await farm.Done("n2", "stop");
+        await farm.Done("n2", "start");
+        Assert.Equal("1 2", await farm.Ask("n2", "get a", "get b"));
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task An_absent_node_is_not_assumed_to_be_empty_and_its_data_is_kept()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        await farm.StartByHand("n2");
+        Assert.Equal("OK", await farm.Ask("n2", "set mine 1"));
+        farm.Cluster.Leave("n2");
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "n2 has not reported whether it has data");
+        Assert.Null(farm.Cluster.Attribute("n1", "master-db"));
+
+        farm.Cluster.SetOption("redis-accept-loss-db", "0 n1");
+        await farm.Done("n1", "promote");
+        farm.Cluster.Return("n2");
+        await farm.Reports("n2", "ha db reclone db n2");
+        Assert.Equal("1", await farm.Ask("n2", "get mine"));
+
+        farm.Cluster.SetAttribute("n2", "redis-request-db", "reclone");
+        await farm.Voters("n2");
+        await farm.Healthy("n1", "n2");
+        var kept = Assert.Single(KeptData.List(farm.DataOf("n2")));
+        Assert.True(KeptData.IsPinned(kept));
+        await farm.Shell("n2", $"grep -rq mine {kept}");
+        await Eventually.EqualAsync(kept, () => Task.FromResult(farm.Cluster.Attribute("n2", "redis-kept-db") ?? ""));
+
+        farm.Cluster.SetAttribute("n2", "redis-request-db", "purge");
+        await farm.Until("the purge", () => Task.FromResult(farm.Cluster.Attribute("n2", "redis-request-db") is null));
+        Assert.Empty(KeptData.List(farm.DataOf("n2")));
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_running_primary_and_its_replica_are_adopted_without_a_resync()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        await farm.StartByHand("n1", "--repl-diskless-sync-delay 0");
+        Assert.Equal("OK", await farm.Ask("n1", "acl setuser old on >old +@all"));
+        await farm.StartByHand("n2", $"--masteruser old --masterauth old --replicaof 127.0.77.1 {farm.Port}");
+        await farm.Answers("n1", "OK 1", "set a 1", "wait 1 200");
+        await farm.Order("n1", "monitor");
+        await farm.Order("n2", "monitor");
+        await farm.Until("a score", () => Task.FromResult(farm.Cluster.Attribute("n1", "master-db") is not null));
+        await farm.Done("n1", "promote");
+        await farm.Answers("n1", "1 OK 1", "get a", "set b 1", "wait 1 2000");
+        await farm.Healthy("n1", "n2");
+        Assert.Contains("sync_full:1\r", await farm.Ask("n1", "info stats"), StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task Removed_ACL_users_and_changed_settings_are_restored_and_a_long_script_is_no_failure()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Ask("n1", "acl deluser ha-n2", "config set min-replicas-to-write 0");
+        await farm.Answers("n1", "OK 1", "set a 1", "wait 1 500");
+        Assert.Contains("min-replicas-to-write is '0' instead of 1", farm.Log, StringComparison.Ordinal);
+
+        var script = farm.Shell(
+            "n1", $"redis-cli -h 127.0.77.1 -p {farm.Port} --no-auth-warning -a \"it's \\\\ secret\" eval "
+            + "\"local s = redis.call('time')[1] while redis.call('time')[1] - s < 9 do end\" 0 > script.log");
+        while (!script.IsCompleted)
+        {
+            Assert.Equal(8, (await farm.Order("n1", "monitor")).Code);
+            await Task.WhenAny(script, Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System));
+        }
+
+        await script;
+        await farm.Shell("n1", "grep -q 'Slow script detected' log");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_slow_snapshot_gets_most_of_the_stop_timeout()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        farm.Configure("n1", "appendonly no");
+        await farm.StartAll("n1", "n2");
+
+        // The stop has 20 s, and the snapshot takes 11 s.
+        Assert.Equal("OK 1 OK", await farm.Ask("n1", "set a 1", "wait 1 2000", "config set rdb-key-save-delay 11000000"));
+        await farm.Done("n1", "stop");
+        await farm.Done("n1", "start");
+        await farm.Done("n1", "promote");
+        Assert.Equal("1", await farm.Ask("n1", "get a"));
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task Servers_replicate_and_switch_over_with_TLS()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        await farm.Shell("n1", "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=db -keyout key -out cert 2> log");
+        var (key, cert) = ($"{farm.DataOf("n1")}/key", $"{farm.DataOf("n1")}/cert");
+        foreach (var node in (string[])["n1", "n2"])
+        {
+            farm.Configure(node, $"tls-key-file {key}", $"tls-cert-file {cert}", $"tls-ca-cert-file {cert}");
+        }
+
+        farm.Parameters["tls"] = "true";
+        await farm.StartAll("n1", "n2");
+        var client = $"redis-cli --tls --key {key} --cert {cert} --cacert {cert} -p {farm.Port} --no-auth-warning -a \"it's \\\\ secret\"";
+        await farm.Shell("n1", $"{client} -h 127.0.77.1 set a kept | grep -q OK");
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        await farm.Voters("n1");
+        await farm.Shell("n2", $"{client} -h 127.0.77.2 get a | grep -q kept");
+        await Assert.ThrowsAnyAsync<IOException>(() => farm.Ask("n2", "ping"));
+    }
+}
