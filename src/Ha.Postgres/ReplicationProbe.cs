@@ -88,7 +88,7 @@ public static class ReplicationProbe
     }
 
     /// <summary>Makes a server keep its WAL from now until the result is disposed, with a temporary slot. pg_basebackup
-    /// creates its own slot only after the backup has begun, and a concurrent checkpoint can remove the first segment
+    /// creates its own slot only after the backup has started, and a concurrent checkpoint can remove the first segment
     /// before that. Returns null if no slot is available.</summary>
     public static async Task<IAsyncDisposable?> ReserveWal(
         PostgresSettings settings, string address, string node, CancellationToken cancel)

@@ -63,7 +63,7 @@ public sealed record ClusterView(
 
 /// <summary>An administrator's permission for one promotion that may lose acknowledged transactions.</summary>
 /// <param name="Serial">The serial of the record that it applies to; 0 before the first promotion.</param>
-/// <param name="Node">The node whose data becomes the database, whatever the others have; null for the most advanced
+/// <param name="Node">The node whose data becomes the database, whatever other nodes have; null for the most advanced
 /// copy of the current database.</param>
 public sealed record AcceptedLoss(long Serial, string? Node)
 {

@@ -10,7 +10,7 @@ namespace Ha.Resources.Database;
 /// (<see cref="RepairRules"/>).</para>
 /// <para>2. Identity and position are compared before every promotion (<see cref="PromotionChecks"/>) and before a
 /// server replicates. Otherwise an empty, older or unrelated data set could overwrite the only copy.</para>
-/// <para>3. The settings that the guarantee rests on are checked in every step, and restored or reported.</para>
+/// <para>3. The settings that the guarantee requires are checked in every step, and restored or reported.</para>
 /// <para>4. The resource is degraded unless a failover would lose nothing (<see cref="ReadinessRules"/>).</para>
 /// <para>5. A repair that did not help is not repeated (<see cref="RepairRules"/>). Whenever the machine waits for an
 /// administrator, its message has the command that lets it continue.</para>

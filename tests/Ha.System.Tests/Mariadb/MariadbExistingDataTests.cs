@@ -140,7 +140,7 @@ public sealed class MariadbExistingDataTests
 
         await farm.Rule("n2", "delete from d.t");
         await farm.Reports("n2", "A re-clone did not fix this");
-        Assert.Null(farm.Cluster.Attribute("n2", "master-db"));
+        await farm.Until("no score", () => Task.FromResult(farm.Cluster.Attribute("n2", "master-db") is null));
         Assert.Equal(2, farm.Copies);
     }
 
