@@ -9,6 +9,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
 {
     private const string AutoFile = "postgresql.auto.conf";
     internal const string PasswordFile = "ha.pgpass";
+    private const string ReservedTimeline = "# reserved by ha\n";
 
     private Fork? _fork;
 
@@ -174,6 +175,34 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         if (!account.Impersonate(() => File.Exists(PathOf("standby.signal"))))
         {
             Write("standby.signal", "");
+        }
+    }
+
+    /// <summary>Makes the next promotion choose a timeline above <paramref name="last"/>. PostgreSQL takes the first
+    /// number without a history file, so a restored backup would reuse a number under which other nodes have different
+    /// WAL. They would then stream from it, and corrupt their data.</summary>
+    public void ReserveTimelines(int current, int last)
+    {
+        for (var timeline = current + 1; timeline <= last; timeline++)
+        {
+            var name = $"pg_wal/{timeline:X8}.history";
+            if (!account.Impersonate(() => File.Exists(PathOf(name))))
+            {
+                Write(name, ReservedTimeline);
+            }
+        }
+    }
+
+    /// <summary>Removes the reservations of a promotion that did not happen. The server would try to recover to the
+    /// highest of them, and fail to start.</summary>
+    public void ReleaseTimelines()
+    {
+        var names = account.Impersonate(
+            () => Directory.Exists(PathOf("pg_wal")) ? Directory.GetFiles(PathOf("pg_wal"), "*.history") : []);
+        foreach (var path in names.OrderDescending(StringComparer.Ordinal)
+            .TakeWhile(path => ReadText($"pg_wal/{System.IO.Path.GetFileName(path)}") == ReservedTimeline))
+        {
+            account.Impersonate(() => File.Delete(path));
         }
     }
 

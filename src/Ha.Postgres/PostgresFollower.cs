@@ -225,6 +225,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     {
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
         server.DataDirectory.MarkStandby();
+        server.DataDirectory.ReleaseTimelines();
         _configuredPrimary = server.Facts.Record?.Primary;
         Repoint();
         server.ClearStatus();

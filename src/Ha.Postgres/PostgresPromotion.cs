@@ -16,6 +16,9 @@ internal sealed class PostgresPromotion(PostgresServer server)
     private static readonly TimeSpan s_wakeDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(3);
 
+    // The timelines that other nodes may have used, but that this server does not know.
+    private (int Current, int Last) _usedTimelines;
+
     /// <summary>The list of synchronous standbys for the latest promotion.</summary>
     public SyncList List { get; private set; } = SyncList.None;
 
@@ -38,6 +41,9 @@ internal sealed class PostgresPromotion(PostgresServer server)
     {
         var record = previous ?? new SyncRecord(
             0, own.SystemId, own.Node, [], server.Settings.Rule.Needed, own.Position);
+        // The record may still have the timeline that its primary was on before its promotion.
+        _usedTimelines = server.Facts is { AcceptedLoss: not null, Record: { } last } && last.SystemId == own.SystemId
+            ? (Math.Max(own.Position.Timeline, 1), last.Reached.Timeline + 1) : default;
         List = SyncListMachine.AtPromotion(own.Node, record, server.Settings.Rule, server.EligibleNodes);
         return SyncListMachine.PromotionRecord(own.Node, record, List, own.Position);
     }
@@ -144,6 +150,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
     /// <summary>Ends recovery. Returns an error message, or empty on success.</summary>
     public async Task<string> Promote(TimeSpan limit, CancellationToken cancel)
     {
+        server.DataDirectory.ReserveTimelines(_usedTimelines.Current, _usedTimelines.Last);
         if (await server.Session(cancel) is not { } session)
         {
             return server.LastError;
