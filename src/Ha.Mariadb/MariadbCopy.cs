@@ -29,6 +29,10 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly Dictionary<string, string> s_noEnvironment = new(StringComparer.Ordinal);
 
+    // The primary's position in the GTID domains that the cluster does not write. A backup omits a domain whose last
+    // transaction has another server_id, and the replica would then apply that domain again from its beginning.
+    private const string Domains = "domains";
+
     // The file in which a backup records its binlog position. It was renamed in MariaDB 11.
     private static readonly string[] s_positionFiles = ["xtrabackup_binlog_info", "mariadb_backup_binlog_info"];
 
@@ -76,6 +80,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
         try
         {
             var error = await Receive(record.Primary, fresh, cancel);
+            var domains = server.Facts.Published(record.Primary, Domains) ?? "";
             error = error.Length > 0 ? error : await Prepare(fresh, cancel);
             if (error.Length > 0)
             {
@@ -84,7 +89,8 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
                 return ("", new RepairResult(error, hasBegun));
             }
 
-            return server.Account.Impersonate(() => PositionIn(fresh)) is { } position ? (position, RepairResult.Done)
+            return server.Account.Impersonate(() => PositionIn(fresh)) is { } position
+                ? (GtidText.MergeAll(position, domains), RepairResult.Done)
                 : ("", new RepairResult("the copy does not record its position in the primary's binlog"));
         }
         finally
@@ -185,6 +191,8 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
     private async Task<string> Send(string node, string wanted, CancellationToken cancel)
     {
         using var link = new CopyLink(server.Time);
+        var domains = GtidText.OtherDomains(server.LastStatus?.Logged ?? "");
+        await server.Facts.Publish(Domains, domains.Length > 0 ? domains : null, cancel);
         await server.Facts.Publish(Given, $"{wanted} yes {link.Fingerprint}", cancel);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(s_connectTimeout);

@@ -119,7 +119,11 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     }
 
     /// <inheritdoc/>
-    public Task<string> Launch(CancellationToken cancel) => _follower.Launch(cancel);
+    public Task<string> Launch(CancellationToken cancel)
+    {
+        _settings.Reset();
+        return _follower.Launch(cancel);
+    }
 
     /// <inheritdoc/>
     public async Task Follow(CancellationToken cancel)
