@@ -55,6 +55,12 @@ internal static class NodeBuild
         .Where(node => node is { IsMember: true, Expected: "member" })
         .All(node => node.Attributes.FindFirst(RestartAttribute) is not null);
 
+    /// <summary>Returns the change that publishes this host's time zone, or null if none is due.</summary>
+    public static CibChange? PendingTimeZone(ReplicaView view) =>
+        view.IsActive && view.Cib.Status.Find(view.Self) is { IsProcessUp: true, Join: "member" } own
+        && ClusterTimeZone.OfHost is { } zone && own.Attributes.FindFirst(ClusterTimeZone.Attribute) is null
+            ? new CibChange.SetAttribute(view.Self, ClusterTimeZone.Attribute, zone, IsPermanent: false, "") : null;
+
     /// <summary>Returns the change that publishes this node's support for restart requests, or null if none is
     /// due.</summary>
     public static CibChange? PendingRestartSupport(ReplicaView view) =>

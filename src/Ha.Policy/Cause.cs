@@ -208,6 +208,13 @@ public static class Cause
     /// <summary>An operation of the resource is already in progress.</summary>
     public const string Running = "running-now";
 
+    /// <summary>The resource keeps failing soon after it starts, so the next attempt is delayed or goes to another
+    /// node.</summary>
+    public const string Flapping = "flapping";
+
+    /// <summary>The resource's location depends on a node attribute that other nodes are about to set.</summary>
+    public const string WaitsForAttribute = "waits-for-attribute";
+
     /// <summary>This version does not support the feature.</summary>
     public const string NotSupported = "not-supported-yet";
 

@@ -9,8 +9,8 @@ using Ha.Policy.Scheduling.Unpack;
 namespace Ha.Policy;
 
 /// <summary>The scheduler's entry point for a running cluster: a pure function from the CIB and the time to a plan.
-/// <see cref="Scheduler"/> makes the decisions. This class adapts its input and output for a cluster that replans after
-/// every change, while operations are still in progress.</summary>
+/// <see cref="Scheduler"/> makes the decisions. This class adapts its input and output for a cluster that can replan at
+/// any time, while operations are still in progress.</summary>
 public static class PolicyEngine
 {
     /// <summary>Computes a plan.</summary>
@@ -20,12 +20,15 @@ public static class PolicyEngine
     /// false, the plan has only the graph, plus the resources if a move is in progress.</param>
     public static Plan Plan(Cib cib, long now, bool withReasons = true)
     {
-        var run = Scheduler.Run(LiveInput.Of(cib, now), now, withReasons: withReasons, isLive: true);
-        var holds = new LiveHolds(run);
-        var synapses = run.Nodes.Count == 0 ? [] : GraphSelection.Select(run);
+        var streaks = FailureStreaks.Of(cib);
+        var run = FlappingMoves.Schedule(
+            LiveInput.Of(cib, now), streaks, now,
+            input => Scheduler.Run(input, now, withReasons: withReasons, isLive: true));
+        var holds = new LiveHolds(run, cib.Status, streaks);
+        var graph = LiveGraph.Of(run, cib.Status, run.Nodes.Count == 0 ? [] : GraphSelection.Select(run), holds);
         return new Plan
         {
-            Graph = LiveGraph.Of(run, cib.Status, synapses, holds, RecheckAt(run, cib, now)),
+            Graph = graph with { RecheckAt = RecheckAt(run, cib, now) },
             Nodes = withReasons ? LiveNodes.Of(run) : [],
             Resources = withReasons || !cib.Status.Moves.IsEmpty
                 ? LiveResources.Of(run, holds, withReasons ? SchedulerReport.Read(run, holds.Of) : null) : [],
@@ -41,6 +44,11 @@ public static class PolicyEngine
             && one.ImportedAttributes == other.ImportedAttributes
             && one.Configuration with { Properties = other.Configuration.Properties } == other.Configuration
             && OptionReading.HaveSameOptions(one.Configuration.Properties, other.Configuration.Properties));
+
+    /// <summary>Returns true if two configurations have the same values for the cluster options that the scheduler
+    /// reads.</summary>
+    public static bool HaveSameOptions(Configuration one, Configuration other) =>
+        one.Properties == other.Properties || OptionReading.HaveSameOptions(one.Properties, other.Properties);
 
     // Returns the next time at which the plan can change without a CIB change; null for never.
     private static long? RecheckAt(PolicyRun run, Cib cib, long now)

@@ -25,7 +25,9 @@ public static class SimulationTime
         remark = at is null ? "" : $"Setting effective cluster time: {at}";
         if (at is not null)
         {
-            return Parse(at, clock);
+            // The offset depends on the time itself, because of daylight saving time.
+            return Parse(at, clock) is { } rough
+                ? IsoTime.Parse(at, clock, ClusterTimeZone.OffsetAt(cib, rough))?.EpochSeconds : null;
         }
 
         if (!long.TryParse(cib.ImportedAttributes.GetValueOrDefault("execution-date"), CultureInfo.InvariantCulture,

@@ -79,6 +79,18 @@ public sealed record GraphAction
     /// <summary>The <see cref="Cause"/> code for <see cref="Hold"/>.</summary>
     public string HoldCode { get; init; } = Cause.None;
 
+    /// <summary>The IDs of the actions after which the hold ends, provided that no operation of the resource is then
+    /// running on the node. Null if only a new plan can end the hold.</summary>
+    public ValueList<int>? HoldEndsAfter { get; init; }
+
+    /// <summary>True if the scheduler has more to decide once this action is done, so the rest of the graph must be
+    /// planned again then.</summary>
+    public bool NeedsNewPlan { get; init; }
+
+    /// <summary>The ID of the outermost group or clone that contains the resource, or of the resource itself; empty
+    /// for pseudo-actions and fencing.</summary>
+    public string TopLevelId { get; init; } = "";
+
     /// <summary>The <see cref="Cause"/> code for why the action is planned.</summary>
     public string Code { get; init; } = Cause.None;
 

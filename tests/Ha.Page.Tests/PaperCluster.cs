@@ -25,7 +25,7 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
     private readonly ChangeJournal _steps = new();
     private readonly RevisionLog _revisions = new();
     private readonly Lock _gate = new();
-    private NotifyTracker _memory = NotifyTracker.Empty;
+    private RunningTransition _memory = RunningTransition.None;
     private ApiServer? _server;
     private TaskCompletionSource _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _index = 1;
@@ -94,6 +94,7 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
             var applied = CibChanges.Apply(View.Cib, change);
             Assert.False(applied.IsRefused, applied.Refusal);
             _index++;
+            _memory = _memory.Observe(change, applied.Cib.Status.Sequence, isRefused: false);
             View = View with { Cib = applied.Cib, CommitIndex = _index };
             ValueList<CommittedChange> committed = [new CommittedChange(_epoch, _index, $"p{_index}", principal, change, "")];
             _events.Add(committed, Now, before);
@@ -112,7 +113,7 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
         for (var step = 0; step < steps; step++)
         {
             var plan = PolicyEngine.Plan(View.Cib, Seconds);
-            var changes = TransitionMachine.Next(plan, View.Cib, $"T{_index}", _index, View.Self, Seconds, ref _memory);
+            var changes = TransitionMachine.Next(() => plan, View.Cib, $"T{_index}", _index, View.Self, Seconds, ref _memory);
             if (changes.IsEmpty)
             {
                 return;

@@ -11,14 +11,14 @@ using Ha.Policy;
 namespace Ha.Actors.Coordination;
 
 /// <summary>Runs the scheduler while this node is the coordinator (Pacemaker's DC), and proposes the actions that are
-/// ready. It plans again whenever the committed state changes in a relevant way.</summary>
+/// ready. It plans again whenever the committed state changes in a way that the last plan did not expect.</summary>
 /// <remarks>
 /// <para>The coordinator never runs an action itself. It proposes an intent, and the target node acts once the intent
 /// is committed. An isolated coordinator cannot commit, so it cannot start anything.</para>
 /// <para>Only one batch of changes is in flight at a time. Otherwise the next plan would not include the pending
 /// intents, and could start the same resource on a second node.</para>
 /// <para>Progress is recorded in the CIB, not in this actor. After a failover, the new coordinator plans from the CIB
-/// and continues where the old one stopped. Only the tracking of clone notifications is local.</para>
+/// and continues where the old one stopped. Only the <see cref="RunningTransition"/> is local.</para>
 /// <para>To save a disk write on the failover path, the coordinator may plan for the entry that directly follows the
 /// commit index before it is committed. The resulting changes are restricted to the current epoch, so they follow that
 /// entry in the log or are dropped. Otherwise a start could be committed without the stop that it depends on.</para>
@@ -49,8 +49,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     // True if the last batch started everything that was ready. Committing those intents then needs no new plan; only
     // their results do.
     private bool _awaitsResults;
-    /// <summary>Tracks clone notifications across plans. It is reset when this node is not the coordinator.</summary>
-    private NotifyTracker _notifications = NotifyTracker.Empty;
+    /// <summary>The graph that is being executed. It is reset when this node is not the coordinator.</summary>
+    private RunningTransition _running = RunningTransition.None;
 
     // The epoch and index of the last log entry that the coordinator planned for before it was committed. Its commit
     // needs no second plan.
@@ -82,6 +82,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
                     || changed.Changes.Any(committed =>
                         (committed.Epoch, committed.Index) != _plannedAhead && NeedsReplan(
                             committed.Change, changed.View.Cib));
+                Observe(changed);
                 _view = changed.View;
                 break;
             case ReplicaEvent.UncommittedEntry uncommitted:
@@ -97,7 +98,11 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
                     // The refused change may have contained notifications that are recorded as sent, so reset the
                     // tracking.
                     _log.Debug($"a change was refused: {fail.Reason}");
-                    _notifications = NotifyTracker.Empty;
+                    _running = RunningTransition.None;
+                }
+                else if (answered.Outcome is not ChangeOutcome.Ok)
+                {
+                    _running = _running.Abort();
                 }
 
                 _isDirty |= !_awaitsResults || answered.Outcome is not ChangeOutcome.Ok;
@@ -119,6 +124,18 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         PlanIfDirty();
     }
 
+    // An entry that was planned ahead may have been dropped when the epoch changed.
+    private void Observe(ReplicaEvent.StateChanged changed)
+    {
+        var sequence = changed.View.Cib.Status.Sequence - changed.Changes.Count;
+        foreach (var committed in _view is { IsCoordinator: true } ? changed.Changes : [])
+        {
+            _running = _running.Observe(committed.Change, ++sequence, committed.Refusal.Length > 0);
+        }
+
+        _running = changed.View.Epoch != _view?.Epoch ? _running.Abort() : _running;
+    }
+
     // Returns true if a change could make another action ready. Three kinds of change cannot: the intents that this
     // actor just proposed, a move of the alert cursor, and a "not running" probe result while other probes of the
     // resource are pending. An action that waits for one probe of a resource waits for all of them.
@@ -126,10 +143,14 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     {
         CibChange.RecordIntent => !_awaitsResults,
         CibChange.SetAttribute { Name: CibChange.AlertCursorAttribute } => false,
-        CibChange.RecordResult result => _planned is not { Plan.Graph.HasLimits: false }
+        CibChange.RecordResult result => _running.Graph.HasLimits || _running.Graph.Actions.Any(IsWaitingProbe)
             || !CoordinatorRules.AwaitsOtherProbes(result, cib),
         _ => true,
     };
+
+    // The probes of a resource that can migrate may have to run one after another.
+    private static bool IsWaitingProbe(GraphAction action) =>
+        action is { Task: OperationName.Monitor, Interval.Ticks: 0, Inputs.IsEmpty: false };
 
     private long Now => _view?.Seconds(Context.Now, Context.WallClock) ?? Context.WallClock.ToUnixTimeSeconds();
 
@@ -139,7 +160,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
     {
         if (_view is not { IsCoordinator: true })
         {
-            _notifications = NotifyTracker.Empty;
+            _running = RunningTransition.None;
             _recheckAt = null;
         }
 
@@ -160,8 +181,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         }
 
         _isDirty = false;
-        var (plan, notifications) = (PlanOf(view.Cib, Now), _notifications);
-        ProposeChanges(view, plan, ChangesOf(view, plan, ref notifications), notifications, onlyInEpoch: 0);
+        var running = _running;
+        ProposeChanges(view, ChangesOf(view, ref running), running, onlyInEpoch: 0);
     }
 
     // Plans for an operation result, fencing result or administrator request before its log entry is committed. The
@@ -185,37 +206,38 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         }
 
         var next = view with { Cib = applied.Cib, CommitIndex = uncommitted.Index };
-        var (plan, notifications) = (PlanOf(next.Cib, Now), _notifications);
-        var changes = ChangesOf(next, plan, ref notifications);
+        var running = _running.Observe(uncommitted.Change, next.Cib.Status.Sequence, isRefused: false);
+        var changes = ChangesOf(next, ref running);
         if (CoordinatorRules.MayFollowUncommitted(changes))
         {
             _plannedAhead = (epoch.Number, uncommitted.Index);
-            ProposeChanges(next, plan, changes, notifications, epoch.Number);
+            ProposeChanges(next, changes, running, epoch.Number);
         }
     }
 
-    private ValueList<CibChange> ChangesOf(ReplicaView view, Plan plan, ref NotifyTracker notifications) =>
-        TransitionMachine
-        .Next(plan, view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self, Now, ref notifications)
-        .Concat(Reassignments(view))
-        .Concat(RestartRules.Completed(plan, view.Cib))
-        .Concat(CoordinatorRules.EndedMoves(plan, view.Cib, Now))
-        .ToValueList();
+    private ValueList<CibChange> ChangesOf(ReplicaView view, ref RunningTransition running)
+    {
+        var now = Now;
+        var changes = TransitionMachine.Next(
+            () => PlanOf(view.Cib, now), view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self, now,
+            ref running);
+        return changes.AddRange(Reassignments(view)).AddRange(
+            CoordinatorRules.CompletedRequests(() => PlanOf(view.Cib, now), view.Cib, now, running));
+    }
 
     private void ProposeChanges(
-        ReplicaView view, Plan plan, ValueList<CibChange> changes, NotifyTracker notifications, long onlyInEpoch)
+        ReplicaView view, ValueList<CibChange> changes, RunningTransition running, long onlyInEpoch)
     {
         Must.Hold(_inFlight == 0 && view.IsCoordinator);
         Must.Hold(onlyInEpoch == 0 || CoordinatorRules.MayFollowUncommitted(changes));
-        _notifications = notifications;
+        _running = running;
         _nextPlanAt = Context.Now + s_minPlanInterval;
-        _recheckAt = Earliest(plan.Graph.RecheckAt, plan.Graph.Actions
+        _recheckAt = Earliest(running.Graph.RecheckAt, running.Graph.Actions
             .Where(action => action.Kind == ActionKind.Fence)
             .Select(action => FencingNodes.RetryAt(view.Cib, action.Node, Now))
             .Concat(CoordinatorRules.MoveDeadlines(view.Cib, Now)));
         TickWhenDue();
-        _awaitsResults = changes is [CibChange.RecordIntent] && !plan.Graph.HasLimits && _notifications.IsEmpty
-            && !plan.Graph.Actions.Any(action => action.Task == OperationName.Notify);
+        _awaitsResults = changes is [CibChange.RecordIntent] && !running.Graph.HasLimits;
         foreach (var change in changes)
         {
             _inFlight++;
@@ -227,7 +249,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         }
 
         ReleaseHeldEntries();
-        LogPlan(plan, view, changes.Count);
+        LogPlan(running.Graph, view, changes.Count);
     }
 
     private void ReleaseHeldEntries()
@@ -263,9 +285,9 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         return plan;
     }
 
-    private void LogPlan(Plan plan, ReplicaView view, int changes)
+    private void LogPlan(TransitionGraph graph, ReplicaView view, int changes)
     {
-        var isSettled = plan.IsSettled && changes == 0;
+        var isSettled = graph.IsSettled && changes == 0;
         if (isSettled != _isSettled)
         {
             _isSettled = isSettled;
@@ -275,7 +297,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
             }
             else
             {
-                foreach (var action in plan.Graph.Actions.Where(action => action.Kind != ActionKind.Pseudo))
+                foreach (var action in graph.Actions.Where(action => action.Kind != ActionKind.Pseudo))
                 {
                     _log.Info(
                         $"T{_transition} plans {action.Key} on {action.Node}"

@@ -1,3 +1,4 @@
+using Ha.Actors.Transition;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -24,6 +25,17 @@ public static class CoordinatorRules
     /// the promotion scores still favor the old node. Agents update their scores at their next monitor.</summary>
     public const long ScoresGraceSeconds = 60;
 
+    /// <summary>Returns the changes that end finished restarts and moves.</summary>
+    /// <param name="plan">Returns the plan for this state. It is called only if there is such a request.</param>
+    /// <param name="cib">The committed state.</param>
+    /// <param name="now">The cluster time in Unix seconds.</param>
+    /// <param name="running">The transition in progress. Ending a move aborts it, so that waits for the actions on
+    /// the resources that move along.</param>
+    public static IEnumerable<CibChange> CompletedRequests(
+        Func<Plan> plan, Cib cib, long now, RunningTransition running) =>
+        (RestartRequests.Of(cib.Configuration).Any() ? RestartRules.Completed(plan(), cib) : [])
+            .Concat(cib.Status.Moves.IsEmpty || running.HasActionsToBegin ? [] : EndedMoves(plan(), cib, now));
+
     /// <summary>Returns the changes that end finished moves: the resource has arrived and will stay without the move,
     /// or the cluster is idle and the resource cannot move.</summary>
     /// <param name="plan">The plan for this state.</param>
@@ -39,7 +51,10 @@ public static class CoordinatorRules
             var resources = plan.Resources.Where(resource => parts.Contains(resource.Id)).ToList();
             var isByRole = cib.Configuration.Resources.Any(resource =>
                 resource.Id == move.ResourceId && resource is Clone { IsPromotable: true });
-            var arrived = resources.Count > 0 && resources.All(resource =>
+            var isMigrating =
+                plan.Graph.Actions.Any(action => action is { Task: OperationName.Stop, NeedsNewPlan: true }
+                && parts.Contains(InstanceId.ResourceOf(action.ResourceId)));
+            var arrived = resources.Count > 0 && !isMigrating && resources.All(resource =>
                 HasArrived(move, resource, isByRole ? resource.PromotedOn : resource.ActiveOn));
             var isHeld = arrived && isByRole && now < move.At + ScoresGraceSeconds && !StaysPromotedWithoutMove(
                 cib, move, parts, now);

@@ -33,18 +33,23 @@ public static class WarmUpFailover
                 epoch.Number + 1,
                 members.Select(member => new EpochMember(member, view.Cib.Status.Find(member)?.Incarnation ?? "")).ToValueList(),
                 members, view.Self, [], now));
-        var (memory, count) = (NotifyTracker.Empty, 0);
+        var (memory, count) = (RunningTransition.None, 0);
         for (var number = 1; number <= MaxPlans; number++)
         {
             var plan = PolicyEngine.Plan(cib, now, withReasons: false);
             var changes = TransitionMachine.Next(
-                plan, cib, $"T{number}", view.CommitIndex + number, view.Self, now, ref memory);
+                () => plan, cib, $"T{number}", view.CommitIndex + number, view.Self, now, ref memory);
             if (changes.IsEmpty)
             {
                 break;
             }
 
-            cib = changes.Concat(changes.SelectMany(change => ResultsOf(change, now))).Aggregate(cib, Apply);
+            foreach (var change in changes.Concat(changes.SelectMany(change => ResultsOf(change, now))))
+            {
+                cib = Apply(cib, change);
+                memory = memory.Observe(change, cib.Status.Sequence, isRefused: false);
+            }
+
             count += changes.OfType<CibChange.RecordIntent>().Sum(intent => intent.Operations.Count);
         }
 

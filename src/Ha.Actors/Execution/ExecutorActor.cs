@@ -343,7 +343,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _running.Add(intent.Id, intent);
         if (intent.Entry.Interval == TimeSpan.Zero && intent.Entry.Operation != OperationName.Monitor)
         {
-            _log.Info($"{intent.Entry.Operation} of {intent.ResourceId} begins");
+            _log.Info($"{ResultRules.Describe(intent)} begins");
         }
 
         var request = new AgentRequest
@@ -390,7 +390,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         else
         {
             _log.Info(
-                $"{intent.Entry.Operation} of {intent.ResourceId}: exit code {result.ExitCode}"
+                $"{ResultRules.Describe(intent)}: exit code {result.ExitCode}"
                 + $"{(result.ExitReason.Length > 0 ? $" ({result.ExitReason})" : "")} after {result.Took.TotalMilliseconds:0} ms");
             SubmitResult(intent, change);
         }

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Policy;
 using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
@@ -43,6 +44,8 @@ public static class ResultRules
             IntendedAt = 0,
         };
 
+        entry = failed ? entry : Reloads.Record(entry, intent, result.RestartParameters);
+
         // A failed probe does not count as a resource failure, unless it reports OCF_ERR_CONFIGURED, which means that
         // no node can run the resource as configured.
         var failure = failed && (!IsProbe(intent.Entry) || result.ExitCode == OcfExit.Misconfigured)
@@ -52,6 +55,11 @@ public static class ResultRules
             : null;
         return new CibChange.RecordResult(node, intent.ResourceId, intent.Agent, entry, failure, now);
     }
+
+    /// <summary>Names an operation for the log, such as "start of vip" or "notify of db (post-promote)".</summary>
+    public static string Describe(OperationIntent intent) => $"{intent.Entry.Operation} of {intent.ResourceId}"
+        + (intent.Entry.Operation != OperationName.Notify ? ""
+            : $" ({intent.Meta.GetValueOrDefault("notify_type")}-{intent.Meta.GetValueOrDefault("notify_operation")})");
 
     /// <summary>Returns the CIB sequence number at which a pending operation's intent was committed, or 0 if the CIB
     /// has no such pending entry.</summary>

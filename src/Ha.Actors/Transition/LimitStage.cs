@@ -20,25 +20,31 @@ public static class LimitStage
 
         var running = cib.Status.Nodes.SelectMany(node => node.History.SelectMany(history => history.Entries)
             .Where(entry => entry is { Status: OperationStatus.Pending, Interval.Ticks: 0 })
-            .Select(entry => (node.Name, IsMigration: IsMigration(entry.Operation)))).ToList();
+            .Select(entry => (node.Name, Migrates: NodesOf(
+                entry.Operation, node.Name, entry.MigrateSource, entry.MigrateTarget)))).ToList();
         var begun = new List<GraphAction>();
         foreach (var operation in operations)
         {
-            var onNode = running.Where(one => one.Name == operation.Node).ToList();
+            var migrates = NodesOf(
+                operation.Task, operation.Node, operation.Meta.GetValueOrDefault("migrate_source"),
+                operation.Meta.GetValueOrDefault("migrate_target"));
             if ((graph.BatchLimit > 0 && running.Count >= graph.BatchLimit)
-                || (graph.NodeActionLimit > 0 && onNode.Count >= graph.NodeActionLimit)
-                || (graph.MigrationLimit >= 0 && IsMigration(operation.Task)
-                    && onNode.Count(one => one.IsMigration) >= graph.MigrationLimit))
+                || (graph.NodeActionLimit > 0 && running.Count(
+                    one => one.Name == operation.Node) >= graph.NodeActionLimit)
+                || (graph.MigrationLimit >= 0
+                    && migrates.Any(node => running.Count(one => one.Migrates.Contains(node)) >= graph.MigrationLimit)))
             {
                 continue;
             }
 
             begun.Add(operation);
-            running.Add((operation.Node, IsMigration(operation.Task)));
+            running.Add((operation.Node, migrates));
         }
 
         return begun;
     }
 
-    private static bool IsMigration(string task) => task is OperationName.MigrateTo or OperationName.MigrateFrom;
+    // Each step of a migration counts toward the limit of both its nodes.
+    private static string[] NodesOf(string task, string node, string? source, string? target) =>
+        task is OperationName.MigrateTo or OperationName.MigrateFrom ? [source ?? node, target ?? node] : [];
 }

@@ -2,14 +2,14 @@ using System.Globalization;
 using Ha.Actors.Fencing;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Policy.Live;
 
 namespace Ha.Actors.Transition;
 
 /// <summary>Converts the ready actions of a plan into CIB changes. Pure functions.</summary>
 /// <remarks>
-/// <para>Unlike Pacemaker, the coordinator keeps no transition graph in progress. Finished actions are in the CIB, so
-/// the next plan omits them and their dependents become ready. There is no transition to abort or to lose in a
-/// coordinator failover, and urgent work never waits for one to drain.</para>
+/// <para>The graph of one plan is executed until something unexpected happens; see
+/// <see cref="RunningTransition"/>.</para>
 /// <para>An action is proposed only when all its inputs are done. This is what makes a start wait for the stop on the
 /// old node, or for that node's fencing.</para>
 /// <para>Operations are proposed as intents and run only after the commit. A running operation is therefore a pending
@@ -26,117 +26,142 @@ public static class TransitionMachine
 {
     /// <summary>Returns the changes that start all ready actions. All operations go into one intent, so that they are
     /// committed together.</summary>
-    /// <param name="plan">The plan for exactly this CIB.</param>
+    /// <param name="plan">Returns the plan for exactly this CIB. It is called only if a new plan is needed.</param>
     /// <param name="cib">The committed state.</param>
     /// <param name="transition">The name of the transition, used in keys.</param>
     /// <param name="index">The index of the last committed entry, which makes the keys unique.</param>
     /// <param name="self">The name of the coordinator.</param>
     /// <param name="now">The cluster time in Unix seconds.</param>
-    /// <param name="tracker">The state of clone notifications, which this method updates.</param>
+    /// <param name="running">The transition in progress, which this method updates or replaces.</param>
     public static ValueList<CibChange> Next(
-        Plan plan, Cib cib, string transition, long index, string self, long now, ref NotifyTracker tracker)
+        Func<Plan> plan, Cib cib, string transition, long index, string self, long now, ref RunningTransition running)
     {
-        var notifications = tracker.Update(plan, cib);
-        var ready = Ready(plan, notifications)
-            .Where(action => !notifications.IsHeld(action, cib)
-                && !NotifyTracker.IsLeftOut(action, plan))
-            .OrderByDescending(action => action.Priority)
-            .ThenBy(action => action.Id)
-            .ToList();
-        var changes = new List<CibChange>();
-        foreach (var action in ready.Where(action => action.Kind != ActionKind.Operation))
+        var pending = new PendingWork(cib);
+        var isNew = !running.CanContinue(cib, now);
+        if (isNew)
         {
-            changes.AddRange(ChangesOf(action, cib, transition, self, now));
+            running = running.ReplaceWith(
+                ResumeProbes.Plan(running.PlannedFor, cib, now) ?? plan().Graph, cib, pending);
         }
 
-        // Start only one non-recurring operation per resource and node. The others follow in later plans.
-        var operations = notifications.Due
-            .Where(call => !IsUnderWay(cib, call))
-            .Concat(ready.Where(action => action.Kind == ActionKind.Operation))
-            .DistinctBy(action => action.Interval > TimeSpan.Zero
-                ? (action.Key, action.Node) : (action.ResourceId, action.Node));
-        var begun = LimitStage.Within(operations, plan.Graph, cib);
-        tracker = notifications.Begin([.. begun, .. ready.Where(action => action.Kind == ActionKind.Fence)]);
-        var intents = Numbered(begun)
-            .Select(pair => IntentOf(notifications.WithOriginalVariables(pair.Action), pair.Number, transition, index))
-            .ToValueList();
-        Must.Hold(intents.DistinctBy(intent => intent.Id).Count() == intents.Count);
-        if (!intents.IsEmpty)
+        var changes = new List<CibChange>();
+
+        // Bookkeeping precedes the intents in the log, so the operations that wait for it can be in the same batch.
+        var ready = Ready(running, pending);
+        while (ready.FindAll(action => action.Kind == ActionKind.Event) is [_, ..] events)
         {
-            changes.Add(new CibChange.RecordIntent(transition, intents, now));
+            foreach (var action in events)
+            {
+                changes.Add(ChangeOf(action));
+                running = running.Complete(action, changes[^1]);
+            }
+
+            ready = Ready(running, pending);
+        }
+
+        foreach (var action in ready.Where(action => action.Kind == ActionKind.Fence))
+        {
+            if (Fence(action, cib, transition, self, now) is { } request)
+            {
+                changes.Add(request);
+                running = running.Begin(action, request.Record.Id);
+            }
+        }
+
+        AddOperations(changes, ready, cib, (transition, index, now), ref running);
+        foreach (var update in isNew ? FailureStreaks.Updates(cib) : [])
+        {
+            changes.Add(update);
+            running = running with { Expected = running.Expected.Add(update) };
         }
 
         return changes.ToValueList();
     }
 
-    // Gives each action a unique number for its transition key. A post-notification keeps the number that it had in an
-    // earlier plan, and the current plan may have reused that number. An executor would treat two operations with the
-    // same number as one.
-    private static IEnumerable<(GraphAction Action, int Number)> Numbered(List<GraphAction> actions)
+    private static void AddOperations(
+        List<CibChange> changes, List<GraphAction> ready, Cib cib, (string Name, long Index, long Now) batch,
+        ref RunningTransition running)
     {
-        var used = new HashSet<int>();
-        var next = actions.Select(action => action.Id).DefaultIfEmpty().Max() + 1;
-        foreach (var action in actions)
+        // Start only one non-recurring operation per resource and node. The others follow in later batches.
+        var operations = ready.Where(action => action.Kind == ActionKind.Operation)
+            .DistinctBy(action => action.Interval > TimeSpan.Zero
+                ? (action.Key, action.Node) : (action.ResourceId, action.Node));
+        var intents = new List<OperationIntent>();
+        foreach (var action in LimitStage.Within(operations, running.Graph, cib))
         {
-            yield return (action, used.Add(action.Id) ? action.Id : next++);
+            if (action.Task == OperationName.MigrateTo)
+            {
+                // From now on, the state on the target is unknown until migrate_from or a probe has run there.
+                changes.Add(new CibChange.ForgetHistory(action.Meta["migrate_target"], action.ResourceId, null));
+                running = running with { Expected = running.Expected.Add(changes[^1]) };
+            }
+
+            intents.Add(IntentOf(action, batch.Name, batch.Index) with
+            {
+                Agent = AgentOf(action, cib),
+                Meta = running.Notifications.MetaOf(action),
+            });
+            running = running.Begin(action, intents[^1].Id);
+        }
+
+        if (intents.Count > 0)
+        {
+            changes.Add(new CibChange.RecordIntent(batch.Name, intents.ToValueList(), batch.Now));
         }
     }
 
-    private static bool IsUnderWay(Cib cib, GraphAction action) =>
-        cib.Status.Find(action.Node)?.History.Any(history => history.ResourceId == action.ResourceId
-            && history.Entries.Any(entry => entry is { Status: OperationStatus.Pending, Interval.Ticks: 0 })) ?? true;
+    // Returns the actions that can begin, the most urgent first. A migration that has begun goes before other actions.
+    private static List<GraphAction> Ready(RunningTransition running, PendingWork pending) =>
+    [
+        .. running.Graph.Ready(action => running.Done.Contains(action.Id))
+            .Where(action => !running.Begun.Contains(action.Id) && !pending.Blocks(action)
+                && !running.Notifications.Owed.GetValueOrDefault(action.Id).Any(pending.Contains))
+            .OrderByDescending(action => action.Task == OperationName.MigrateFrom)
+            .ThenByDescending(action => action.Priority)
+            .ThenBy(action => action.Id),
+    ];
 
-    // Returns the ready actions, including those that wait only for a monitor's cancellation. The cancellation is
-    // appended to the log before the intents of the same batch, so these actions need not wait for another plan.
-    private static IEnumerable<GraphAction> Ready(Plan plan, NotifyTracker notifications)
+    // Until a resource has stopped, it belongs to the agent that started it, even if another one is configured now.
+    private static AgentName AgentOf(GraphAction action, Cib cib) =>
+        action is not ({ Task: OperationName.Start } or { Task: OperationName.Monitor, Interval.Ticks: 0 })
+        && cib.Status.Find(action.Node)?.History.FirstOrDefault(
+            one => one.ResourceId == action.ResourceId) is { } history
+        && history.Agent != action.Agent
+        && (action.Task == OperationName.Stop || ActivityChecks.Of(history) != Activity.Stopped)
+            ? history.Agent : action.Agent!;
+
+    private static CibChange ChangeOf(GraphAction action) => action.Task switch
     {
-        var first = plan.Graph.Ready(notifications.IsFinishedPreNotification).ToList();
-        var cancelled = first.Where(action => action.Task == "cancel").Select(action => action.Id).ToHashSet();
-        return cancelled.Count == 0 ? first : first
-            .Concat(plan.Graph.Ready(
-                action => notifications.IsFinishedPreNotification(action) || cancelled.Contains(action.Id)))
-            .DistinctBy(action => action.Id);
-    }
+        "cancel" => new CibChange.ForgetHistory(action.Node, action.ResourceId, action.Key),
+        "clear_failcount" => new CibChange.ForgetFailures(action.Node, action.ResourceId),
+        _ => new CibChange.ForgetHistory(action.Node, action.ResourceId, null),
+    };
 
-    private static IEnumerable<CibChange> ChangesOf(
-        GraphAction action, Cib cib, string transition, string self, long now) => (action.Kind, action.Task) switch
-        {
-            (ActionKind.Fence, _) => Fence(action, cib, transition, self, now),
-            (_, "cancel") => [new CibChange.ForgetHistory(action.Node, action.ResourceId, action.Key)],
-            (_, "lrm_delete") => [new CibChange.ForgetHistory(action.Node, action.ResourceId, null)],
-            (_, "clear_failcount") => [new CibChange.ForgetFailures(action.Node, action.ResourceId)],
-            _ => [],
-        };
-
-    private static IEnumerable<CibChange> Fence(
+    private static CibChange.RequestFencing? Fence(
         GraphAction action, Cib cib, string transition, string self, long now)
     {
         var isPending = cib.Status.Fencing.Any(record =>
             record.Target == action.Node && record.State == FencingState.Pending);
         if (isPending || (FencingNodes.RetryAt(cib, action.Node, now) is { } at && now < at))
         {
-            return [];
+            return null;
         }
 
         var executor = FencingNodes.ChooseExecutor(cib, action.Node, self, now);
-        return
-        [
-            new CibChange.RequestFencing(
-                new FencingRecord
-            {
-                Id = $"{transition}-{action.Key}-{now}",
-                Target = action.Node,
-                Action = action.Task,
-                Reason = action.Reason,
-                Origin = self,
-                Executor = executor,
-                RequestedAt = now,
-            },
-                cib.Status.Find(action.Node)?.Standing ?? ""),
-        ];
+        var record = new FencingRecord
+        {
+            Id = $"{transition}-{action.Key}-{now}",
+            Target = action.Node,
+            Action = action.Task,
+            Reason = action.Reason,
+            Origin = self,
+            Executor = executor,
+            RequestedAt = now,
+        };
+        return new CibChange.RequestFencing(record, cib.Status.Find(action.Node)?.Standing ?? "");
     }
 
-    private static OperationIntent IntentOf(GraphAction action, int number, string transition, long index) => new()
+    private static OperationIntent IntentOf(GraphAction action, string transition, long index) => new()
     {
         Node = action.Node,
         ResourceId = action.ResourceId,
@@ -148,7 +173,7 @@ public static class TransitionMachine
             OperationKey = action.Key,
             Interval = action.Interval,
             TransitionKey = string.Create(
-                CultureInfo.InvariantCulture, $"{number}:{index}:{action.TargetExitCode}:{transition}"),
+                CultureInfo.InvariantCulture, $"{action.Id}:{index}:{action.TargetExitCode}:{transition}"),
             Digest = action.Digest,
             MigrateSource = action.Meta.GetValueOrDefault("migrate_source"),
             MigrateTarget = action.Meta.GetValueOrDefault("migrate_target"),

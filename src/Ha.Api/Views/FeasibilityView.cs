@@ -1,6 +1,7 @@
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Api.Views;
 
@@ -8,9 +9,61 @@ namespace Ha.Api.Views;
 /// applied.</summary>
 internal static class FeasibilityView
 {
-    /// <summary>Returns why the requested state cannot be reached at present. Returns null if it can, or if the change
-    /// is neither a move to a given node nor a start.</summary>
-    public static string? WhyUnachievable(Cib cib, CibChange change, long now)
+    /// <summary>Returns why the requested state cannot be reached at present, or would not last. Returns null if it
+    /// can, or if the change is not a move, a start or an undrain.</summary>
+    public static string? WhyUnachievable(Cib cib, CibChange change, long now) =>
+        WhyNotPlaced(cib, change, now) ?? change switch
+        {
+            CibChange.RequestMove move => WhyMovedBack(cib, move, now),
+            CibChange.SetAttribute { Name: "standby" } undrain when !BooleanText.IsTrue(undrain.Value) =>
+                WhyStillStandby(cib, undrain.Node, now),
+            _ => null,
+        };
+
+    /// <summary>Returns the command that ends a node's standby after a failure with on-fail=standby.</summary>
+    public static string CleanupCommand(Cib cib, string node) => (cib.Status.Find(node)?.History ?? [])
+        .Where(history => history.Entries.Any(entry => entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal)))
+        .Select(history => InstanceId.ResourceOf(history.ResourceId)).Distinct().ToList() is [var only]
+            ? $"ha cleanup {only} --node {node}" : $"ha cleanup --node {node}";
+
+    // Undraining a node that is also drained does change something, so it is allowed.
+    private static string? WhyStillStandby(Cib cib, string name, long now) =>
+        PolicyEngine.Plan(cib, now).Nodes.Any(node => node.Name == name && node.Code == Cause.OnFailStandby)
+        && cib.Configuration.Nodes.All(node => node.Name != name || !BooleanText.IsTrue(node.Attributes.EffectiveValue("standby")))
+            ? $"{name} is not drained. It is in standby because an operation with on-fail = standby failed there. Run {CleanupCommand(cib, name)}"
+            : null;
+
+    // Executes the move in a simulation, ends it, and plans again. A promotable clone is not checked, because its agent
+    // changes the promotion scores during the move.
+    private static string? WhyMovedBack(Cib cib, CibChange.RequestMove move, long now)
+    {
+        var named = NameLookup.AllResources(cib.Configuration).FirstOrDefault(one => one.Id == move.ResourceId);
+        if (named is null || cib.Configuration.Resources.Any(
+            top => top is Clone { IsPromotable: true } && ResourceTree.Of(top).Contains(named)))
+        {
+            return null;
+        }
+
+        var requested = CibChanges.Apply(cib, move).Cib;
+        var from = requested.Status.Moves.FirstOrDefault(one => one.ResourceId == move.ResourceId)?.FromNodes ?? [];
+        var request = new SimulationRequest { Now = now, IsLive = true, AppliesAllEffects = true };
+        var moved = cib with
+        {
+            Status = PolicySimulation.Run(requested, request).After.Status with
+            {
+                Moves = cib.Status.Moves.Where(one => one.ResourceId != move.ResourceId).ToValueList(),
+            },
+        };
+        var parts = ResourceTree.Of(named).Select(part => part.Id).ToList();
+        var back = PolicyEngine.Plan(moved, now).Resources.FirstOrDefault(resource => parts.Contains(resource.Id)
+            && resource.ActiveOn.Except(from).Except(resource.Targets).Any()
+            && resource.Targets.Except(resource.ActiveOn).Any(node => move.ToNode is not null || from.Contains(node)));
+        return back is null ? null
+            : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then at once to {back.Targets.Except(back.ActiveOn).First()} ({back.Text}). "
+                + "A move leaves no constraint behind, so raise the resource-stickiness or change the location constraints first";
+    }
+
+    private static string? WhyNotPlaced(Cib cib, CibChange change, long now)
     {
         var (id, node) = change switch
         {

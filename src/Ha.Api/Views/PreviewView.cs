@@ -9,7 +9,7 @@ namespace Ha.Api.Views;
 /// <summary>The predicted effect of a change.</summary>
 /// <param name="Reply">The planned actions, for output.</param>
 /// <param name="Refusal">Why the change would be rejected; empty if it is valid.</param>
-/// <param name="Touched">The resources that would be stopped or moved.</param>
+/// <param name="Touched">The resources that would be stopped, demoted or moved.</param>
 internal sealed record Preview(PlanReply Reply, string Refusal, IReadOnlyList<string> Touched)
 {
     /// <summary>Returns the affected resources that are not in the allowed set, sorted.</summary>
@@ -25,7 +25,8 @@ internal static class PreviewView
     {
         var applied = CibChanges.Apply(cib, change);
         var before = PolicyEngine.Plan(cib, now, withReasons: false);
-        var plan = PolicyEngine.Plan(applied.Cib, now);
+        var plan = PolicyEngine.Plan(
+            change is CibChange.Cleanup ? WithProbeResults(cib, applied.Cib) : applied.Cib, now);
         var members = TopLevelParents(cib.Configuration);
         var actions = new List<string>();
         var touched = new List<string>();
@@ -36,24 +37,69 @@ internal static class PreviewView
             actions.Add($"{action.Task} {action.ResourceId} on {action.Node}"
                 + (action.Reason.Length > 0 ? $"     {action.Reason}" : ""));
             // Moving a fence device does not disrupt any service.
-            if (action.Task == OperationName.Stop && action.Agent is not { IsFencing: true })
+            if (action.Task is OperationName.Stop or OperationName.Demote && action.Agent is not { IsFencing: true })
             {
                 touched.Add(members.GetValueOrDefault(InstanceId.ResourceOf(action.ResourceId)) ?? action.ResourceId);
             }
         }
 
-        var stops = plan.Graph.Actions.Count(action => action.Task == OperationName.Stop && IsRealAction(action));
-        var starts = plan.Graph.Actions.Count(action => action.Task == OperationName.Start && IsRealAction(action));
         return new Preview(
             new PlanReply
             {
                 Changes = [],
                 Actions = actions,
-                Summary = actions.Count == 0 ? "Nothing would be started, stopped or moved." : $"{stops} stops, {starts} starts.",
+                Summary = actions.Count == 0 ? "Nothing would be started, stopped or moved." : SummaryOf(plan.Graph),
                 Revision = applied.Cib.Revision,
             },
             applied.Refusal,
             WithoutNamedParent(touched, change, cib));
+    }
+
+    private static string SummaryOf(TransitionGraph graph)
+    {
+        int Count(string task) => graph.Actions.Count(action => action.Task == task && IsRealAction(action));
+
+        // The stop on the source is part of a migration.
+        var migrations = Count(OperationName.MigrateFrom);
+        (int Count, string Name)[] others =
+        [
+            (migrations, "live migrations"), (Count(OperationName.Demote), "demotions"),
+            (Count(OperationName.Promote), "promotions"), (Count(OperationName.ReloadAgent), "reloads"),
+        ];
+        return $"{Count(OperationName.Stop) - migrations} stops, {Count(OperationName.Start)} starts"
+            + $"{string.Concat(others.Where(one => one.Count > 0).Select(one => $", {one.Count} {one.Name}"))}.";
+    }
+
+    // A cleanup deletes history, and the cluster probes before it acts. Predict that the probes find what was known.
+    private static Cib WithProbeResults(Cib before, Cib after) => after with
+    {
+        Status = after.Status with
+        {
+            Nodes = after.Status.Nodes.Select(state => state with
+            {
+                History = state.History.AddRange(before.Status.Find(state.Name)!.History
+                    .Where(old => state.History.All(kept => kept.ResourceId != old.ResourceId)).Select(Probed)),
+            }).ToValueList(),
+        },
+    };
+
+    private static ResourceHistory Probed(ResourceHistory history)
+    {
+        var last = history.Entries.Where(entry => entry.Interval == TimeSpan.Zero).MaxBy(entry => entry.CallId);
+        var exitCode = ActivityChecks.Of(history) switch
+        {
+            Activity.Promoted => OcfExit.RunningPromoted,
+            Activity.Stopped => OcfExit.NotRunning,
+            Activity.Unknown when last?.Operation is null or OperationName.Start
+                or OperationName.Monitor => OcfExit.NotRunning,
+            _ => 0,
+        };
+        var probe = new HistoryEntry
+        {
+            Id = $"{history.ResourceId}_last_0", Operation = OperationName.Monitor, CallId = 1, ExitCode = exitCode,
+            TransitionKey = $"0:0:{OcfExit.NotRunning}:preview",
+        };
+        return history with { Entries = [probe] };
     }
 
     // Removes from the list the group or clone that contains the resource named in the change. A command that names a
@@ -64,6 +110,7 @@ internal static class PreviewView
         {
             CibChange.RequestMove move => move.ResourceId,
             CibChange.SetMeta set => set.ResourceId,
+            CibChange.Cleanup cleanup => cleanup.ResourceId ?? "",
             _ => "",
         };
         var whole = TopLevelParents(cib.Configuration).GetValueOrDefault(named);

@@ -150,8 +150,10 @@ internal static class StatusView
         foreach (var node in plan.Nodes.Where(node => !node.IsOnline || node.IsUnclean || node.IsStandby
             || (node.IsMaintenance && !isPaused)))
         {
-            yield return new AttentionReply(
-                $"{node.Name} is {(node.IsMaintenance ? "in maintenance" : NodeState(node))}{ReasonSuffix(node)}", SuggestedCommand(node));
+            yield return node.Code == Cause.OnFailStandby
+                ? new AttentionReply($"{node.Name} is in standby: {node.Reason}", FeasibilityView.CleanupCommand(cib, node.Name))
+                : new AttentionReply(
+                    $"{node.Name} is {(node.IsMaintenance ? "in maintenance" : NodeState(node))}{ReasonSuffix(node)}", SuggestedCommand(node));
         }
 
         foreach (var name in plan.Nodes.Where(node => node is { IsOnline: true, IsUnclean: false })

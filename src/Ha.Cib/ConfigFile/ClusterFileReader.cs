@@ -43,9 +43,9 @@ public static class ClusterFileReader
 
         if (root.Fields.Count == 0)
         {
-            context.Diagnostics.Warning(
-                "HA2109", root.At, "nothing is in this file: applied, it takes everything out of the cluster",
-                "examples are in hocon/examples");
+            context.Diagnostics.Error(
+                "HA2109", root.At, "the file is empty, so applying it would remove every resource",
+                "if that is intended, write resources {}; examples are in hocon/examples");
         }
 
         var configuration = ReadRoot(new FileScope(root, "", context), context, agents?.Sections ?? []);

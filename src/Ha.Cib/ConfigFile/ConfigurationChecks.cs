@@ -21,6 +21,13 @@ internal static class ConfigurationChecks
         CheckNodes(configuration, diagnostics);
         CheckOrders(configuration, diagnostics);
         CheckFencing(configuration, diagnostics);
+        if (configuration.Properties.FindFirst(ClusterTimeZone.Option) is { Value: { } zone } option
+            && ClusterTimeZone.Find(zone) is null)
+        {
+            diagnostics.Error(
+                "HA2011", PlaceOf(option.Origin), $"this host has no time zone '{zone}'",
+                "write a name from timedatectl list-timezones, and install tzdata on all nodes");
+        }
     }
 
     private static void CheckUnique(IEnumerable<(string Id, Origin Origin)> ids, DiagnosticList diagnostics)

@@ -20,8 +20,7 @@ internal static class FencingChecks
     /// <summary>Checks all fence devices, and all uses of requires = unfencing.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        var devices = configuration.Resources
-            .SelectMany(resource => resource is Group group ? group.Members : (IEnumerable<Resource>)[resource])
+        var devices = configuration.Resources.SelectMany(ResourceTree.Of)
             .OfType<Primitive>().Where(primitive => primitive.IsFencingDevice).ToList();
         foreach (var device in devices)
         {

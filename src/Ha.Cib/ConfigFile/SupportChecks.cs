@@ -4,9 +4,17 @@ using Ha.InformationBase.Model;
 namespace Ha.InformationBase.ConfigFile;
 
 /// <summary>Warns about settings that are parsed, stored and displayed but not implemented, so that users do not rely
-/// on them. When you implement a setting, remove it from these lists.</summary>
+/// on them, and refuses those that a running cluster would act on wrongly. When you implement a setting, remove it from
+/// these lists.</summary>
 internal static class SupportChecks
 {
+    /// <summary>The meta attribute that makes a resource provide a guest node.</summary>
+    public const string GuestNode = "remote-node";
+
+    /// <summary>The alternative to remote and guest nodes.</summary>
+    public const string InsteadOfRemoteNodes =
+        "install ha on that host and add it as a node without a vote: ha node add NAME=ADDRESS --votes 0";
+
     private static readonly string[] s_options =
     [
         "fencing-reaction",
@@ -18,7 +26,7 @@ internal static class SupportChecks
     // Remote and guest nodes would need a remote executor, which is not implemented.
     private static readonly string[] s_metaAttributes =
     [
-        "container-attribute-target", "remote-node", "remote-addr", "remote-port", "remote-connect-timeout",
+        "container-attribute-target", "remote-addr", "remote-port", "remote-connect-timeout",
         "remote-allow-migrate",
     ];
 
@@ -27,8 +35,26 @@ internal static class SupportChecks
         !s_options.Contains(option.Name, StringComparer.Ordinal)
         && !option.Meaning.StartsWith("Read for compatibility", StringComparison.Ordinal);
 
+    /// <summary>True for the agent that connects to a remote node (Pacemaker Remote).</summary>
+    public static bool IsRemoteConnection(AgentName? agent) =>
+        agent is { Class: "ocf", Provider: "pacemaker", Type: "remote" };
+
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
+        foreach (var resource in configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates))
+        {
+            var guest = resource.Meta.FindFirst(GuestNode);
+            if (guest is not null || IsRemoteConnection(
+                (resource as Primitive)?.Agent ?? (resource as Template)?.Agent))
+            {
+                var at = guest?.Origin ?? resource.Origin;
+                diagnostics.Error(
+                    "HA2014", new Position(at.File ?? "", at.Line, at.Column),
+                    $"'{resource.Id}' defines a {(guest is null ? "remote" : "guest")} node, which is not supported",
+                    InsteadOfRemoteNodes);
+            }
+        }
+
         CheckNames(configuration.Properties, s_options, PropertyCatalog.Cluster, "the option ", diagnostics);
         CheckNames(
             configuration.ResourceDefaults, s_metaAttributes, PropertyCatalog.Meta, "the default of ", diagnostics);

@@ -62,10 +62,9 @@ public static class AgentMetadataChecks
                 && !pair.Name.StartsWith("trace_", StringComparison.Ordinal)
                 && !(primitive.IsFencingDevice && pair.Name is "provides" or "stonith-timeout"))
             {
-                diagnostics.Error(
-                    "HA2122", at, $"'{primitive.Id}': {primitive.Agent} has no parameter {pair.Name}",
-                    Suggestion.For(pair.Name, metadata.Parameters.Select(known => known.Name)),
-                        length: pair.Name.Length);
+                var text = $"'{primitive.Id}': {primitive.Agent} has no parameter {pair.Name}";
+                var fix = Suggestion.For(pair.Name, metadata.Parameters.Select(known => known.Name));
+                ReportUnlisted(metadata, "HA2122", at, (text, fix), pair.Name.Length, diagnostics);
             }
 
             return;
@@ -84,16 +83,16 @@ public static class AgentMetadataChecks
             return;
         }
 
-        var text = $"'{primitive.Id}': {pair.Name} is '{(parameter.IsPrivate ? "*****" : pair.Value)}'; {error}";
+        var wrong = $"'{primitive.Id}': {pair.Name} is '{(parameter.IsPrivate ? "*****" : pair.Value)}'; {error}";
         if (parameter.Type == "boolean")
         {
             // Only a warning, because some agents accept a third value for a boolean, such as force_unmount = safe.
-            diagnostics.Warning("HA2124", at, $"{text}, unless its agent knows this word", length: pair.Name.Length);
+            diagnostics.Warning("HA2124", at, $"{wrong}, unless its agent knows this word", length: pair.Name.Length);
         }
         else
         {
             diagnostics.Error(
-                "HA2124", at, text, Suggestion.For(pair.Value!, parameter.Words), length: pair.Name.Length);
+                "HA2124", at, wrong, Suggestion.For(pair.Value!, parameter.Words), length: pair.Name.Length);
         }
     }
 
@@ -106,10 +105,9 @@ public static class AgentMetadataChecks
             // Starting a fence device only begins its monitoring, so fence agents have no start or stop action.
             if (!metadata.Actions.IsEmpty && !(primitive.IsFencingDevice && operation.Name is "start" or "stop"))
             {
-                diagnostics.Error(
-                    "HA2125", PlaceOf(operation.Origin),
-                        $"'{primitive.Id}': {primitive.Agent} has no action {operation.Name}",
-                    Suggestion.For(operation.Name, metadata.Actions.Select(action => action.Name)));
+                var message = $"'{primitive.Id}': {primitive.Agent} has no action {operation.Name}";
+                var fix = Suggestion.For(operation.Name, metadata.Actions.Select(action => action.Name));
+                ReportUnlisted(metadata, "HA2125", PlaceOf(operation.Origin), (message, fix), 1, diagnostics);
             }
 
             return;
@@ -123,6 +121,22 @@ public static class AgentMetadataChecks
                 "HA2126", PlaceOf(operation.Origin),
                 $"'{primitive.Id}': the timeout {text} of {operation.Name} is below {HoconUnits.Show(advised)}",
                 "give it what its agent advises, or more");
+        }
+    }
+
+    // Only the metadata of built-in agents is known to be complete. Other agents accept more than they list, and
+    // ignore what an older release of theirs had.
+    private static void ReportUnlisted(
+        AgentMetadata metadata, string code, Position at, (string Text, string Fix) message, int length,
+        DiagnosticList diagnostics)
+    {
+        if (metadata.Agent.Class == "ha")
+        {
+            diagnostics.Error(code, at, message.Text, message.Fix, length: length);
+        }
+        else
+        {
+            diagnostics.Warning(code, at, message.Text, message.Fix, length: length);
         }
     }
 

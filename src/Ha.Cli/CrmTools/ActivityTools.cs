@@ -81,10 +81,11 @@ internal static class ActivityTools
                 ? $"export {node.Name}={node.Id}" : $"member node: {node.Name} ({node.Id})")));
         }
 
-        if (options["status"] is { } asked)
+        if (options["status"] is { } given)
         {
             // DRBD's fence-peer handler treats the node as reachable if the line ends in "ok".
-            return ClusterTools.IsMember(context.Cib, asked)
+            var asked = AttributeTools.NodeOf(context, given);
+            return ClusterTools.IsMember(context.Cib, asked) && context.Reachable?.Contains(asked) is not false
                 ? new ToolOutcome.Print(
                     $"Controller on {asked} in state {(context.Cib.FindCoordinator()?.Name == asked ? "S_IDLE" : "S_NOT_DC")}: ok")
                 : new ToolOutcome.Fail(ExitCode.TimedOut, $"{asked} does not answer: it is no member");

@@ -41,7 +41,7 @@ internal static class AttributeTools
         var type = options["type"];
         if (options.Has("utilization"))
         {
-            return Capacity(options, context, node ?? context.Node);
+            return Capacity(options, context, NodeOf(context, node));
         }
 
         if (type is "crm_config" or "rsc_defaults" or "op_defaults" or "tickets"
@@ -62,7 +62,7 @@ internal static class AttributeTools
         }
 
         var lifetime = options["lifetime"] ?? (isPromotion || type is "status" ? "reboot" : "forever");
-        return OnNode(options, context, node ?? context.Node, name, lifetime is "forever", IsQuiet(options));
+        return OnNode(options, context, NodeOf(context, node), name, lifetime is "forever", IsQuiet(options));
     }
 
     // Handles --utilization, which reads or sets a node's capacity. A value set with this option takes precedence over
@@ -101,14 +101,14 @@ internal static class AttributeTools
         return name.Length == 0
             ? new ToolOutcome.Fail(ExitCode.Usage, "no resource is named, neither by -r nor by OCF_RESOURCE_INSTANCE")
             : OnNode(
-                options, context, options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node, name,
+                options, context, NodeOf(context, options["node"] ?? options["uname"] ?? options["node-uname"]), name,
                 options["lifetime"] is not "reboot", IsQuiet(options));
     }
 
     /// <summary>Implements crm_standby.</summary>
     public static ToolOutcome Standby(ToolOptions options, ToolContext context)
     {
-        var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node;
+        var node = NodeOf(context, options["node"] ?? options["uname"] ?? options["node-uname"]);
         if (options.Has("query") || options.Has("get-value") || !IsChange(options))
         {
             var value = Value(context.Cib, node, "standby") ?? "off";
@@ -123,7 +123,7 @@ internal static class AttributeTools
     public static ToolOutcome FailCount(ToolOptions options, ToolContext context)
     {
         var resource = options["resource"] ?? options["resource-id"] ?? context.Resource;
-        var node = options["node"] ?? options["uname"] ?? options["node-uname"] ?? context.Node;
+        var node = NodeOf(context, options["node"] ?? options["uname"] ?? options["node-uname"]);
         if (string.IsNullOrEmpty(resource))
         {
             return new ToolOutcome.Fail(ExitCode.Usage, "--resource is missing");
@@ -163,7 +163,7 @@ internal static class AttributeTools
             return new ToolOutcome.Fail(ExitCode.Usage, "--name is missing");
         }
 
-        var node = options["node"] ?? context.Node;
+        var node = NodeOf(context, options["node"]);
         if (options.Has("query") || options.Has("query-all"))
         {
             var nodes = options.Has("query-all") || options["node"] is { Length: 0 }
@@ -192,9 +192,9 @@ internal static class AttributeTools
 
         // The first value of an attribute is set at once. Dampening suppresses flapping between values, and there is no
         // earlier value yet.
-        var isKnown = Transient(context.Cib, node, name) is not null;
-        return delay > 0 && value is not null && step is not ToolOutcome.Print && isKnown
-            ? new ToolOutcome.Dampen(node, name, value, delay) : step;
+        var isKnown = context.Cib.Status.Find(node)?.Attributes.EffectiveValue(name) is not null;
+        return delay > 0 && step is not ToolOutcome.Print && isKnown
+            ? new ToolOutcome.Dampen(node, name, options.Has("delete") ? null : value, delay) : step;
     }
 
     // Parses a delay such as "5", "5s", "500ms" or "1m" to seconds, rounded up.
@@ -270,7 +270,7 @@ internal static class AttributeTools
         CurrentValue(context.Cib, node, name, isPermanent) == value
             ? new ToolOutcome.Print("")
             : !isPermanent && context.Cib.Status.Find(node) is { } state
-                && DampenedValues.LatestDelayedValue(state, name) is not null
+                && DampenedValues.Delayed(state, name) is not null
             ? new ToolOutcome.Dampen(node, name, value, 0)
             : new ToolOutcome.Change(new CibChange.SetAttribute(node, name, value, isPermanent, "an agent"));
 
@@ -311,8 +311,16 @@ internal static class AttributeTools
 
     // As in Pacemaker's attrd, a query returns the latest value set, even while it is still being dampened.
     private static string? Transient(Cib cib, string node, string name) =>
-        cib.Status.Find(node) is { } state
-            ? DampenedValues.LatestDelayedValue(state, name) ?? state.Attributes.EffectiveValue(name) : null;
+        cib.Status.Find(node) is not { } state ? null
+        : DampenedValues.Delayed(state, name) is { } delayed ? delayed.Value
+        : state.Attributes.EffectiveValue(name);
+
+    /// <summary>Returns the node that an option names, or the local node. Pacemaker compares node names without case,
+    /// and some agents pass them in lowercase.</summary>
+    public static string NodeOf(ToolContext context, string? given) => given is null ? context.Node
+        : NodeNameMatch.Find(
+            context.Cib.Configuration.Nodes.Select(node => node.Name)
+                .Concat(context.Cib.Status.Nodes.Select(state => state.Name)), given) ?? given;
 
     private static string? Permanent(Cib cib, string node, string name) =>
         cib.Configuration.Nodes.FirstOrDefault(known => known.Name == node)?.Attributes.EffectiveValue(name);

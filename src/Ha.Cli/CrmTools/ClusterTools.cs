@@ -84,7 +84,7 @@ internal static class ClusterTools
         }
 
         var id = options["resource"];
-        var node = options["node"] ?? options["host-uname"];
+        var node = (options["node"] ?? options["host-uname"]) is { } given ? AttributeTools.NodeOf(context, given) : null;
         if (options.Has("cleanup") || options.Has("refresh"))
         {
             return new ToolOutcome.Change(new CibChange.Cleanup(id, node, "crm_resource"));
@@ -115,11 +115,7 @@ internal static class ClusterTools
         {
             if (options.Has("utilization"))
             {
-                return options["parameter-value"] == found.Utilization.EffectiveValue(set)
-                    ? new ToolOutcome.Print("")
-                    : new ToolOutcome.Fail(
-                        ExitCode.Unknown,
-                        $"what {found.Id} needs stands in the cluster file here: utilization {{ {set} = {options["parameter-value"]} }}");
+                return SetUtilization(found, set, options["parameter-value"]);
             }
 
             return !options.Has("meta") || options["parameter-value"] is not { } value
@@ -129,8 +125,9 @@ internal static class ClusterTools
 
         if (options["delete-parameter"] is { } delete)
         {
-            return options.Has("meta")
-                ? new ToolOutcome.Change(new CibChange.SetMeta(found.Id, delete, null, "crm_resource"))
+            return options.Has("meta") || options.Has("utilization")
+                ? new ToolOutcome.Change(new CibChange.SetMeta(
+                    found.Id, options.Has("meta") ? delete : CibChange.CapacityPrefix + delete, null, "crm_resource"))
                 : new ToolOutcome.Fail(ExitCode.Unknown, "parameters stand in the cluster file here");
         }
 
@@ -192,9 +189,18 @@ internal static class ClusterTools
     private static IEnumerable<Primitive> Primitives(Resource resource) =>
         ResourceTree.Of(resource).OfType<Primitive>();
 
+    // What an agent measures, as VirtualDomain does at every monitor, is stored as a runtime override.
+    private static ToolOutcome SetUtilization(Resource found, string name, string? value) =>
+        value is null ? new ToolOutcome.Fail(ExitCode.Usage, "--parameter-value is missing")
+        : value == UtilizationOf(found, name) ? new ToolOutcome.Print("")
+        : new ToolOutcome.Change(new CibChange.SetMeta(found.Id, CibChange.CapacityPrefix + name, value, "crm_resource"));
+
+    private static string? UtilizationOf(Resource found, string name) =>
+        found.Meta.EffectiveValue(CibChange.CapacityPrefix + name) ?? found.Utilization.EffectiveValue(name);
+
     private static ToolOutcome Parameter(ToolOptions options, ToolContext context, Resource found, string name)
     {
-        var sets = options.Has("meta") ? found.Meta : options.Has("utilization") ? found.Utilization : found.Parameters;
+        var sets = options.Has("meta") ? found.Meta : found.Parameters;
 
         // A child resource inherits the meta attributes of its clone or group, unless it sets them itself.
         var outer = options.Has("meta")
@@ -202,7 +208,8 @@ internal static class ClusterTools
                 .Where(resource => resource.Id != found.Id && ResourceTree.Of(resource).Contains(found))
                 .SelectMany(resource => resource.Meta)
             : [];
-        var value = sets.EffectiveValue(name) ?? outer.EffectiveValue(name);
+        var value = options.Has("utilization") ? UtilizationOf(found, name)
+            : sets.EffectiveValue(name) ?? outer.EffectiveValue(name);
         return value is null
             ? new ToolOutcome.Fail(ExitCode.NoSuchObject, $"Attribute '{name}' not found for '{found.Id}'")
             : new ToolOutcome.Print(value);

@@ -54,6 +54,10 @@ internal sealed record ToolContext(Cib Cib, string Node, bool HasQuorum, string?
     public Func<AgentCatalog> Agents { get; init; } =
         static () => throw new InvalidOperationException("the tool was not given the built-in agents");
 
+    /// <summary>The nodes that this node can reach now; null if unknown. Without an epoch, the CIB is out of
+    /// date.</summary>
+    public ValueList<string>? Reachable { get; init; }
+
     /// <summary>The current Unix time in seconds.</summary>
     public long Now { get; init; }
 

@@ -198,7 +198,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     // delete them. They are read from the current revision, so the change is made conditional on that revision.
     private CibChange WithCibadminEdits(CibChange change) =>
         change is CibChange.SetConfiguration { Reason: not EditedConfiguration.Source } set && node.View.IsActive
-        && EditedConfiguration.UsesCibadmin(node.View.Cib.Configuration)
+        && (EditedConfiguration.UsesCibadmin(node.View.Cib.Configuration)
+            || set.Configuration.Constraints.Any(one => one.Origin.File == EditedConfiguration.Source))
             ? set with
             {
                 Configuration = EditedConfiguration.WithCibadminConstraints(

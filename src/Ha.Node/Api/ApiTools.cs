@@ -59,6 +59,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
                 resource.Length > 0 ? resource : null)
             {
                 Agents = () => BuiltInAgents.Catalog,
+                Reachable = view.IsActive ? null : view.LinkMembers,
                 Now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds(),
             };
             var step = decide(toolContext);
@@ -98,12 +99,21 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             return new ToolOutcome.Fail(ExitCode.NotPermitted, refusal);
         }
 
-        // Set the value immediately if there is no delay or the attribute is being deleted. Also do so if any node runs
-        // the first release of ha, which ignores dampened values when it is the coordinator.
-        if (step is not { Seconds: > 0, Value: { } value } || NodeBuild.FirstReleaseMember(node.View.Cib) is not null)
+        // Set the value immediately if there is no delay. Also do so if any node runs the first release of ha, which
+        // ignores dampened values when it is the coordinator.
+        var value = step.Value;
+        if (step.Seconds <= 0 || NodeBuild.FirstReleaseMember(node.View.Cib) is not null)
         {
             var forgotten = await Set(pendingName, null);
-            return forgotten is ToolOutcome.Fail ? forgotten : await Set(step.Name, step.Value);
+            return forgotten is ToolOutcome.Fail ? forgotten : await Set(step.Name, value);
+        }
+
+        // An earlier value that is in effect, but has not been copied yet, must stay in effect during the new delay.
+        var status = node.View.Cib.Status;
+        if (status.Find(step.Node) is { } state && DampenedValues.IsDue(status, state, step.Name, changes.Now)
+            && await Set(step.Name, DampenedValues.Delayed(state, step.Name)?.Value) is ToolOutcome.Fail failed)
+        {
+            return failed;
         }
 
         var due = DampenedValues.DueOf(node.View.Cib.Status, step.Name, step.Seconds, changes.Now);
@@ -121,7 +131,9 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 
         async Task Settle()
         {
-            var wait = TimeSpan.FromSeconds(Math.Max(0, due - changes.Now));
+            // The scheduler applies the value at its due time. Copying it any sooner than this could take it out of
+            // the group of values that take effect together.
+            var wait = TimeSpan.FromSeconds(Math.Max(0, due + DampenedValues.ToleranceSeconds + 1 - changes.Now));
             await Task.Delay(wait, TimeProvider.System);
             if (node.View.Cib.Status.Find(step.Node)?.Attributes.EffectiveValue(pendingName) == entry
                 && await Set(step.Name, value) is not ToolOutcome.Fail)

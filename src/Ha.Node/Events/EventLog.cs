@@ -212,7 +212,7 @@ internal sealed class EventLog
             : $"failed: {(entry.Status == OperationStatus.Timeout ? "timed out" : $"exit code {entry.ExitCode}")}"
                 + (entry.ExitReason.Length > 0 ? $", {entry.ExitReason}" : "");
         var parts = entry.TransitionKey.Split(':');
-        return New("op", $"{entry.Operation} {result.ResourceId} on {result.Node} {end}") with
+        return New("op", $"{Ha.Policy.Reloads.ActionOf(entry)} {result.ResourceId} on {result.Node} {end}") with
         {
             Node = result.Node,
             Resource = result.ResourceId,

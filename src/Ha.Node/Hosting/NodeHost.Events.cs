@@ -46,7 +46,7 @@ internal sealed partial class NodeHost
 
     private void AnnounceBuild()
     {
-        if ((NodeBuild.PendingAnnouncement(View, _version) ?? NodeBuild.PendingRestartSupport(View)) is { } change
+        if (NextAnnouncement() is { } change
             && !Interlocked.Exchange(ref _isPublishingVersion, true))
         {
             _ = PublishVersion(change);
@@ -57,10 +57,13 @@ internal sealed partial class NodeHost
     {
         var outcome = await Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None);
         Volatile.Write(ref _isPublishingVersion, false);
-        if (outcome is ChangeOutcome.Ok && NodeBuild.PendingAnnouncement(View, _version) is null
-            && NodeBuild.PendingRestartSupport(View) != change)
+        if (outcome is ChangeOutcome.Ok && NextAnnouncement() != change)
         {
             AnnounceBuild();
         }
     }
+
+    // The time zone goes first, because it affects the first plan.
+    private CibChange? NextAnnouncement() => NodeBuild.PendingTimeZone(View)
+        ?? NodeBuild.PendingAnnouncement(View, _version) ?? NodeBuild.PendingRestartSupport(View);
 }

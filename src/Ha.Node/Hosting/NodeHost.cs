@@ -144,9 +144,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             _builtIn, fenceAgents,
             _systemd,
             new LsbAgents(settings.InitDirectory, journal, Log, _cgroups), secrets, started)
-        {
-            Addresses = _addresses,
-        };
+        { Addresses = _addresses, Reloads = new(settings.OcfRoot) };
         Subscribe<EverythingStopped>(OnEverythingStopped);
         Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
         Subscribe<UnhandledMessage>(lost => _log.Error($"nobody knows a {lost.Message.GetType().Name}"));

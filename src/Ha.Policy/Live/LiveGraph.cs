@@ -14,8 +14,7 @@ internal static class LiveGraph
     private const string MetaPrefix = "CRM_meta_";
     private const int DefaultTimeoutMs = 20_000;
 
-    public static TransitionGraph Of(
-        PolicyRun run, Status status, List<Synapse> synapses, LiveHolds holds, long? recheckAt)
+    public static TransitionGraph Of(PolicyRun run, Status status, List<Synapse> synapses, LiveHolds holds)
     {
         var numbers = new Dictionary<PolicyAction, int>(synapses.Count, ReferenceEqualityComparer.Instance);
         foreach (var synapse in synapses)
@@ -37,15 +36,16 @@ internal static class LiveGraph
                 }
             }
 
-            var hold = holds.Of(synapse.Action);
+            var held = holds.AllOf(synapse.Action);
             actions[place] = ActionOf(run, status, synapse.Action, place, attributes) with
             {
                 Priority = synapse.Priority,
                 Inputs = inputs.ToValueList(),
                 Code = synapse.Action.Is(Tasks.Fence) ? Cause.NodeUnclean : synapse.Action.Code,
                 Reason = ReasonOf(run, synapse.Action),
-                HoldCode = hold.Code,
-                Hold = hold.Text,
+                HoldCode = held.Count == 0 ? Cause.None : held[0].Why.Code,
+                Hold = held.Count == 0 ? "" : held[0].Why.Text,
+                HoldEndsAfter = EndOf(held, numbers),
             };
         }
 
@@ -56,9 +56,28 @@ internal static class LiveGraph
             NodeActionLimit = Math.Max(0, run.Options.NodeActionLimit),
             MigrationLimit = run.Options.MigrationLimit,
             FencingTimeout = TimeSpan.FromMilliseconds(run.Options.FencingTimeoutMs),
-            RecheckAt = recheckAt,
         };
     }
+
+    private static ValueList<int>? EndOf(List<Hold> holds, Dictionary<PolicyAction, int> numbers)
+    {
+        if (holds.Count == 0 || holds.Exists(hold => hold.EndsAfter?.All(numbers.ContainsKey) is not true))
+        {
+            return null;
+        }
+
+        return holds.SelectMany(hold => hold.EndsAfter!).Select(action => numbers[action]).ToValueList();
+    }
+
+    // Cleared failures lift bans, and deleted history calls for a probe. After a failed promotion, the scheduler only
+    // demotes, and during a migration it only completes the migration.
+    private static bool NeedsNewPlan(PolicyAction action, PolicyResource resource) => action.Task switch
+    {
+        Tasks.ClearFailCount or Tasks.Delete or Tasks.LrmDelete => !resource.IsRemoved,
+        Tasks.Stop when action.CompletesMigration => true,
+        Tasks.Start or Tasks.Stop or Tasks.Demote => resource.NextRoleReason == "failed promotion",
+        _ => false,
+    };
 
     private static string ReasonOf(PolicyRun run, PolicyAction action) =>
         action.Is(Tasks.Fence) && !action.IsPseudo && action.Meta?.GetValueOrDefault("stonith_action") != "on"
@@ -100,6 +119,8 @@ internal static class LiveGraph
             Key = KeyOf(action, resource),
             Node = node.Name,
             ResourceId = resource.HistoryId,
+            TopLevelId = resource.Top().Id,
+            NeedsNewPlan = NeedsNewPlan(action, resource),
             Agent = resource.Agent,
             Interval = TimeSpan.FromMilliseconds(action.IntervalMs),
         };
@@ -139,16 +160,22 @@ internal static class LiveGraph
             }
         }
 
-        if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote))
-            && FormerParameters.Of(run, resource, node) is { } former)
+        var started = StartEntryOf(action, resource, node);
+        if (started?.Digest is { } digest && StartedWith.ParametersOf(run, resource, node, digest) is { } former)
         {
             var present = Parameters.Of(run, resource, node);
             parameters.RemoveAll(pair => present.ContainsKey(pair.Key));
             parameters.AddRange(former);
         }
 
+        if (action.Is(Tasks.ReloadAgent) && resource.Role == Role.Promoted)
+        {
+            meta.Add(KeyValuePair.Create(Reloads.PromotedMeta, "true"));
+        }
+
         var metaValues = ValueMap<string>.Of(meta);
-        var task = OperationDigests.TaskOfParameters(action.Task, action.IntervalMs);
+        var task = action.Is(Tasks.ReloadAgent) ? Tasks.Start
+            : OperationDigests.TaskOfParameters(action.Task, action.IntervalMs);
         return known with
         {
             Timeout = TimeSpan.FromMilliseconds(Number(metaValues, "timeout", DefaultTimeoutMs)),
@@ -156,9 +183,15 @@ internal static class LiveGraph
             TargetExitCode = (int)Number(metaValues, "op_target_rc", 0),
             Parameters = ValueMap<string>.Of(parameters),
             Meta = metaValues,
-            Digest = OperationDigests.Of(run, resource, task, action.IntervalMs, node),
+            Digest = started?.Digest ?? OperationDigests.Of(run, resource, task, action.IntervalMs, node),
         };
     }
+
+    // For an action that deals with the resource as it was started, returns the history entry of that start.
+    private static HistoryEntry? StartEntryOf(PolicyAction action, PolicyResource resource, PolicyNode node) =>
+        action.Is(Tasks.Stop) || action.Is(Tasks.Demote)
+        || (action.Is(Tasks.MigrateFrom) && LiveMigrations.IsArrivalAssumed(node.State, resource.HistoryId))
+            ? StartedWith.EntryOf(StartedWith.HistoryOf(resource, node)) : null;
 
     private static string KeyOf(PolicyAction action, PolicyResource resource)
     {

@@ -1,8 +1,14 @@
+using System.Runtime.InteropServices;
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
+
+/// <summary>A reason why an action must wait.</summary>
+/// <param name="Why">The cause and its explanation.</param>
+/// <param name="EndsAfter">The actions that end the wait; null if only a new plan can end it.</param>
+internal sealed record Hold(Why Why, IReadOnlyList<PolicyAction>? EndsAfter);
 
 /// <summary>Determines which actions must wait although the graph's ordering would let them run. For example, the
 /// resource may have an operation in progress on the node, or may be active on a node that has not been
@@ -12,27 +18,26 @@ internal sealed class LiveHolds
     private readonly Dictionary<(string Resource, string Node), HistoryEntry> _inProgress = [];
     private readonly HashSet<(string Key, string Node)> _recurring = [];
     private readonly List<PolicyNode> _pendingNodes = [];
-    private readonly HashSet<PolicyNode> _probingNodes = [];
+    private readonly Dictionary<PolicyNode, List<PolicyAction>> _firstProbes = [];
+    private readonly Dictionary<string, List<PolicyAction>> _probes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _reprobed = new(StringComparer.Ordinal);
+    private readonly List<PolicyAction> _cloneStarts = [];
+    private readonly List<FailureStreak> _streaks;
     private readonly PolicyNode? _uncleanNode;
     private readonly PolicyRun _run;
 
-    public LiveHolds(PolicyRun run)
+    /// <param name="run">The finished scheduler run.</param>
+    /// <param name="status">The status as recorded, before <see cref="LiveInput"/> has adapted it.</param>
+    /// <param name="streaks">The failure streaks.</param>
+    public LiveHolds(PolicyRun run, Status status, List<FailureStreak> streaks)
     {
         _run = run;
-        foreach (var action in run.Actions)
-        {
-            // Find recently joined nodes that are still probing. Planned and running probes both appear as actions in
-            // the run.
-            if (action is { IntervalMs: 0, IsOptional: false, IsRunnable: true, Node: { State: { } seen } probedNode }
-                && action.Is(Tasks.Monitor) && run.Now < seen.ProcessSince + LiveInput.DaemonGraceSeconds)
-            {
-                _probingNodes.Add(probedNode);
-            }
-        }
-
+        _streaks = streaks.FindAll(streak => streak.RetryAt > run.Now && streak.Count > 1);
+        _streaks.ForEach(streak => run.Recheck(streak.RetryAt, "back-off after repeated failures"));
+        Migrations = LiveMigrations.Of(status.Nodes);
         foreach (var node in run.Nodes)
         {
-            if (node.IsOnline && node.State is { } state)
+            if (node.IsOnline && status.Find(node.Name) is { } state)
             {
                 Collect(state);
             }
@@ -48,7 +53,15 @@ internal sealed class LiveHolds
                 _uncleanNode = node;
             }
         }
+
+        foreach (var action in run.Actions)
+        {
+            Collect(action);
+        }
     }
+
+    /// <summary>The live migrations whose source has not been stopped yet.</summary>
+    public List<OpenMigration> Migrations { get; }
 
     /// <summary>Returns the operation in progress for a resource (given by its history ID) on a node; null if there is
     /// none.</summary>
@@ -56,68 +69,176 @@ internal sealed class LiveHolds
 
     /// <summary>Returns why an action must wait. The result has an empty cause code if the action need not
     /// wait.</summary>
-    public Why Of(PolicyAction action)
+    public Why Of(PolicyAction action) => AllOf(action) is [var first, ..] ? first.Why : new Why(Cause.None, "");
+
+    /// <summary>Returns all reasons why an action must wait, the most significant first.</summary>
+    public List<Hold> AllOf(PolicyAction action)
     {
+        var holds = new List<Hold>();
         if (action.IsPseudo || action.Resource is not { } resource || action.Node is not { } node)
         {
-            return new Why(Cause.None, "");
+            return holds;
         }
 
         if (InProgress(resource.HistoryId, node.Name) is { } busy)
         {
-            return new Why(Cause.Running, $"{busy.Operation} is running on {node.Name}");
+            holds.Add(new Hold(new Why(Cause.Running, $"{busy.Operation} is running on {node.Name}"), []));
         }
-
-        if (action.IntervalMs > 0 && !action.Is(Tasks.Cancel)
+        else if (action.IntervalMs > 0 && !action.Is(Tasks.Cancel)
             && _recurring.Contains((ActionTable.Key(resource.HistoryId, action.Task, action.IntervalMs), node.Name)))
         {
-            return new Why(Cause.Running, $"it is being set up on {node.Name}");
+            holds.Add(new Hold(new Why(Cause.Running, $"it is being set up on {node.Name}"), []));
         }
 
+        if (!action.Is(Tasks.Monitor) && !action.Is(Tasks.Cancel) && _reprobed.TryGetValue(
+            resource.HistoryId, out var probed))
+        {
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"it is being probed again on {probed}"), null));
+        }
+
+        AddMigrationHolds(action, resource, node, holds);
+        AddBackOff(action, resource, node, holds);
         if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote)) && resource.ActiveOn.Count == 1
-            && _probingNodes.Contains(node))
+            && _firstProbes.TryGetValue(node, out var probes))
         {
             // A newly started daemon probes resources one after another. A resource that has not been probed yet may be
             // one that this resource depends on.
-            return new Why(Cause.WaitsForProbe, $"not all is known yet of what runs on {node.Name}");
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"not all is known yet of what runs on {node.Name}"), probes));
         }
 
-        if (action.Is(Tasks.Promote) && PromotedOnPendingNode(resource) is { } held)
+        if (action.Is(Tasks.Promote))
         {
-            return new Why(Cause.NodePending, $"it may be promoted on {held.Name}, whose program has not joined yet");
+            AddPromotionHolds(resource, holds);
         }
 
-        if (action.Is(Tasks.Promote) && UnprobedNode(resource) is { } unknown)
+        if ((action.Is(Tasks.Start) || action.Is(Tasks.Promote)) && resource.Requires == Requirement.Fencing
+            && OfStart(resource) is { Code.Length: > 0 } why)
         {
-            return new Why(Cause.WaitsForProbe, $"its state on {unknown.Name} is not known yet");
+            holds.Add(new Hold(why, null));
         }
 
-        return (action.Is(Tasks.Start) || action.Is(Tasks.Promote)) && resource.Requires == Requirement.Fencing
-            ? OfStart(resource)
-            : new Why(Cause.None, "");
+        if (action.Is(Tasks.Start) && resource.Top().Kind != ResourceKind.Clone && resource.ActiveOn.Count == 0)
+        {
+            AddAttributeHolds(resource, node, holds);
+        }
+
+        return holds;
     }
 
-    // Returns a node where the resource has not been probed yet and so might already be promoted. Starts are ordered
-    // after probes anyway, but the promotion of a running instance is not.
-    private PolicyNode? UnprobedNode(PolicyResource resource)
+    private void AddMigrationHolds(PolicyAction action, PolicyResource resource, PolicyNode node, List<Hold> holds)
     {
-        if (!_run.Options.IsProbing)
+        foreach (var migration in Migrations)
         {
-            return null;
+            if (migration.ResourceId != resource.HistoryId || migration.Target != node.Name
+                || _run.FindNode(migration.Source.Name) is not { } source)
+            {
+                continue;
+            }
+
+            // Until the source has finished or is fenced, the resource can still arrive on the target.
+            if (source.IsUnclean)
+            {
+                var fencing = _run.Actions.FindAll(other => other.Is(Tasks.Fence) && other.Node == source);
+                var why = new Why(Cause.WaitsForFencing, $"it was migrating from {source.Name}, which must be fenced first");
+                holds.Add(new Hold(why, fencing.Count > 0 ? fencing : null));
+            }
+            else if (source.IsOnline && migration.Departure.Status == OperationStatus.Pending)
+            {
+                holds.Add(new Hold(new Why(Cause.Running, $"migrate_to is running on {source.Name}"), null));
+            }
+            else if (!action.Is(Tasks.MigrateFrom) && LiveMigrations.IsArrivalAssumed(node.State, resource.HistoryId))
+            {
+                holds.Add(new Hold(new Why(Cause.Running, $"it is migrating from {source.Name}"), null));
+            }
         }
 
-        foreach (var node in _run.Nodes)
+        // A daemon that has restarted no longer records its migrate_to, but its probe waits for that operation. The
+        // other nodes are probed after it, in case one of them is the target.
+        if (resource.IsAllowedToMigrate && action.IntervalMs == 0 && action.Is(Tasks.Monitor)
+            && _probes.GetValueOrDefault(resource.HistoryId)?.FindAll(
+                probe => probe.Node!.State?.ProcessSince > node.State?.ProcessSince) is [var first, ..] earlier)
+        {
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"its state on {first.Node!.Name} is not known yet"), earlier));
+        }
+    }
+
+    private void AddBackOff(PolicyAction action, PolicyResource resource, PolicyNode node, List<Hold> holds)
+    {
+        foreach (var streak in _streaks)
+        {
+            // Only a stop or demote that is itself failing is delayed.
+            var failed = streak.Failure.Operation;
+            if (streak.ResourceId == resource.HistoryId && streak.Node == node.Name && action.IntervalMs == 0
+                && (action.Is(Tasks.Start) || action.Is(Tasks.Promote)
+                    || (action.Task == failed && failed != Tasks.Monitor)))
+            {
+                var text = $"it failed {streak.Count} times in a row on {node.Name}; the next attempt is in {streak.RetryAt - _run.Now} s";
+                holds.Add(new Hold(new Why(Cause.Flapping, text), null));
+            }
+        }
+    }
+
+    // An instance may already be promoted on a node that has not been probed. Starts are ordered after probes anyway,
+    // but the promotion of a running instance is not.
+    private void AddPromotionHolds(PolicyResource resource, List<Hold> holds)
+    {
+        if (PromotedOnPendingNode(resource) is { } held)
+        {
+            var why = new Why(Cause.NodePending, $"it may be promoted on {held.Name}, whose program has not joined yet");
+            holds.Add(new Hold(why, null));
+        }
+
+        foreach (var node in _run.Options.IsProbing ? _run.Nodes : [])
         {
             if (node is { IsOnline: true, IsPending: false, IsRemoteKind: false, IsDiscoveryEnabled: true,
                 State: { } state }
                 && resource.Allowed.Discovery(node.Index) == DiscoveryMode.Always
                 && !HasHistory(state, resource.HistoryId))
             {
-                return node;
+                var probes = _probes.GetValueOrDefault(resource.HistoryId)?.FindAll(probe => probe.Node == node);
+                var why = new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet");
+                holds.Add(new Hold(why, probes is [_, ..] ? probes : null));
             }
         }
+    }
 
-        return null;
+    private void AddAttributeHolds(PolicyResource resource, PolicyNode node, List<Hold> holds)
+    {
+        foreach (var start in _cloneStarts)
+        {
+            var other = start.Node!;
+            var endsAt = InProgress(start.Resource!.HistoryId, other.Name)!.LastChange + AttributeWaits.LimitSeconds;
+            if (endsAt > _run.Now && AttributeWaits.IsMissing(_run, resource, node, other))
+            {
+                _run.Recheck(endsAt, "wait for a node attribute");
+                var text = $"its location depends on a node attribute that {start.Resource.HistoryId} may be about to set on {other.Name}";
+                holds.Add(new Hold(new Why(Cause.WaitsForAttribute, text), [start]));
+            }
+        }
+    }
+
+    // Planned and running operations both appear as actions in the run.
+    private void Collect(PolicyAction action)
+    {
+        if (action is not { IntervalMs: 0, IsOptional: false, IsRunnable: true, Resource: { } resource,
+            Node: { State: { } state } node })
+        {
+            return;
+        }
+
+        if (action.Is(Tasks.Monitor))
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(_probes, resource.HistoryId, out _) ??= []).Add(action);
+            if (_run.Now < state.ProcessSince + LiveInput.DaemonGraceSeconds)
+            {
+                (CollectionsMarshal.GetValueRefOrAddDefault(_firstProbes, node, out _) ??= []).Add(action);
+            }
+        }
+        else if (action.Is(Tasks.Start) && resource.IsPrimitive && resource.Top().Kind == ResourceKind.Clone
+            && InProgress(resource.HistoryId, node.Name) is { Operation: Tasks.Start })
+        {
+            _cloneStarts.Add(action);
+        }
     }
 
     // Returns a pending node (one whose daemon has not joined) with a promoted instance, if another promotion would
@@ -204,6 +325,12 @@ internal sealed class LiveHolds
                 if (entry.Interval == TimeSpan.Zero)
                 {
                     _inProgress.TryAdd((history.ResourceId, state.Name), entry);
+
+                    // The scheduler orders actions only after the probes for nodes without history.
+                    if (entry.Operation == Tasks.Monitor && HasHistory(state, history.ResourceId))
+                    {
+                        _reprobed.TryAdd(history.ResourceId, state.Name);
+                    }
                 }
                 else
                 {

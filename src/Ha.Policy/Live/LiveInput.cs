@@ -27,7 +27,8 @@ internal static class LiveInput
         foreach (var state in cib.Status.Nodes)
         {
             var configured = cib.Configuration.Nodes.FirstOrDefault(one => one.Name == state.Name);
-            if (NodeOf(MarkIncompleteShutdown(cib, DampenedValues.At(state, now)), configured, isStartupFencing,
+            if (NodeOf(
+                MarkIncompleteShutdown(cib, DampenedValues.At(cib.Status, state, now)), configured, isStartupFencing,
                 now) is { } node)
             {
                 nodes.Add(IsToBeFenced(cib, state) ? WithTerminateAttribute(node) : node);
@@ -35,6 +36,7 @@ internal static class LiveInput
         }
 
         nodes.Sort((one, other) => string.CompareOrdinal(one.Name, other.Name));
+        LiveMigrations.Prepare(nodes);
         return cib with
         {
             Configuration = RestartRequests.WithStops(DefaultMonitors.AddTo(cib.Configuration)) with

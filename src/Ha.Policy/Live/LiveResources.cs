@@ -72,10 +72,10 @@ internal static class LiveResources
                 .Select(report.Of).ToList();
         var whole = !isCloned && parts.Count == 1 ? parts[0] : Combine(id, parts);
         var targets = Names(run, node => instances.Exists(instance => instance.AssignedTo == node));
-        return whole with
+        return WithHolds(whole, holds, instances) with
         {
             IsCloned = isCloned,
-            ActiveOn = Names(run, node => instances.Exists(instance => instance.ActiveOn.Contains(node))),
+            ActiveOn = Names(run, node => instances.Exists(instance => IsActiveOn(instance, node, holds))),
             PromotedOn = Names(run, node => instances.Exists(instance =>
                 instance.Role == Role.Promoted && instance.ActiveOn.Contains(node))),
             FailedOn = Names(run, node => instances.Exists(instance =>
@@ -88,6 +88,37 @@ internal static class LiveResources
                 && instances.Exists(instance => !instance.IsRemoved && !ResourceSettings.IsDisabled(instance)),
             InFlight = InFlight(run, holds, instances),
         };
+    }
+
+    // The scheduler counts a migrating resource as active on the target, but it runs on the source until migrate_to
+    // ends.
+    private static bool IsActiveOn(PolicyResource instance, PolicyNode node, LiveHolds holds) =>
+        instance.DanglingMigrations is [var source]
+        && holds.InProgress(instance.HistoryId, source.Name) is { Operation: Tasks.MigrateTo }
+            ? node == source : instance.ActiveOn.Contains(node);
+
+    // A back-off is the main cause, whatever else the resource waits for.
+    private static ResourcePlan WithHolds(ResourcePlan plan, LiveHolds holds, List<PolicyResource> instances)
+    {
+        foreach (var instance in instances)
+        {
+            foreach (var action in instance.Actions)
+            {
+                if (action is { IsOptional: false, IsRunnable: true }
+                    && holds.Of(action) is { Code: Cause.Flapping } why)
+                {
+                    return plan with { Code = why.Code, Text = why.Text, Origin = default };
+                }
+            }
+
+            if (instance.DanglingMigrations is [var source] && instance is { HasFailed: false, ActiveOn: [var target] }
+                && instance.IsManaged && !source.IsUnclean)
+            {
+                return plan with { Code = Cause.Running, Text = $"it is migrating from {source.Name} to {target.Name}" };
+            }
+        }
+
+        return plan;
     }
 
     // Combines a clone's instances into one entry, which takes its cause from the first instance that is not running as

@@ -104,18 +104,19 @@ public static class NextRuleChange
     {
         var inputs = RuleInputs(cib, rule, resources);
         var step = StepOf(rule);
-        var (first, changesAt) = EvaluateAll(rule, inputs, now);
+        var (first, changesAt) = EvaluateAll(rule, inputs, now, ClusterTimeZone.OffsetAt(cib, now));
         var at = now;
         for (var steps = 0; steps < MaxSteps; steps++)
         {
-            var grid = step is { } seconds ? ((at / seconds) + 1) * seconds : (long?)null;
+            var offset = (long)ClusterTimeZone.OffsetAt(cib, at).TotalSeconds;
+            var grid = step is { } seconds ? ((((at + offset) / seconds) + 1) * seconds) - offset : (long?)null;
             if (RuleOutcome.Earlier(grid, changesAt > at ? changesAt : null) is not { } next || next >= before)
             {
                 return null;
             }
 
             at = next;
-            (var holds, changesAt) = EvaluateAll(rule, inputs, at);
+            (var holds, changesAt) = EvaluateAll(rule, inputs, at, ClusterTimeZone.OffsetAt(cib, at));
             for (var index = 0; index < holds.Length; index++)
             {
                 if (holds[index] != first[index])
@@ -128,13 +129,14 @@ public static class NextRuleChange
         return null;
     }
 
-    private static (bool[] Holds, long? ChangesAt) EvaluateAll(Rule rule, IReadOnlyList<RuleInput> inputs, long at)
+    private static (bool[] Holds, long? ChangesAt) EvaluateAll(
+        Rule rule, IReadOnlyList<RuleInput> inputs, long at, TimeSpan offset)
     {
         long? changesAt = null;
         var holds = new bool[inputs.Count];
         for (var index = 0; index < inputs.Count; index++)
         {
-            var outcome = RuleEvaluator.Evaluate(rule, inputs[index] with { Now = at });
+            var outcome = RuleEvaluator.Evaluate(rule, inputs[index] with { Now = at, LocalOffset = offset });
             holds[index] = outcome.Holds;
             changesAt = RuleOutcome.Earlier(changesAt, outcome.ChangesAt);
         }

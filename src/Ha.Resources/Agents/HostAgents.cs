@@ -1,6 +1,7 @@
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Lsb;
+using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Agents.Vip;
 using Ha.Resources.Secrets;
 
@@ -24,6 +25,9 @@ public sealed class HostAgents(
     /// <summary>Detects when an IP address held by a resource disappears; null to disable this.</summary>
     public AddressWatch? Addresses { get; init; }
 
+    /// <summary>Finds out which parameters an OCF agent can reload; null to restart after every change.</summary>
+    public ReloadSupport? Reloads { get; init; }
+
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
@@ -46,6 +50,7 @@ public sealed class HostAgents(
 
     private Task<AgentResult> RunWith(AgentRequest request, CancellationToken cancel) => request.Agent.Class switch
     {
+        "ocf" when Reloads is not null => Reloads.AddTo(request, ocf.Run(request, cancel)),
         "ocf" => ocf.Run(request, cancel),
         "ha" => builtIn.Run(request, cancel),
         "stonith" => fencing.Run(request, cancel),

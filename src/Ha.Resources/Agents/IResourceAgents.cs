@@ -54,6 +54,10 @@ public sealed record AgentResult(OperationStatus Status, int ExitCode, string Ex
     /// resource is unchanged; see <see cref="StartRecord"/>.</summary>
     public bool WasRun { get; init; } = true;
 
+    /// <summary>If the agent supports reload-agent, the parameters that it cannot reload; otherwise null. It is set
+    /// only when a non-recurring action leaves the resource running.</summary>
+    public ValueList<string>? RestartParameters { get; init; }
+
     /// <summary>Returns the result for an agent that could not be executed.</summary>
     /// <param name="exitCode">5 if the agent is not installed, otherwise the OCF code that best describes the
     /// problem.</param>

@@ -1,5 +1,6 @@
-using System.Globalization;
+using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
 using Regex = System.Text.RegularExpressions.Regex;
 using RegexOptions = System.Text.RegularExpressions.RegexOptions;
 
@@ -138,14 +139,14 @@ public static class FencingDevices
         var map = MapOf(parameters);
         var list = (parameters.GetValueOrDefault("pcmk_host_list") ?? "")
             .Split([' ', ',', ';', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        return map.ContainsKey(target) || list.Contains(target, StringComparer.Ordinal)
+        return map.Keys.Concat(list).Contains(target, StringComparer.OrdinalIgnoreCase)
             || (map.IsEmpty && list.Length == 0 && check != "static-list");
     }
 
     /// <summary>Returns the plug value for a target: the fixed plug in the device's parameters if there is one, or else
     /// the node's entry in <c>pcmk_host_map</c>, or else the node name.</summary>
     public static string PlugOf(string target, ValueMap<string> parameters) =>
-        GivenPlug(parameters) ?? MapOf(parameters).GetValueOrDefault(target) ?? target;
+        GivenPlug(parameters) ?? EntryOf(MapOf(parameters), target) ?? target;
 
     /// <summary>Returns the name of the parameter that passes the target to the agent, or null if none should be added
     /// because the plug is fixed or the argument is disabled. Source: Pacemaker Explained,
@@ -198,7 +199,7 @@ public static class FencingDevices
     {
         var text = parameters.GetValueOrDefault("pcmk_delay_base") ?? "";
         var delay = text.Contains(':', StringComparison.Ordinal)
-            ? Seconds(ValueMap<string>.Of(HostMap.Read(text)).GetValueOrDefault(target)) ?? TimeSpan.Zero
+            ? Seconds(EntryOf(ValueMap<string>.Of(HostMap.Read(text)), target)) ?? TimeSpan.Zero
             : Seconds(text) ?? TimeSpan.Zero;
         var greatest = Seconds(parameters.GetValueOrDefault("pcmk_delay_max")) ?? TimeSpan.Zero;
         return greatest > delay ? delay + ((greatest - delay) * Math.Clamp(share, 0, 1)) : delay;
@@ -232,24 +233,11 @@ public static class FencingDevices
     private static ValueMap<string> MapOf(ValueMap<string> parameters) =>
         ValueMap<string>.Of(HostMap.Read(parameters.GetValueOrDefault("pcmk_host_map") ?? ""));
 
-    private static TimeSpan? Seconds(string? text)
-    {
-        if (string.IsNullOrEmpty(text))
-        {
-            return null;
-        }
+    private static string? EntryOf(ValueMap<string> map, string target) =>
+        NodeNameMatch.Find(map.Keys, target) is { } name ? map[name] : null;
 
-        var digits = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
-        var unit = digits < 0 ? "s" : text[digits..].Trim();
-        return !long.TryParse(digits < 0 ? text : text[..digits], NumberStyles.None, CultureInfo.InvariantCulture,
-            out var number)
-            ? null
-            : unit switch
-            {
-                "ms" => TimeSpan.FromMilliseconds(number),
-                "s" or "sec" => TimeSpan.FromSeconds(number),
-                "m" or "min" => TimeSpan.FromMinutes(number),
-                _ => null,
-            };
-    }
+    // Timers accept at most about 24 days, and no fencing takes longer than one.
+    private static TimeSpan? Seconds(string? text) =>
+        text is null || !(IntervalText.TryParse(text, out var length) || HoconUnits.TryDuration(text, "s", out length).Length == 0)
+            ? null : TimeSpan.FromTicks(Math.Clamp(length.Ticks, 0, TimeSpan.TicksPerDay));
 }

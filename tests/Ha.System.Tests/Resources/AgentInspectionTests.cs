@@ -65,7 +65,7 @@ public sealed class AgentInspectionTests : IDisposable
     [Theory]
     [InlineData("resources.r { agent = \"ocf:test:a\", params { ip = x, port = 80 } }", "usable")]
     [InlineData("resources.r { agent = \"ocf:test:a\", params { ip = x, prt = 80 } }",
-        "refused: error HA2122 'r': ocf:test:a has no parameter prt (did you mean port?)")]
+        "usable: warning HA2122 'r': ocf:test:a has no parameter prt (did you mean port?)")]
     [InlineData("resources.r { agent = \"ocf:test:a\", params { ip = x, port = many } }",
         "refused: error HA2124 'r': port is 'many'; write a whole number")]
     [InlineData("resources.r { agent = \"ocf:test:a\" }, groups.g.members = [r]",

@@ -109,8 +109,8 @@ public sealed class AgentToolTests
     [InlineData("crm_resource -C -r db", "cleanup db ")]
     [InlineData("crm_resource -l", "db")]
     [InlineData("crm_resource -r db -z -p cpu -v 2", "")]
-    [InlineData("crm_resource -r db -z -p cpu -v 4",
-        "3 crm_resource: what db needs stands in the cluster file here: utilization { cpu = 4 }")]
+    [InlineData("crm_resource -r db -z -p cpu -v 4", "meta db utilization-cpu=4")]
+    [InlineData("crm_attribute -N N2 -n rack -v 7 -l reboot", "set n2 rack=7 reboot")]
     [InlineData("crm_resource --list-operations -N n1", "")]
     [InlineData("crm_resource --list-operations -N n2",
         "db\t(ocf:heartbeat:pgsql):\t Promoted: db_promote_0 (node=n2, call=0, rc=0, last-rc-change=1970-01-01 00:00:00Z, "

@@ -31,7 +31,7 @@ public sealed class AgentMetadataTests
     [InlineData("params { ip = 10.0.0.1, cidr_netmask = 24, arp_bg = yes, mode = fast }", "")]
     [InlineData(
         "params { ip = 10.0.0.1, cidr_netmsk = 24 }",
-        "error 2:41 'vip': ocf:heartbeat:IPaddr2 has no parameter cidr_netmsk; did you mean cidr_netmask?")]
+        "warning 2:41 'vip': ocf:heartbeat:IPaddr2 has no parameter cidr_netmsk; did you mean cidr_netmask?")]
     [InlineData(
         "params { cidr_netmask = 24 }",
         "error 1:15 'vip' has no ip, which ocf:heartbeat:IPaddr2 needs; write params { ip = ... }")]
@@ -54,7 +54,7 @@ public sealed class AgentMetadataTests
         "warning 2:54 'vip': the timeout 10s of monitor is below 20s; give it what its agent advises, or more")]
     [InlineData(
         "params { ip = 10.0.0.1 }, op.promote { timeout = 30s }",
-        "error 2:54 'vip': ocf:heartbeat:IPaddr2 has no action promote")]
+        "warning 2:54 'vip': ocf:heartbeat:IPaddr2 has no action promote")]
     public void Parameters_and_actions_are_checked(string text, string expected)
     {
         var found = AgentMetadataChecks.Check(Read(text), s_address);

@@ -26,7 +26,7 @@ internal sealed class PolicyWorld(int seed)
     private readonly List<OperationIntent> _pending = [];
     private readonly List<string> _log = [];
     private Cib _cib = Cib.Empty;
-    private NotifyTracker _notices = NotifyTracker.Empty;
+    private RunningTransition _transition = RunningTransition.None;
     private long _epoch;
     private long _index;
     private long _now = 1_800_000_000;
@@ -89,6 +89,9 @@ internal sealed class PolicyWorld(int seed)
             ["plan"] => Show(Plan()),
             ["begin"] => Start(),
             ["settle"] => Settle(),
+            ["settle", "until", .. var line] => Settle(string.Join(' ', line)),
+            ["transient", var node, var name, .. var value] => Apply(new CibChange.SetAttribute(
+                node, name, Value(string.Join(' ', value)), IsPermanent: false, "")),
             ["state"] => State(),
             ["why", var resource] => Why(resource),
             ["node", var node] => NodeText(node),
@@ -163,6 +166,7 @@ internal sealed class PolicyWorld(int seed)
     private string Quorum(string word)
     {
         _cib = _cib with { Status = _cib.Status with { HasQuorum = word == "yes" } };
+        _transition = _transition.Abort();
         return "ok";
     }
 
@@ -222,6 +226,7 @@ internal sealed class PolicyWorld(int seed)
     {
         var result = CibChanges.Apply(_cib, change);
         _cib = result.Cib;
+        _transition = _transition.Observe(change, _cib.Status.Sequence, result.IsRefused);
         _index++;
         return result.IsRefused ? result.Refusal : "ok";
     }
@@ -257,18 +262,24 @@ internal sealed class PolicyWorld(int seed)
         return array.ToValueList();
     }
 
-    private string Settle()
+    private string Settle(string? lastLine = null)
     {
         _log.Clear();
         for (var step = 0; step < StepLimit; step++)
         {
+            if (_log.Count > 0 && _log[^1] == lastLine)
+            {
+                return string.Join('\n', _log);
+            }
+
             var plan = Plan();
-            foreach (var ended in CoordinatorRules.EndedMoves(plan, _cib, _now).ToList())
+            foreach (var ended in CoordinatorRules.CompletedRequests(() => plan, _cib, _now, _transition)
+                .OfType<CibChange.EndMove>().ToList())
             {
                 Apply(ended);
             }
 
-            var changes = TransitionMachine.Next(plan, _cib, $"t{_index}", _index, Self, _now, ref _notices);
+            var changes = TransitionMachine.Next(Plan, _cib, $"t{_index}", _index, Self, _now, ref _transition);
             foreach (var change in changes)
             {
                 Begin(change);
@@ -303,7 +314,7 @@ internal sealed class PolicyWorld(int seed)
     // What is ready begins, and does not end yet.
     private string Start()
     {
-        foreach (var change in TransitionMachine.Next(Plan(), _cib, $"t{_index}", _index, Self, _now, ref _notices))
+        foreach (var change in TransitionMachine.Next(Plan, _cib, $"t{_index}", _index, Self, _now, ref _transition))
         {
             Begin(change);
         }
@@ -366,13 +377,13 @@ internal sealed class PolicyWorld(int seed)
         }
 
         var isGood = result is { Status: OperationStatus.Done, ExitCode: 0 or 8 };
-        if (task == "start")
+        if (task is "start" or "migrate_from")
         {
             Assert.DoesNotContain(_running, item => intent.Agent.Class != "stonith" && !IsCloned(intent.ResourceId)
                 && item.StartsWith($"{intent.ResourceId} ", StringComparison.Ordinal) && item != name);
             _running.Add(name);
         }
-        else if (task == "stop" && isGood)
+        else if (task is "stop" or "migrate_to" && isGood)
         {
             _running.Remove(name);
             _promoted.Remove(name);
@@ -388,13 +399,17 @@ internal sealed class PolicyWorld(int seed)
             _promoted.Remove(name);
         }
 
+        // The agent ocf:lab:reloading needs a restart only for its parameter "port".
+        result = intent.Agent.Type == "reloading" ? result with { RestartParameters = ["port"] } : result;
+        name += intent.Agent.Type == "former" ? " by the former agent" : "";
         var isProbe = task == "monitor" && intent.Entry.Interval == TimeSpan.Zero;
         if (!isProbe || result.ExitCode != 7)
         {
             _log.Add($"{(isProbe ? "probe" : task)} {name}{(isGood ? "" : $" rc {result.ExitCode}")}");
         }
 
-        Apply(ResultRules.Record(intent, result, intent.Node, isStartFailureFatal: true, _now));
+        var isFatal = !BooleanText.IsFalse(_cib.Configuration.Property("start-failure-is-fatal"));
+        Apply(ResultRules.Record(intent, result, intent.Node, isFatal, _now));
     }
 
     private bool IsCloned(string resource) => _cib.Configuration.Resources.OfType<Clone>()

@@ -8,6 +8,10 @@ public sealed class UnitAdviceTests
     [Theory]
     [InlineData("web disabled", "")]
     [InlineData("web static", "")]
+    [InlineData("web generated", "")]
+    [InlineData("web generated; by multi-user.target static",
+        "multi-user.target starts web.service at boot, so it could run on several hosts. Remove the [Install] section from the "
+        + "file that generates it (systemctl show -p SourcePath web.service), then run: systemctl daemon-reload")]
     [InlineData("web enabled",
         "systemd starts web.service at boot, whatever the cluster wants: systemctl disable web.service")]
     [InlineData("web enabled-runtime",

@@ -10,7 +10,8 @@ namespace Ha.Tests.Scheduling;
 public sealed class ReasonScriptTests : IDisposable
 {
     // What only a running cluster knows of, or what this program does not do.
-    private static readonly string[] s_elsewhere = [Cause.Move, Cause.NotSupported, Cause.None];
+    private static readonly string[] s_elsewhere =
+        [Cause.Move, Cause.Flapping, Cause.WaitsForAttribute, Cause.NotSupported, Cause.None];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("ha-reasons-").FullName;
 

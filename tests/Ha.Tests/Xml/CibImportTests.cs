@@ -142,7 +142,7 @@ public sealed class CibImportTests
     public void What_cannot_be_carried_over_is_said_with_its_place() => Assert.Equal(
         """
         warning cib.xml:15:7: node 'r' is no full member; such nodes are left out
-        warning cib.xml:20:41: device 'f' keeps only the hosts that are nodes: alpha
+        warning cib.xml:19:9: fence device 'f' loses the hosts that are not cluster nodes: gamma
         warning cib.xml:19:9: fencing device 'f' stands for itself now, no longer in 'fencing'
         warning cib.xml:35:7: bundle 'web' is left out: cluster files have no bundles yet
         warning cib.xml:24:7: a cluster file has resources, then groups, then clones: the first goes first among equals

@@ -77,7 +77,7 @@ internal sealed class NodeForm : TextForm
     public override string? Read(FileScope body, string name, string owner) => body.Name(name, NameKind.Node);
 
     public override (string? Value, string Problem) Import(string? value, string owner, ImportedNames names) =>
-        names.IsNode(value!) ? (value, "") : (null, $"there is no node '{value}'");
+        names.NodeOf(value!) is { } node ? (node, "") : (null, $"there is no node '{value}'");
 }
 
 /// <summary>Reads and writes a value that must be one keyword from a fixed list.</summary>

@@ -163,21 +163,30 @@ public static class CibImport
         var levels = new List<FencingLevel>();
         foreach (var level in imported.FencingLevels)
         {
-            var devices = level.Devices.Where(names.IsDevice).ToValueList();
-            notes.AddIf(!devices.IsEmpty && devices.Count < level.Devices.Count, "HA4104", level.Origin,
-                $"fencing level '{level.Id}' keeps only the devices that there are: {string.Join(", ", devices)}");
-            if (devices.IsEmpty || (level.Target is { } target ? !names.IsNode(target)
-                : level.TargetPattern is null && level.TargetAttribute is null))
+            // Part of a level does not isolate a node, and a node without levels would use any single device. An
+            // incomplete level is therefore dropped only if the node has a complete one, and is otherwise an error.
+            var missing = level.Devices.Where(id => !names.IsDevice(id)).ToList();
+            var hasComplete = imported.FencingLevels.Any(other =>
+                FencingTarget.Of(other) == FencingTarget.Of(level) && other.Devices.All(names.IsDevice));
+            var target = level.Target is null ? null : names.NodeOf(level.Target);
+            if (missing.Count > 0 && missing.Count < level.Devices.Count)
+            {
+                notes.Add("HA4104", level.Origin,
+                    $"fencing level '{level.Id}' {(hasComplete ? "is left out" : "cannot work")}, because it needs the missing device {missing[0]}");
+            }
+
+            if (missing.Count == level.Devices.Count
+                || (target is null && level.TargetPattern is null && level.TargetAttribute is null))
             {
                 notes.Add("HA4104", level.Origin,
                     $"fencing level '{level.Id}' is left out: it needs a node that there is, a pattern or an attribute, and devices");
             }
-            else
+            else if (missing.Count == 0 || !hasComplete)
             {
-                levels.Add(FencingTarget.Read(FencingTarget.Of(level)) with
+                levels.Add(FencingTarget.Read(FencingTarget.Of(level with { Target = target })) with
                 {
                     Index = level.Index,
-                    Devices = devices,
+                    Devices = level.Devices,
                     Origin = level.Origin,
                 });
             }
@@ -190,13 +199,12 @@ public static class CibImport
 /// <summary>The names of the imported nodes, resources and tags, for checking references during an import.</summary>
 internal sealed record ImportedNames(ValueList<Node> Nodes, ResourcesAndTemplates Resources, ValueList<Tag> Tags)
 {
-    private readonly HashSet<string> _nodes = Nodes.Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
-
     private readonly HashSet<string> _resources = Resources.Resources.SelectMany(ResourceTree.Of)
         .Select(resource => resource.Id)
         .Concat(Resources.Templates.Select(template => template.Id)).ToHashSet(StringComparer.Ordinal);
 
-    public bool IsNode(string name) => _nodes.Contains(name);
+    /// <summary>Returns the node that a name refers to, in the node's own spelling; null if there is none.</summary>
+    public string? NodeOf(string name) => NodeNameMatch.Find(Nodes.Select(node => node.Name), name);
 
     public bool IsResource(string name) => _resources.Contains(name);
 

@@ -60,9 +60,11 @@ public static class EditedConfiguration
     /// <summary>Returns <paramref name="next"/> plus the constraints that cibadmin created in
     /// <paramref name="present"/>. These constraints are not in the user's configuration file but must survive applying
     /// it; an example is DRBD's constraint against promoting outdated data. A constraint is dropped if the new
-    /// configuration reuses its ID or lacks its resource.</summary>
+    /// configuration reuses its ID or lacks its resource. These constraints are state, so any that
+    /// <paramref name="next"/> has from an old revision or a backup are removed.</summary>
     public static Configuration WithCibadminConstraints(Configuration present, Configuration next)
     {
+        next = next with { Constraints = next.Constraints.Where(one => one.Origin.File != Source).ToValueList() };
         var made = present.Constraints.Where(one => one.Origin.File == Source
             && next.Constraints.All(other => other.Id != one.Id)).ToList();
         if (made.Count == 0)

@@ -2,12 +2,15 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Import;
 
-/// <summary>Maps cluster-glue STONITH plugins ("external/..."), which HaCluster cannot run, to equivalent fence agents.
-/// Based on the agents' metadata.</summary>
+/// <summary>Converts fence devices. A device must never be able to fence more nodes after the import than before, or it
+/// could reset the wrong host while the lost one counts as fenced.</summary>
 internal static class ImportedDevices
 {
     private const string Glue = "external/";
+    private const string HostList = "pcmk_host_list";
+    private const string HostMapName = "pcmk_host_map";
 
+    // The fence agents that replace cluster-glue's STONITH plugins ("external/..."). Based on the agents' metadata.
     private static readonly Dictionary<string, string> s_instead = new(StringComparer.Ordinal)
     {
         ["drac5"] = "fence_drac5",
@@ -22,6 +25,60 @@ internal static class ImportedDevices
         ["vcenter"] = "fence_vmware_soap",
         ["xen0"] = "fence_virsh",
     };
+
+    /// <summary>Copies a group's or clone's parameters and target-role into its devices, which become top-level
+    /// resources. A device's own values take precedence. Other resources are returned unchanged.</summary>
+    public static Resource Inherit(Resource child, Resource parent)
+    {
+        if (child is Group group)
+        {
+            return group with { Members = group.Members.Select(one => (Primitive)Inherit(one, parent)).ToValueList() };
+        }
+
+        return child is not Primitive { IsFencingDevice: true } ? child : child with
+        {
+            Parameters = WithMissing(child.Parameters, parent.Parameters, _ => true),
+            Meta = WithMissing(child.Meta, parent.Meta, name => name is "target-role" or "provides"),
+        };
+    }
+
+    /// <summary>Removes the hosts that are not nodes from a device's host list, and spells the others as the nodes do.
+    /// Returns null if the device could fence no node. An empty list would instead allow all nodes.</summary>
+    public static Primitive? WithKnownHosts(Primitive device, ValueList<Node> nodes, ImportNotes notes)
+    {
+        string? NodeOf(string host) => NodeNameMatch.Find(nodes.Select(node => node.Name), host);
+        string[] HostsOf(string? list) => (list ?? "").Split([' ', ',', ';', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        NameValue WithNodeNames(NameValue pair)
+        {
+            var value = pair.Name == HostList ? string.Join(' ', HostsOf(pair.Value).Select(NodeOf).OfType<string>())
+                : string.Join(';', HostMap.Read(pair.Value ?? "").Select(one => HostMap.Write(NodeOf(one.Key) ?? one.Key, one.Value)));
+            var isSame = pair.Name == HostList ? HostsOf(pair.Value).All(host => NodeOf(host) == host)
+                : HostMap.Read(pair.Value ?? "").All(one => (NodeOf(one.Key) ?? one.Key) == one.Key);
+            return isSame ? pair : pair with { Value = value };
+        }
+
+        var list = device.Parameters.EffectiveValue(HostList);
+        var map = device.Parameters.EffectiveValue(HostMapName);
+        var hosts = HostsOf(list).Concat(HostMap.Read(map ?? "").Select(one => one.Key)).Distinct().ToList();
+        if ((list is not null || hosts.Count > 0) && hosts.TrueForAll(host => NodeOf(host) is null))
+        {
+            notes.Add("HA4117", device.Origin,
+                $"fence device '{device.Id}' is left out, because none of its hosts is a cluster node: {string.Join(' ', hosts)}");
+            return null;
+        }
+
+        var unknown = HostsOf(list).Where(host => NodeOf(host) is null).ToList();
+        notes.AddIf(unknown.Count > 0, "HA4117", device.Origin,
+            $"fence device '{device.Id}' loses the hosts that are not cluster nodes: {string.Join(' ', unknown)}");
+        return device with
+        {
+            Parameters = device.Parameters.Select(set => set with
+            {
+                Values = set.Values.Select(pair => pair.Name is HostList or HostMapName ? WithNodeNames(pair) : pair)
+                    .Where(pair => pair is not { Name: HostList, Value: "" }).ToValueList(),
+            }).ToValueList(),
+        };
+    }
 
     /// <summary>Converts external/sbd to fence_sbd. Other plugins are left unchanged, because the parameters differ,
     /// and a note tells the user what to do.</summary>
@@ -57,4 +114,12 @@ internal static class ImportedDevices
                 + "in /etc/default/sbd or /etc/sysconfig/sbd");
         return device with { Agent = new AgentName(device.Agent!.Class, null, agent), Parameters = parameters };
     }
+
+    private static ValueList<AttributeSet> WithMissing(
+        ValueList<AttributeSet> own, ValueList<AttributeSet> inherited, Func<string, bool> isWanted) => inherited
+        .Select(set => set with
+        {
+            Values = set.Values.Where(pair => isWanted(pair.Name) && own.FindFirst(pair.Name) is null).ToValueList(),
+        })
+        .Where(set => !set.Values.IsEmpty).Concat(own).ToValueList();
 }

@@ -54,15 +54,12 @@ internal static class ImportedResources
     {
         switch (resource)
         {
-            case Primitive device when FencingChecks.NeedsUnfencing(device):
-                notes.Add("HA4125", device.Origin,
-                    $"{FencingChecks.CannotUnfence(device)}; it is left out: {FencingChecks.InsteadOfUnfencing}");
-                return null;
             case Primitive primitive:
                 return PrimitiveOf(primitive, templates, nodes, notes);
             case Group group:
                 var members = group.Members
-                    .Select(member => Convert(member, templates, nodes, devices, notes)).OfType<Primitive>().ToList();
+                    .Select(member => Convert(ImportedDevices.Inherit(member, group), templates, nodes, devices, notes))
+                    .OfType<Primitive>().ToList();
                 devices.AddRange(members.Where(member => member.IsFencingDevice));
                 NoteDevices(group, members, notes);
                 members.RemoveAll(member => member.IsFencingDevice);
@@ -90,7 +87,7 @@ internal static class ImportedResources
         Clone clone, Dictionary<string, Template> templates, ValueList<Node> nodes, List<Resource> devices,
         ImportNotes notes)
     {
-        var child = Convert(clone.Child, templates, nodes, devices, notes);
+        var child = Convert(ImportedDevices.Inherit(clone.Child, clone), templates, nodes, devices, notes);
         if (child is Primitive { IsFencingDevice: true } device)
         {
             devices.Add(device);
@@ -153,6 +150,17 @@ internal static class ImportedResources
                 Values = resource.Attributes
                     .Select(item => new NameValue(item.Key, item.Value, resource.Origin)).ToValueList(),
             });
+        if (written.FindFirst(SupportChecks.GuestNode) is { } guest)
+        {
+            notes.Add("HA4127", guest.Origin,
+                $"'{resource.Id}' no longer provides the guest node {guest.Value}, because guest nodes are not supported",
+                SupportChecks.InsteadOfRemoteNodes);
+            written = written.Select(set => set with
+            {
+                Values = set.Values.Where(pair => !pair.Name.StartsWith("remote-", StringComparison.Ordinal)).ToValueList(),
+            }).Where(set => !set.Values.IsEmpty).ToValueList();
+        }
+
         return ImportedValues.Of(written, PropertyCatalog.Meta, $"{resource.Id}-meta", resource.Id, notes);
     }
 
@@ -183,12 +191,35 @@ internal static class ImportedResources
             return null;
         }
 
-        var parameters = ImportedValues.Of(whole.Parameters, null, $"{whole.Id}-params", whole.Id, notes);
+        if (SupportChecks.IsRemoteConnection(agent))
+        {
+            notes.Add("HA4127", primitive.Origin,
+                $"'{primitive.Id}' is left out, because remote nodes are not supported", SupportChecks.InsteadOfRemoteNodes);
+            return null;
+        }
+
+        if (FencingChecks.NeedsUnfencing(whole))
+        {
+            notes.Add("HA4125", whole.Origin,
+                $"{FencingChecks.CannotUnfence(whole)}; it is left out: {FencingChecks.InsteadOfUnfencing}");
+            return null;
+        }
+
+        if (whole.IsFencingDevice)
+        {
+            if (ImportedDevices.WithKnownHosts(whole, nodes, notes) is not { } device)
+            {
+                return null;
+            }
+
+            whole = device;
+        }
+
         return whole with
         {
             Meta = MetaOf(whole, notes),
             Attributes = default,
-            Parameters = whole.IsFencingDevice ? WithKnownHosts(whole, parameters, nodes, notes) : parameters,
+            Parameters = ImportedValues.Of(whole.Parameters, null, $"{whole.Id}-params", whole.Id, notes),
             Utilization = whole.IsFencingDevice
                 ? default
                 : ImportedValues.Of(whole.Utilization, null, $"{whole.Id}-utilization", whole.Id, notes),
@@ -205,39 +236,6 @@ internal static class ImportedResources
             template.Utilization, null, $"{template.Id}-utilization", template.Id, notes),
         Operations = OperationsOf(template.Id, template.Operations, notes),
     };
-
-    // Removes unknown nodes from pcmk_host_list in the default parameter set, because the configuration file reader
-    // would reject them.
-    private static ValueList<AttributeSet> WithKnownHosts(
-        Primitive device, ValueList<AttributeSet> parameters, ValueList<Node> nodes, ImportNotes notes)
-    {
-        const string HostList = "pcmk_host_list";
-        if (parameters.IsEmpty || parameters[0].Id != $"{device.Id}-params")
-        {
-            return parameters;
-        }
-
-        var values = new List<NameValue>();
-        foreach (var pair in parameters[0].Values)
-        {
-            if (pair.Name != HostList)
-            {
-                values.Add(pair);
-                continue;
-            }
-
-            var hosts = (pair.Value ?? "").Split([' ', ',', ';'], StringSplitOptions.RemoveEmptyEntries);
-            var known = hosts.Where(host => nodes.Any(node => node.Name == host)).ToList();
-            notes.AddIf(known.Count < hosts.Length, "HA4117", pair.Origin,
-                $"device '{device.Id}' keeps only the hosts that are nodes: {string.Join(' ', known)}");
-            if (known.Count > 0)
-            {
-                values.Add(known.Count == hosts.Length ? pair : pair with { Value = string.Join(' ', known) });
-            }
-        }
-
-        return parameters.SetItem(0, parameters[0] with { Values = values.ToValueList() });
-    }
 
     private static ValueList<OperationDefinition> OperationsOf(
         string owner, ValueList<OperationDefinition> operations, ImportNotes notes)

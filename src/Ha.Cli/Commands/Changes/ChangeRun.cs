@@ -78,6 +78,11 @@ internal static class ChangeRun
                 return call.Fail(ExitCodeOfInvalid(cib, change), invalid.Reason);
             case GuardVerdict.DryRun dryRun:
                 call.Print(dryRun.Plan, ReplyJson.Default.PlanReply, PreviewText.Of);
+                if (dryRun.WhyUnreachable is { } why && !call.Json)
+                {
+                    call.Note($"Without --yes, the command would be refused. {why}");
+                }
+
                 return ExitCode.Ok;
             case GuardVerdict.Disturbs { Resources: var disturbed }:
                 return call.Fail(

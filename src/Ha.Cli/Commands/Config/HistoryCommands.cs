@@ -7,6 +7,7 @@ using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Import;
 
 namespace Ha.Cli.Commands.Config;
 
@@ -120,7 +121,9 @@ internal static class HistoryCommands
             var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"back to revision {wanted}";
             // Make the change conditional on the current revision, so that the rollback cannot silently undo a
             // concurrent change.
-            var restored = ClusterNodes.Of(cib.Configuration)?.Complete(old.Configuration) ?? old.Configuration;
+            var restored = EditedConfiguration.WithCibadminConstraints(
+                cib.Configuration,
+                ClusterNodes.Of(cib.Configuration)?.Complete(old.Configuration) ?? old.Configuration);
             var change = new CibChange.SetConfiguration(restored, old.SourceText, cib.Revision, reason);
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
             var preview = PreviewView.Of(cib, change, now);

@@ -75,12 +75,13 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
         }
 
         var clock = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
-        if (SimulationTime.Of(input.Cib, at, clock, out var remark) is not { } now)
+        var cib = ClusterTimeZone.WithHostZone(input.Cib);
+        if (SimulationTime.Of(cib, at, clock, out var remark) is not { } now)
         {
             return call.Fail(ExitCode.Usage, $"'{at}' is no time; write one such as 2024-02-29T10:30");
         }
 
-        start = new SimulationStart(input.Cib, now, remark) { Diagnostics = diagnostics.Items };
+        start = new SimulationStart(cib, now, remark) { Diagnostics = diagnostics.Items };
         return ExitCode.Ok;
     }
 

@@ -42,9 +42,8 @@ internal static class ActionMeta
     {
         var meta = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var definition = resource.IsPrimitive ? OperationDefinitions.Find(resource, task, intervalMs) : null;
-        var input = new RuleInput
+        var input = run.RuleInput with
         {
-            Now = run.Now,
             Agent = resource.Agent,
             Operation = task,
             Interval = TimeSpan.FromMilliseconds(intervalMs),

@@ -146,6 +146,12 @@ internal static class ChangeStages
                     CheckAndClearFailures(run, resource, node, entry);
                 }
             }
+            else if (run.IsLive && entry is { Operation: Tasks.Demote, Status: OperationStatus.Done }
+                && entry.Digest != OperationDigests.Of(run, resource, Tasks.Demote, 0, node))
+            {
+                // A demote replaces the start in the history, and keeps the start's digest.
+                CheckAndClearFailures(run, resource, node, entry with { Operation = Tasks.Start });
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using Ha.Policy.Live;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
@@ -10,6 +11,43 @@ internal static class Migrations
     public static bool CanMigrate(PolicyResource resource, PolicyNode? current) =>
         resource is { IsAllowedToMigrate: true, IsManaged: true, HasFailed: false, IsStartPending: false }
         && current is { IsUnclean: false } && resource.AssignedTo is { IsUnclean: false };
+
+    /// <summary>Creates the remaining actions of a migration that a running cluster has begun, and no others. Wherever
+    /// the resource belongs now, interrupting the migration would restart it, so the next plan takes care of
+    /// that.</summary>
+    /// <returns>False if there is no such migration, or if it needs recovery.</returns>
+    public static bool TryComplete(PolicyRun run, PolicyResource resource)
+    {
+        if (resource is not
+            {
+                HasFailed: false, IsManaged: true, DanglingMigrations: [{ IsOnline: true, IsUnclean: false } source],
+                ActiveOn: [{ IsOnline: true, IsUnclean: false } target],
+            })
+        {
+            return false;
+        }
+
+        var stop = ActionTable.Get(run, resource, Tasks.Stop, source, isOptional: true);
+        var start = ActionTable.Get(run, resource, Tasks.Start, target, isOptional: true);
+        foreach (var action in (ReadOnlySpan<PolicyAction>)[stop, start])
+        {
+            action.IsOptional = action.IsMigratable = action.CompletesMigration = true;
+        }
+
+        stop.IsDanglingMigration = stop.IsAlwaysInGraph = start.IsPseudo = true;
+        PrimitiveActions.KeepInGraph(run, start);
+        if (LiveMigrations.IsArrivalAssumed(target.State, resource.HistoryId))
+        {
+            var from = ActionTable.Get(run, resource, Tasks.MigrateFrom, target, isOptional: false);
+            from.IsMigratable = true;
+            from.SetMeta("migrate_source", source.Name);
+            from.SetMeta("migrate_target", target.Name);
+            ActionTable.Order(from, stop, OrderKind.Ordered | OrderKind.UnrunnableFirstBlocks);
+            ActionTable.Order(from, start, OrderKind.Ordered);
+        }
+
+        return true;
+    }
 
     public static void Create(PolicyRun run, PolicyResource resource, PolicyNode current)
     {

@@ -136,7 +136,7 @@ internal static class OperationDigests
             yield break;
         }
 
-        var input = new RuleInput { Now = run.Now, Agent = resource.Agent };
+        var input = run.RuleInput with { Agent = resource.Agent };
         foreach (var (name, pair) in AttributeSets.Unpack(definition.Parameters, input, out _))
         {
             if (pair.Value is { } value)

@@ -9,6 +9,11 @@ internal static class PrimitiveActions
     public static void Create(PolicyRun run, PolicyResource resource)
     {
         SetNextRole(resource);
+        if (run.IsLive && Migrations.TryComplete(run, resource))
+        {
+            return;
+        }
+
         foreach (var node in resource.DanglingMigrations)
         {
             FinishMigration(run, resource, node);
@@ -48,7 +53,7 @@ internal static class PrimitiveActions
         {
             // Keep the pending start in the graph, because other actions wait for it. In a running cluster this applies
             // only while the resource is still assigned to that node.
-            ActionTable.Get(run, resource, Tasks.Start, resource.AssignedTo, isOptional: true).IsAlwaysInGraph = true;
+            KeepInGraph(run, ActionTable.Get(run, resource, Tasks.Start, resource.AssignedTo, isOptional: true));
         }
 
         var mustPromote = false;
@@ -63,6 +68,19 @@ internal static class PrimitiveActions
         if (isMigrating)
         {
             Migrations.Create(run, resource, current!);
+        }
+    }
+
+    /// <summary>Keeps an optional start in the graph. In a running cluster, the resources that are ordered after its
+    /// group wait for it too.</summary>
+    public static void KeepInGraph(PolicyRun run, PolicyAction start)
+    {
+        start.IsAlwaysInGraph = true;
+        if (run.IsLive && start.Resource!.Parent is { Kind: ResourceKind.Group } group)
+        {
+            ActionTable.GetPseudo(
+                run, group, group.Key(Tasks.Started), Tasks.Started, isOptional: true, isRunnable: true)
+                .IsAlwaysInGraph = true;
         }
     }
 

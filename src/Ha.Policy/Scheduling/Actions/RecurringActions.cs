@@ -151,10 +151,10 @@ internal static class RecurringActions
     }
 
     // Creates monitors for the Stopped role on the nodes where the resource is not assigned. Anonymous clones are
-    // skipped, because another instance may run on those nodes.
+    // skipped, because another instance may run on those nodes. A removed resource's history is about to be deleted.
     private static void CreateForInactive(PolicyRun run, PolicyResource resource, OperationDefinition operation)
     {
-        if (resource.Top() is { Kind: ResourceKind.Clone, IsGloballyUnique: false })
+        if (resource.IsRemoved || resource.Top() is { Kind: ResourceKind.Clone, IsGloballyUnique: false })
         {
             return;
         }

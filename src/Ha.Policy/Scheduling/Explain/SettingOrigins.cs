@@ -17,7 +17,7 @@ internal static class SettingOrigins
             return Origin.None;
         }
 
-        var input = new RuleInput { Now = run.Now, Agent = resource.Agent };
+        var input = run.RuleInput with { Agent = resource.Agent };
         for (var each = resource; each is not null; each = each.Parent)
         {
             if (Find(each.Source.Meta, input, name) is { } own)
@@ -37,7 +37,7 @@ internal static class SettingOrigins
             return Origin.None;
         }
 
-        var input = new RuleInput { Now = run.Now };
+        var input = run.RuleInput;
         var sets = run.Cib.Configuration.Properties;
         return Find(sets, input, name) ?? (oldName is null ? null : Find(sets, input, oldName)) ?? Origin.None;
     }

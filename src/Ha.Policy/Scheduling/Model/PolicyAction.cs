@@ -181,6 +181,10 @@ internal sealed class PolicyAction
     /// required.</summary>
     public bool IsDanglingMigration { get; set; }
 
+    /// <summary>True for the stop and the start that complete a live migration in a running cluster. They stay
+    /// optional, because a required stop would restart the resources that depend on this one.</summary>
+    public bool CompletesMigration { get; set; }
+
     public int RequiredRunnableBefore { get; set; }
 
     public int RunnableBefore { get; set; }

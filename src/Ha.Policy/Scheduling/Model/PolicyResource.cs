@@ -275,12 +275,18 @@ internal sealed class PolicyResource
         return false;
     }
 
-    /// <summary>The first node where the resource is active; null if it is not active. For a resource that does not
-    /// require fencing, a node that is online and not unclean is preferred.</summary>
+    /// <summary>The first node where the resource is active; null if it is not active. The source of a partial
+    /// migration is preferred, and then, for a resource that does not require fencing, a node that is online and not
+    /// unclean.</summary>
     public PolicyNode? CurrentNode
     {
         get
         {
+            if (MigrationSource is { } source && ActiveOn.Contains(source))
+            {
+                return source;
+            }
+
             if (ActiveOn.Count > 1 && Requires != Requirement.Fencing)
             {
                 foreach (var node in ActiveOn)

@@ -19,6 +19,12 @@ internal sealed class PolicyRun
     /// <summary>The current Unix time in seconds.</summary>
     public required long Now { get; init; }
 
+    /// <summary>The offset from UTC of the time that rules use.</summary>
+    public TimeSpan LocalOffset { get; init; }
+
+    /// <summary>The input for rules that depend only on the time.</summary>
+    public Rules.RuleInput RuleInput => new() { Now = Now, LocalOffset = LocalOffset };
+
     public required PolicyOptions Options { get; init; }
 
     /// <summary>True when planning for a running cluster, which replans while operations are in progress. Those
@@ -193,6 +199,11 @@ internal sealed class PolicyRun
     }
 
     public PolicyNode? FindNode(string name) => _nodeByName.GetValueOrDefault(name);
+
+    /// <summary>Returns the node that a name in the configuration refers to. Case matters only if two nodes differ in
+    /// nothing else.</summary>
+    public PolicyNode? MatchNode(string name) =>
+        FindNode(name) ?? Nodes.Find(node => string.Equals(node.Name, name, StringComparison.OrdinalIgnoreCase));
 
     public PolicyNode? FindNodeById(string id) => _nodeById.GetValueOrDefault(id);
 

@@ -78,7 +78,7 @@ internal static class ConstraintTargets
     /// <summary>Returns true if a constraint with these lifetime rules is currently in effect.</summary>
     public static bool IsInEffect(PolicyRun run, ValueList<Rule> lifetime)
     {
-        var outcome = RuleEvaluator.EvaluateAny(lifetime, new RuleInput { Now = run.Now });
+        var outcome = RuleEvaluator.EvaluateAny(lifetime, run.RuleInput);
         if (outcome.ChangesAt is { } at)
         {
             run.Recheck(at, "constraint lifetime");

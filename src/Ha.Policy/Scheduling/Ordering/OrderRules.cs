@@ -337,7 +337,7 @@ internal static class OrderRules
 
     private static void MakeRequired(PolicyAction action, PolicyAction because)
     {
-        if (action.IsOptional)
+        if (action is { IsOptional: true, CompletesMigration: false })
         {
             action.IsOptional = false;
             Explain(action, because, "required", Cause.WaitsFor);

@@ -15,6 +15,9 @@ internal static class LocationConstraints
     /// in the configuration must not start with it.</summary>
     public const string MovePrefix = "one-time-move-";
 
+    /// <summary>The ID prefix of the generated bans that move a flapping resource to another node.</summary>
+    public const string FlappingPrefix = "flapping:";
+
     public static void Unpack(PolicyRun run, LocationConstraint location)
     {
         if (location.Resource is { } id)
@@ -102,7 +105,7 @@ internal static class LocationConstraints
 
         if (location.Node is { } name)
         {
-            if (run.FindNode(name) is not { } node)
+            if (run.MatchNode(name) is not { } node)
             {
                 return;
             }
@@ -165,9 +168,8 @@ internal static class LocationConstraints
         NodeAttributes.IsOfBundle(node) && !NodeAttributes.IsBundled(resource);
 
     private static RuleInput InputFor(
-        PolicyRun run, PolicyResource resource, PolicyNode node, string[]? submatches) => new()
+        PolicyRun run, PolicyResource resource, PolicyNode node, string[]? submatches) => run.RuleInput with
     {
-        Now = run.Now,
         NodeAttribute = node.Attribute,
         Parameter = name => Parameters.Of(run, resource, node).GetValueOrDefault(name),
         Meta = name => resource.Meta.GetValueOrDefault(name),
@@ -186,7 +188,8 @@ internal static class LocationConstraints
         Resource = resource,
         Discovery = discovery,
         Origin = origin,
-        Code = id.StartsWith(MovePrefix, StringComparison.Ordinal) ? Cause.Move : Cause.Location,
+        Code = id.StartsWith(MovePrefix, StringComparison.Ordinal) ? Cause.Move
+            : id.StartsWith(FlappingPrefix, StringComparison.Ordinal) ? Cause.Flapping : Cause.Location,
 
         // A constraint for the role Started or Unpromoted applies to all roles, because an instance passes through
         // those roles before it is promoted.
@@ -213,14 +216,16 @@ internal static class LocationConstraints
 
         foreach (var (node, score) in location.Nodes)
         {
+            var name = location.Code != Cause.Flapping ? location.Id
+                : $"it kept failing soon after its start on {node.Name} (to allow the node again: ha cleanup {location.Resource.Id})";
             if (location.Role == Role.Promoted)
             {
                 run.ExplainPromotion(
-                    location.Resource, node, location.Code, score, $"{location.Id}, when promoted", location.Origin);
+                    location.Resource, node, location.Code, score, $"{name}, when promoted", location.Origin);
             }
             else
             {
-                var text = location.Code != Cause.Move ? $"{location.Id}{LeftoverNote(location.Id)}"
+                var text = location.Code != Cause.Move ? $"{name}{LeftoverNote(location.Id)}"
                     : $"a person moves it {(score < 0 ? "away from" : "to")} {node.Name}";
                 run.Explain(location.Resource, node, location.Code, score, text, location.Origin);
             }

@@ -56,9 +56,8 @@ internal static class FailureSettings
             return written;
         }
 
-        var input = new RuleInput
+        var input = run.RuleInput with
         {
-            Now = run.Now,
             Agent = resource.Agent,
             Operation = task,
             Interval = interval,

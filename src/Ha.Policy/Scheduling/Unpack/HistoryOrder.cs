@@ -73,7 +73,14 @@ internal static class HistoryOrder
         return (start, stop);
     }
 
-    // Call IDs order entries within one node; across nodes, timestamps are used. Pending operations have no call ID.
+    // Returns the log index at which a running cluster planned the operation; null for an entry that Pacemaker wrote,
+    // whose transition key ends with a UUID instead of a transition's name such as T12.
+    private static long? LogIndexOf(HistoryEntry entry) =>
+        entry.TransitionKey.Split(':') is [_, var index, _, ['T' or 't', ..]]
+        && long.TryParse(index, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    // Call IDs order entries within one node. Across nodes, log indexes are used, or else timestamps, which have a
+    // resolution of one second. Pending operations have no call ID.
     private static int Compare(HistoryEntry one, HistoryEntry other, bool isSameNode)
     {
         if (ReferenceEquals(one, other))
@@ -84,6 +91,11 @@ internal static class HistoryOrder
         if (one.OnNode.Length > 0 && other.OnNode.Length > 0)
         {
             isSameNode = one.OnNode == other.OnNode;
+        }
+
+        if (!isSameNode && LogIndexOf(one) is { } oneIndex && LogIndexOf(other) is { } otherIndex)
+        {
+            return oneIndex.CompareTo(otherIndex);
         }
 
         if (!isSameNode && one.LastChange > 0 && other.LastChange > 0 && one.LastChange != other.LastChange)

@@ -155,7 +155,7 @@ internal static class NodeReading
             attributes["#cluster-name"] = run.Options.ClusterName;
         }
 
-        var input = new RuleInput { Now = run.Now };
+        var input = run.RuleInput;
         if (node.Configured is { } configured)
         {
             foreach (var (name, pair) in AttributeSets.Unpack(configured.Attributes, input, out var changesAt))
@@ -177,7 +177,7 @@ internal static class NodeReading
     /// <summary>Adds a node's transient attributes, which override the permanent ones.</summary>
     public static void AddTransient(PolicyRun run, PolicyNode node, NodeState state)
     {
-        var input = new RuleInput { Now = run.Now };
+        var input = run.RuleInput;
         foreach (var (name, pair) in AttributeSets.Unpack(state.Attributes, input, out var changesAt))
         {
             node.Attributes[name] = pair.Value ?? "";
@@ -189,7 +189,7 @@ internal static class NodeReading
 
     private static void AddUtilization(PolicyRun run, PolicyNode node, ValueList<AttributeSet> sets)
     {
-        var input = new RuleInput { Now = run.Now, NodeAttribute = node.Attribute };
+        var input = run.RuleInput with { NodeAttribute = node.Attribute };
         foreach (var (name, pair) in AttributeSets.Unpack(sets, input, out var changesAt))
         {
             node.Utilization ??= new Dictionary<string, int>(StringComparer.Ordinal);

@@ -49,7 +49,7 @@ internal static class OptionReading
     {
         var options = run.Options;
         var table = AttributeSets.Unpack(
-            run.Cib.Configuration.Properties, new RuleInput { Now = run.Now }, out var changesAt,
+            run.Cib.Configuration.Properties, run.RuleInput, out var changesAt,
             AttributeSets.BootstrapId);
         foreach (var (name, pair) in table)
         {

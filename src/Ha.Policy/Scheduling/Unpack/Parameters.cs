@@ -37,9 +37,8 @@ internal static class Parameters
             return;
         }
 
-        var input = new RuleInput
+        var input = run.RuleInput with
         {
-            Now = run.Now,
             NodeAttribute = node is null ? null : node.Attribute,
             Agent = owner.Agent,
         };

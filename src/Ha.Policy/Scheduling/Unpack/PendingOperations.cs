@@ -30,9 +30,10 @@ internal static class PendingOperations
             case Tasks.Demote when run.IsLive && node.IsOnline && !resource.MustDemoteOn.Contains(node):
                 resource.MustDemoteOn.Add(node);
                 break;
-            case Tasks.MigrateTo when node.IsUnclean && entry.MigrateTarget is { } name
+            case Tasks.MigrateTo when !run.IsLive && node.IsUnclean && entry.MigrateTarget is { } name
                 && run.FindNode(name) is { } target && !resource.MustStopOn.Contains(target):
                 // The source node is unclean, so the migration's progress is unknown. Stop the resource on the target.
+                // A running cluster probes the target after the fencing instead; see LiveMigrations.
                 resource.MustStopOn.Add(target);
                 break;
         }

@@ -20,7 +20,7 @@ internal static class ResourceSettings
             meta.TryAdd(name, value);
         }
 
-        var input = new RuleInput { Now = run.Now, Agent = resource.Agent };
+        var input = run.RuleInput with { Agent = resource.Agent };
         AddSets(run, meta, resource.Source.Meta, input);
         if (resource.Parent is { } parent)
         {
@@ -205,16 +205,24 @@ internal static class ResourceSettings
 
     private static void ReadUtilization(PolicyRun run, PolicyResource resource)
     {
-        if (resource.Source.Utilization.IsEmpty)
+        // What the agent has measured takes precedence over the configuration.
+        var measured = resource.Source.Meta.IsEmpty ? [] : resource.Source.Meta.SelectMany(set => set.Values)
+            .Where(pair => pair.Name.StartsWith(CibChange.CapacityPrefix, StringComparison.Ordinal)).ToArray();
+        if (resource.Source.Utilization.IsEmpty && measured.Length == 0)
         {
             return;
         }
 
-        var input = new RuleInput { Now = run.Now, Agent = resource.Agent };
+        var input = run.RuleInput with { Agent = resource.Agent };
         resource.Utilization = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var (name, pair) in AttributeSets.Unpack(resource.Source.Utilization, input, out _))
         {
             resource.Utilization[name] = ValueText.Number(pair.Value, 0);
+        }
+
+        foreach (var pair in measured)
+        {
+            resource.Utilization[pair.Name[CibChange.CapacityPrefix.Length..]] = ValueText.Number(pair.Value, 0);
         }
     }
 }

@@ -13,6 +13,7 @@ internal static class UnpackStages
         {
             Cib = cib,
             Now = now,
+            LocalOffset = ClusterTimeZone.OffsetAt(cib, now),
             Options = new PolicyOptions(),
             IsLive = isLive,
             ScoreLines = withScores ? [] : null,
@@ -32,7 +33,7 @@ internal static class UnpackStages
     // True if a fence device provides unfencing, in which case most resources require it.
     private static bool AsksForUnfencing(Configuration configuration)
     {
-        foreach (var resource in configuration.Resources)
+        foreach (var resource in configuration.Resources.SelectMany(ResourceTree.Of))
         {
             if (AsksForUnfencing(resource.Meta) || AsksForUnfencing(resource.Parameters))
             {
@@ -40,7 +41,8 @@ internal static class UnpackStages
             }
         }
 
-        return configuration.Templates.Any(template => AsksForUnfencing(template.Meta));
+        return configuration.Templates.Any(
+            template => AsksForUnfencing(template.Meta) || AsksForUnfencing(template.Parameters));
     }
 
     private static bool AsksForUnfencing(ValueList<AttributeSet> sets) =>

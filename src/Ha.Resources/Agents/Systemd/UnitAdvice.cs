@@ -44,6 +44,14 @@ internal static class UnitAdvice
             advice.Add($"systemd starts {unit.Name} at boot, whatever the cluster wants: systemctl disable {runtime}{unit.Name}");
         }
 
+        // A generated unit, such as a Quadlet container, cannot be disabled. Its generator applies the [Install]
+        // section.
+        if (unit.FileState == "generated" && around.Starters.FirstOrDefault(IsBootTarget) is { } target)
+        {
+            advice.Add($"{target.Name} starts {unit.Name} at boot, so it could run on several hosts. Remove the [Install] section "
+                + $"from the file that generates it (systemctl show -p SourcePath {unit.Name}), then run: systemctl daemon-reload");
+        }
+
         foreach (var starter in starters)
         {
             advice.Add($"{starter.Name} starts {unit.Name} at boot, whatever the cluster wants: "
@@ -54,6 +62,9 @@ internal static class UnitAdvice
     }
 
     private static bool IsEnabled(UnitState unit) => unit.FileState is "enabled" or "enabled-runtime";
+
+    private static bool IsBootTarget(UnitState unit) => !IsEnabled(unit) && Path.GetExtension(unit.Name) == ".target"
+        && (unit.Active == "active" || unit.Name is "default.target" or "multi-user.target" or "graphical.target");
 
     private static string Short(string unit) =>
         unit.EndsWith(".service", StringComparison.Ordinal) ? unit[..^".service".Length] : unit;

@@ -1,0 +1,93 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Policy.Live;
+
+/// <summary>Plans the probes for resources that leave maintenance mode. An administrator may have started, stopped or
+/// moved them by hand, and the cluster must not start a second copy.</summary>
+/// <remarks>Unlike a cleanup, these probes keep the fail counts, and the record of how a resource was
+/// started.</remarks>
+public static class ResumeProbes
+{
+    /// <summary>Returns a graph of probes for the resources that an earlier configuration left unmanaged and the CIB's
+    /// configuration does not. Returns null if there are none.</summary>
+    public static TransitionGraph? Plan(Configuration before, Cib cib, long now)
+    {
+        var resumed = ReferenceEquals(before, cib.Configuration) || !MayBePaused(before) ? [] : Resumed(before, cib);
+        if (resumed.Count == 0)
+        {
+            return null;
+        }
+
+        var unknown = cib.Status.Nodes.Select(state => state with
+        {
+            History = state.History.Where(history => !resumed.ContainsKey((history.ResourceId, state.Name)))
+                .ToValueList(),
+        });
+        var graph = PolicyEngine.Plan(
+            cib with { Status = cib.Status with { Nodes = unknown.ToValueList() } }, now, withReasons: false).Graph;
+        var probes = new List<GraphAction>();
+        foreach (var action in graph.Actions)
+        {
+            if (action is { Kind: ActionKind.Operation, Task: OperationName.Monitor, Interval.Ticks: 0 }
+                && resumed.TryGetValue((action.ResourceId, action.Node), out var history)
+                && ExpectedExitCode(history, action) is { } expected)
+            {
+                probes.Add(action with
+                {
+                    Id = probes.Count, Inputs = [], Hold = "", HoldCode = Cause.None, HoldEndsAfter = null,
+                    TargetExitCode = expected, Meta = action.Meta.SetItem("op_target_rc", $"{expected}"),
+                    Reason = "maintenance mode has ended",
+                });
+            }
+        }
+
+        return probes.Count == 0 ? null : graph with { Actions = probes.ToValueList() };
+    }
+
+    // Returns null if a probe would overwrite what a pending recovery or restart depends on.
+    private static int? ExpectedExitCode(ResourceHistory history, GraphAction probe) =>
+        ActivityChecks.Of(history) switch
+    {
+        Activity.Stopped => OcfExit.NotRunning,
+        Activity.Unknown => null,
+        _ when history.Agent != probe.Agent || StartedWith.EntryOf(history)?.Digest != probe.Digest => null,
+        Activity.Promoted => OcfExit.RunningPromoted,
+        _ => 0,
+    };
+
+    private static Dictionary<(string Resource, string Node), ResourceHistory> Resumed(Configuration before, Cib cib)
+    {
+        var paused = cib with { Configuration = before };
+        var migrating = LiveMigrations.Of(cib.Status.Nodes).Select(one => one.ResourceId).ToList();
+        var byResource = new Dictionary<string, (bool Was, bool Is)>(StringComparer.Ordinal);
+        var resumed = new Dictionary<(string, string), ResourceHistory>();
+        foreach (var state in cib.Status.Nodes.Where(state => !MaintenanceRules.IsNodeInMaintenance(cib, state.Name)))
+        {
+            var wasPaused = MaintenanceRules.IsNodeInMaintenance(paused, state.Name);
+            foreach (var history in state.History.Where(
+                one => !one.Agent.IsFencing && !migrating.Contains(one.ResourceId)))
+            {
+                var id = history.ResourceId;
+                if (!byResource.TryGetValue(id, out var unmanaged))
+                {
+                    byResource[id] = unmanaged = (
+                        MaintenanceRules.IsUnmanaged(paused, id, ""), MaintenanceRules.IsUnmanaged(cib, id, ""));
+                }
+
+                if ((wasPaused || unmanaged.Was) && !unmanaged.Is)
+                {
+                    resumed[(id, state.Name)] = history;
+                }
+            }
+        }
+
+        return resumed;
+    }
+
+    // A quick test that spares most configuration changes the comparison of every resource.
+    private static bool MayBePaused(Configuration configuration) =>
+        configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates).SelectMany(one => one.Meta)
+            .Concat(configuration.ResourceDefaults).Concat(configuration.Properties)
+            .Concat(configuration.Nodes.SelectMany(node => node.Attributes))
+            .Any(set => set.Values.Any(pair => pair.Name is "maintenance" or "maintenance-mode" or "is-managed"));
+}

@@ -1,0 +1,99 @@
+using Ha.InformationBase.Model;
+using Ha.Policy.Rules;
+using Ha.Policy.Scheduling.Actions;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Live;
+
+/// <summary>Finds the agent and the parameters that a resource was started with. They are needed to stop it after the
+/// configuration has changed.</summary>
+internal static class StartedWith
+{
+    /// <summary>Returns the resource's history on the node; null if there is none.</summary>
+    public static ResourceHistory? HistoryOf(PolicyResource resource, PolicyNode node)
+    {
+        foreach (var history in node.State?.History ?? [])
+        {
+            if (history.ResourceId == resource.HistoryId)
+            {
+                return history;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the last entry whose digest identifies the parameters in use; null if there is none.</summary>
+    public static HistoryEntry? EntryOf(ResourceHistory? history)
+    {
+        HistoryEntry? last = null;
+        foreach (var entry in history?.Entries ?? [])
+        {
+            if (entry is { Interval.Ticks: 0, Digest.Length: > 0, Operation: not (Tasks.Stop or Tasks.MigrateTo) }
+                && entry.Status != OperationStatus.Pending)
+            {
+                last = entry;
+            }
+        }
+
+        return last;
+    }
+
+    /// <summary>Returns the parameters that have this digest. Returns null if they equal the current parameters or are
+    /// no longer stored.</summary>
+    public static IReadOnlyDictionary<string, string>? ParametersOf(
+        PolicyRun run, PolicyResource resource, PolicyNode node, string digest)
+    {
+        if (run.Cib.Status.Former.IsEmpty || digest == OperationDigests.Of(run, resource, Tasks.Start, 0, node))
+        {
+            return null;
+        }
+
+        foreach (var former in run.Cib.Status.Former)
+        {
+            if (former.Id != resource.Source.Id)
+            {
+                continue;
+            }
+
+            var values = Read(run, resource, node, former);
+            var withOwn = new SortedDictionary<string, string>(values, StringComparer.Ordinal);
+            foreach (var (name, value) in OperationDigests.OwnParameters(run, resource, Tasks.Start, 0))
+            {
+                withOwn[name] = value;
+            }
+
+            if (ParameterDigests.Of(withOwn) == digest || ParameterDigests.Of(values) == digest)
+            {
+                return values;
+            }
+        }
+
+        return null;
+    }
+
+    private static SortedDictionary<string, string> Read(
+        PolicyRun run, PolicyResource resource, PolicyNode node, Primitive former)
+    {
+        var values = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var input = run.RuleInput with { NodeAttribute = node.Attribute, Agent = former.Agent };
+        Add(former.Parameters);
+        for (var parent = resource.Parent; parent is not null; parent = parent.Parent)
+        {
+            Add(parent.Source.Parameters);
+        }
+
+        return values;
+
+        void Add(ValueList<AttributeSet> sets)
+        {
+            foreach (var (name, pair) in AttributeSets.Unpack(sets, input, out _))
+            {
+                if (pair.Value is { } value)
+                {
+                    values.TryAdd(name, value);
+                }
+            }
+        }
+    }
+}

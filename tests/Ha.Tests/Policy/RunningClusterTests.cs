@@ -1,0 +1,237 @@
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+
+namespace Ha.Tests.Policy;
+
+/// <summary>Migrations, changes to running resources and repeated failures, executed one operation at a time.</summary>
+public sealed class RunningClusterTests
+{
+    private const string Base = """
+        cluster.name = t
+        nodes { n1 { id = 1 }, n2 { id = 2 }, n3 { id = 3 } }
+        rsc-defaults.resource-stickiness = 100
+        fencing.power { agent = fence_lab, targets = [n1, n2, n3] }
+
+        """;
+
+    private const string App = """
+        resources.app { agent = "ocf:lab:app", op.monitor.interval = 10s }
+        constraints.location.home { rsc = app, node = n1, score = 10 }
+        constraints.location.spare { rsc = app, node = n2, score = 5 }
+
+        """;
+
+    private const string Guest = App + "resources.app.meta.allow-migrate = true\n";
+
+    private const string Migration = "migrate_to app n1\nmigrate_from app n2\nstop app n1\nmonitor app n2";
+
+    private readonly PolicyWorld _world = new(0);
+
+    [Theory]
+    [InlineData("move app n2")]
+    [InlineData("attribute n1 standby on")]
+    public void A_guest_migrates_and_is_stopped_only_on_the_source(string command)
+    {
+        Begin(Guest);
+        Assert.Equal(Migration, OfApp(Do(command, "settle")));
+        Assert.Equal("app on n2", Do("state"));
+    }
+
+    [Theory]
+    [InlineData("migrate_to app n1")]
+    [InlineData("migrate_from app n2")]
+    public void A_migration_continues_after_an_unrelated_change(string step)
+    {
+        Begin(Guest);
+        var first = Do("move app n2", $"settle until {step}");
+        Assert.Equal(Migration, OfApp(first + "\n" + Do("attribute n3 rack 7", "settle")));
+        Assert.Equal("app on n2", Do("state"));
+    }
+
+    [Theory]
+    [InlineData("migrate_to app on n1")]
+    [InlineData("migrate_from app on n2")]
+    public void After_a_failed_migration_the_guest_is_stopped_on_both_nodes_before_it_starts(string step)
+    {
+        Begin(Guest);
+        var lines = OfApp(Do($"answer {step} rc 1", "attribute n1 standby on", "settle")).Split('\n');
+        var before = lines.TakeWhile(line => !line.StartsWith("start", StringComparison.Ordinal)).ToList();
+        Assert.Contains("stop app n1", before);
+        Assert.Contains("stop app n2", before);
+        Assert.Single(lines, line => line.StartsWith("start", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_target_that_fails_during_a_migration_is_fenced_before_the_guest_starts()
+    {
+        Begin(Guest);
+        var log = Do("move app n2", "settle until migrate_to app n1", "die n2", "settle");
+        Assert.Matches("(?s)fence n2.*start app n", log);
+    }
+
+    [Fact]
+    public void The_agent_that_started_a_resource_stops_it()
+    {
+        Begin(App + "resources.app.agent = \"ocf:lab:former\"");
+        Configure(App);
+        var log = OfApp(Do("settle"));
+        Assert.Matches("(?s)stop app n1 by the former agent\n.*start app n1\nmonitor app n1$", log);
+    }
+
+    [Theory]
+    [InlineData("params { port = 1, level = 2 }", "reload-agent app n1")]
+    [InlineData("params { port = 2, level = 1 }", "stop app n1\nstart app n1")]
+    [InlineData("params { port = 2, level = 2 }", "stop app n1\nstart app n1")]
+    public void Only_a_change_of_reloadable_parameters_is_applied_by_a_reload(string parameters, string expected)
+    {
+        const string Reloading = App + "resources.app.agent = \"ocf:lab:reloading\"\nresources.app.";
+        Begin(Reloading + "params { port = 1, level = 1 }");
+        Configure(Reloading + parameters);
+        Assert.Equal(expected + "\nmonitor app n1", OfApp(Do("settle")));
+        Assert.Equal("nothing to do", Do("settle"));
+    }
+
+    [Fact]
+    public void A_removed_resource_gets_no_monitor_for_the_stopped_role()
+    {
+        Begin(App + "resources.app.op.idle { name = monitor, interval = 11s, role = Stopped }");
+        Configure("");
+        Assert.Equal("stop app n1", OfApp(Do("settle")));
+        Assert.Equal("nothing to do", Do("settle"));
+    }
+
+    [Fact]
+    public void A_resource_that_keeps_failing_is_delayed_and_then_moves()
+    {
+        Begin(App);
+        Assert.Contains("start app n1", FailOnN1(), StringComparison.Ordinal);
+        Assert.Equal("stop app n1", FailOnN1());
+        Assert.StartsWith("flapping: ", Do("why app"), StringComparison.Ordinal);
+        Assert.Contains("start app n1", Do("pass 1", "settle"), StringComparison.Ordinal);
+        Assert.Contains("start app n2", FailOnN1(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_running_resource_is_not_stopped_while_its_preferred_node_backs_off()
+    {
+        Begin(App + "resources.app.meta.resource-stickiness = 0");
+        FailOnN1();
+        FailOnN1();
+        Assert.Contains("start app n2", Do("attribute n1 standby on", "settle"), StringComparison.Ordinal);
+        Assert.Equal("", OfApp(Do("attribute n1 standby -", "settle")));
+        Assert.Contains("start app n1", Do("pass 1", "settle"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", 600)]
+    [InlineData("resources.app.meta.flapping-window = 0", 0)]
+    public void Failures_outside_the_flapping_window_are_recovered_at_once(string more, int seconds)
+    {
+        Begin(App + more);
+        for (var failure = 0; failure < 5; failure++)
+        {
+            Do($"pass {seconds}");
+            Assert.Equal("stop app n1\nstart app n1\nmonitor app n1", FailOnN1());
+        }
+    }
+
+    [Theory]
+    [InlineData("resources.app.meta.migration-threshold = 0")]
+    [InlineData("cluster.properties.start-failure-is-fatal = false")]
+    public void A_start_that_always_fails_is_tried_about_once_a_minute_on_each_node(string more)
+    {
+        Configure(App + more);
+        Do("answer start app on n1 rc 1", "answer start app on n2 rc 1", "answer start app on n3 rc 1", "join n1 n2 n3");
+        int StartsIn(int seconds) => Enumerable.Range(0, seconds / 10).Sum(_ => Do("pass 10", "settle").Split('\n')
+            .Count(line => line.StartsWith("start app", StringComparison.Ordinal)));
+        Assert.InRange(StartsIn(300), 3, 36);
+        Assert.InRange(StartsIn(120), 1, 9);
+    }
+
+    [Fact]
+    public void A_dampened_deletion_takes_effect_when_it_is_due()
+    {
+        Configure(App + """
+            constraints.location.net { rsc = app, rule { score = -INFINITY,
+              expressions = [{ attribute = pingd, operation = not_defined }] } }
+            """);
+        Do("join n1 n2 n3", "transient n1 pingd 1", "settle");
+        Assert.Equal("nothing to do", Do($"transient n1 later#pingd {DampenedValues.Entry(null, _world.Now + 5)}", "settle"));
+        Assert.Equal("stop app n1", OfApp(Do("pass 5", "settle")));
+    }
+
+    [Fact]
+    public void A_copy_that_was_started_by_hand_is_found_when_maintenance_ends()
+    {
+        Begin(App);
+        var log = Do("property maintenance-mode true", "settle", "run app on n3", "property maintenance-mode -", "settle");
+        Assert.Contains("stop app n3", log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_preview_of_a_cleanup_predicts_no_restart()
+    {
+        Begin(App + "resources.web.agent = \"ocf:lab:web\"\ngroups.g.members = [app, web]");
+        var preview = PreviewView.Of(_world.Cib, new CibChange.Cleanup("app", null, ""), _world.Now);
+        Assert.Equal("Nothing would be started, stopped or moved.", preview.Reply.Summary);
+    }
+
+    [Fact]
+    public void The_preview_counts_a_live_migration()
+    {
+        Begin(Guest);
+        var preview = PreviewView.Of(_world.Cib, new CibChange.RequestMove("app", "n2", "", _world.Now), _world.Now);
+        Assert.Equal("0 stops, 0 starts, 1 live migrations.", preview.Reply.Summary);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(100, false)]
+    public void A_move_is_refused_if_the_resource_would_return(int stickiness, bool isRefused)
+    {
+        Begin(App + $"resources.app.meta.resource-stickiness = {stickiness}");
+        var move = new CibChange.RequestMove("app", "n2", "", _world.Now);
+        Assert.Equal(isRefused, FeasibilityView.WhyUnachievable(_world.Cib, move, _world.Now) is not null);
+    }
+
+    [Fact]
+    public void Undraining_a_node_that_a_failure_put_in_standby_suggests_a_cleanup()
+    {
+        Begin(App + "resources.app.op.monitor.on-fail = standby");
+        FailOnN1();
+        var undrain = new CibChange.SetAttribute("n1", "standby", null, IsPermanent: true, "");
+        Assert.EndsWith(
+            "ha cleanup app --node n1", FeasibilityView.WhyUnachievable(_world.Cib, undrain, _world.Now), StringComparison.Ordinal);
+    }
+
+    // The world's clock is at 08:00 UTC.
+    [Theory]
+    [InlineData("", "app on n1")]
+    [InlineData("cluster.properties.time-zone = \"Asia/Tokyo\"", "app on n3")]
+    public void Rules_use_the_time_zone_of_the_cluster(string more, string state)
+    {
+        Begin(App + """
+            constraints.location.evening { rsc = app, rule { score = 1000, expressions = [
+              { attribute = "#uname", operation = eq, value = n3 }, { date-spec.hours = "17-20" }] } }
+
+            """ + more);
+        Assert.Equal(state, Do("state"));
+    }
+
+    private static string OfApp(string log) => string.Join('\n', log.Split('\n').Where(line =>
+        line.Split(' ') is [not ("forget" or "probe"), "app", ..]));
+
+    private void Configure(string text) => Assert.Equal("ok", _world.Do("cluster", Base + text));
+
+    private void Begin(string text)
+    {
+        Configure(text);
+        Do("join n1 n2 n3", "settle");
+    }
+
+    private string FailOnN1() =>
+        OfApp(Do("answer monitor app on n1 rc 1", "monitor app on n1", "answer monitor app on n1 ok", "settle"));
+
+    // Returns the answer to the last command.
+    private string Do(params string[] commands) => commands.Select(command => _world.Do(command, "")).ToList()[^1];
+}
