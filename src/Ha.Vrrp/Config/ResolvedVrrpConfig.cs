@@ -12,7 +12,28 @@ namespace Ha.Vrrp.Config;
 /// <param name="Alerts">The alert recipients.</param>
 public sealed record ResolvedVrrpConfig(
     IReadOnlyList<ResolvedRouter> Routers, IReadOnlyList<VrrpCheck> Checks, IReadOnlyList<RouterGroup> Groups,
-    VrrpAlerts Alerts);
+    VrrpAlerts Alerts)
+{
+    /// <summary>Returns the configuration without the sync groups of the named routers.</summary>
+    public ResolvedVrrpConfig Without(IReadOnlyCollection<string> names)
+    {
+        var (routers, groups) = (new List<ResolvedRouter>(), new List<RouterGroup>());
+        foreach (var group in Groups.Where(group => !names.Contains(Routers[group.First].Source.Id)))
+        {
+            groups.Add(group with { First = routers.Count });
+            routers.AddRange(Routers.Skip(group.First).Take(group.Count));
+        }
+
+        return this with { Routers = routers, Groups = groups };
+    }
+
+    /// <summary>Returns the index of the router that another configuration's router continues after a reload; -1 if
+    /// there is none. Both must be the same router on the wire.</summary>
+    public int IndexOf(VirtualRouterSettings other) =>
+        Routers.Select(router => router.Settings).ToList().FindIndex(own =>
+        (own.Interface, own.Vrid, own.IsIpv6, own.UsesVirtualMac, own.IsOwner)
+        == (other.Interface, other.Vrid, other.IsIpv6, other.UsesVirtualMac, other.IsOwner));
+}
 
 /// <summary>The configuration of one virtual router on this host, for one address family.</summary>
 /// <param name="Settings">The settings for the state machine and the network layer.</param>

@@ -59,9 +59,10 @@ internal sealed class RouteResolver
         };
     }
 
-    /// <summary>Adds an error for each routing table or interface that the routes and rules name but this host does not
-    /// have.</summary>
-    public static void Check(ResolvedRouter resolved, Func<string, bool> hasInterface, List<string> errors)
+    /// <summary>Reports each routing table (in <paramref name="errors"/>) and interface (in
+    /// <paramref name="missing"/>) that the routes and rules name but this host does not have.</summary>
+    public static void Check(
+        ResolvedRouter resolved, Func<string, bool> hasInterface, List<string> missing, List<string> errors)
     {
         var (router, settings) = (resolved.Source, resolved.Settings);
         var tables = settings.Routes.Select(route => (route.Table, Place: router.PlaceOf("routes")))
@@ -75,7 +76,7 @@ internal sealed class RouteResolver
         foreach (var name in settings.Routes.SelectMany(route => route.Hops).Select(hop => hop.Device)
             .Distinct(StringComparer.Ordinal).Where(name => name.Length > 0 && !hasInterface(name)))
         {
-            errors.Add($"{router.PlaceOf("routes")}: there is no interface {SafeText.Of(name)} on this host; 'ip link' shows which there are");
+            missing.Add($"{router.PlaceOf("routes")}: there is no interface {SafeText.Of(name)} on this host; 'ip link' shows which there are");
         }
     }
 

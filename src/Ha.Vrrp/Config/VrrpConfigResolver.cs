@@ -36,7 +36,7 @@ public static class VrrpConfigResolver
                 {
                     if (addressesOf is not null)
                     {
-                        CheckInterface(router, member, resolved, addressesOf, errors);
+                        CheckInterface(router, member, resolved, addressesOf, errors, errors);
                     }
 
                     routers.AddRange(resolved);
@@ -69,10 +69,44 @@ public static class VrrpConfigResolver
         var errors = new List<string>();
         foreach (var router in config.Routers)
         {
-            CheckInterface(router.Source, router.Source.Members[0], [router], addressesOf, errors);
+            CheckInterface(router.Source, router.Source.Members[0], [router], addressesOf, errors, errors);
         }
 
         return errors.Count == 0;
+    }
+
+    /// <summary>Finds the routers that must wait for an interface or address that may still appear, as during a boot.
+    /// The other routers of a sync group wait with them.</summary>
+    /// <param name="config">The configuration, resolved without the host.</param>
+    /// <param name="node">This host's name in the member lists.</param>
+    /// <param name="addressesOf">Returns an interface's addresses, or null if it does not exist.</param>
+    /// <param name="errors">Receives the errors that waiting cannot fix.</param>
+    /// <returns>The reason for each such router, by its name in the file.</returns>
+    public static ValueMap<string> Waiting(
+        ResolvedVrrpConfig config, string node, Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf,
+        List<string> errors)
+    {
+        var waiting = ValueMap<string>.Empty;
+        foreach (var group in config.Groups)
+        {
+            var routers = config.Routers.Skip(group.First).Take(group.Count).ToList();
+            var missing = new List<string>();
+            foreach (var router in routers)
+            {
+                var member = router.Source.Members.First(one => one.Node == node);
+                CheckInterface(router.Source, member, [router], addressesOf, missing, errors);
+                if (router.Settings is { Source.IsNone: false } settings
+                    && addressesOf(settings.Interface)?.Any(one => one.Address == settings.Source) is false)
+                {
+                    missing.Add($"{member.Origin}: {settings.Interface} does not have the address {settings.Source}");
+                }
+            }
+
+            waiting = missing.Count == 0 ? waiting
+                : routers.Aggregate(waiting, (all, router) => all.SetItem(router.Source.Id, missing[0]));
+        }
+
+        return waiting;
     }
 
     private static IEnumerable<ResolvedRouter> ResolveRouter(
@@ -92,6 +126,12 @@ public static class VrrpConfigResolver
         var tracked = TrackedOf(section, router, checks);
         var routes = new RouteResolver(router, errors);
         var families = advertised.Select(address => address.Address.IsIpv6).Distinct().Order().ToList();
+        if (router.Addresses.IsEmpty)
+        {
+            // A router without addresses only elects a host, for its routes and notify programs.
+            families.Add(source?.IsIpv6 ?? peers.Exists(peer => peer.Address.IsIpv6));
+        }
+
         if (router.Version == 2 && families.Contains(true))
         {
             errors.Add($"{router.PlaceOf("version")}: router '{router.Id}' has IPv6 addresses, and version 2 is IPv4's; use version = 3");
@@ -105,7 +145,7 @@ public static class VrrpConfigResolver
         foreach (var isIpv6 in families)
         {
             var own = advertised.Where(address => address.Address.IsIpv6 == isIpv6).ToList();
-            if (isIpv6 && !own[0].Address.IsLinkLocal)
+            if (isIpv6 && own is [{ Address.IsLinkLocal: false }, ..])
             {
                 errors.Add($"{router.PlaceOf("addresses")}: the first IPv6 address of router '{router.Id}' must be a link-local one "
                     + "(RFC 9568, section 5.2.9); write one such as fe80::10/64 before the others");
@@ -214,10 +254,12 @@ public static class VrrpConfigResolver
         return addresses;
     }
 
-    // Parses "192.0.2.1/24 dev eth1". Without a prefix length, the address is a /32 or /128.
+    // Parses "192.0.2.1/24 dev eth1 label eth1:web". Without a prefix length, the address is a /32 or /128.
     private static (VirtualAddress? Address, string Error) AddressOf(string text, bool isAdvertised)
     {
         var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var label = words is [_, .., "label", var name] ? name : "";
+        words = label.Length > 0 ? words[..^2] : words;
         if (words.Length is not (1 or 3) || (words.Length == 3 && words[1] != "dev"))
         {
             return (null, "is no address; write one such as 192.0.2.1/24, or \"192.0.2.1/24 dev eth1\"");
@@ -238,10 +280,15 @@ public static class VrrpConfigResolver
             return (null, $"has no right length of its network; write 1 to {maxPrefix} after the /");
         }
 
+        if (label.Length > 0 && (address.IsIpv6 || Encoding.UTF8.GetByteCount(label) > MaxDeviceName))
+        {
+            return (null, $"cannot have this label; only IPv4 addresses have labels, of at most {MaxDeviceName} characters");
+        }
+
         var device = words.Length == 3 ? words[2] : "";
         return device.Length > 0 && !IsDeviceName(device)
             ? (null, "names no interface after dev")
-            : (new VirtualAddress(address, prefix, device, isAdvertised), "");
+            : (new VirtualAddress(address, prefix, device, isAdvertised) { Label = label }, "");
     }
 
     private static List<VrrpPeer> PeersOf(VrrpRouter router, VrrpMember self, List<string> errors)
@@ -330,34 +377,38 @@ public static class VrrpConfigResolver
         return tracked;
     }
 
+    // Adds what the host lacks to "missing", and what is wrong regardless to "errors".
     private static void CheckInterface(
         VrrpRouter router, VrrpMember member, IReadOnlyList<ResolvedRouter> resolved,
-        Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf, List<string> errors)
+        Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf, List<string> missing, List<string> errors)
     {
         var place = member.Interface.Length > 0 ? member.Origin : router.PlaceOf("interface");
         foreach (var plan in resolved)
         {
-            RouteResolver.Check(plan, name => addressesOf(name) is not null, errors);
+            var device = plan.Settings.Interface;
+            RouteResolver.Check(plan, name => addressesOf(name) is not null, missing, errors);
+            if (plan.Settings.Addresses.Select(address => address.Interface).Prepend(device)
+                .FirstOrDefault(name => name.Length > 0 && addressesOf(name) is null) is { } absent)
+            {
+                missing.Add($"{place}: there is no interface {absent} on this host; 'ip link' shows which there are");
+                return;
+            }
+
+            if (addressesOf(device)?.Any(one => one.Address.IsIpv6 == plan.Settings.IsIpv6) is not true)
+            {
+                missing.Add($"{place}: {device} has no {(plan.Settings.IsIpv6 ? "IPv6" : "IPv4")} address, and adverts need one to "
+                    + "come from; give it one that stays here");
+                return;
+            }
+
             foreach (var address in plan.Settings.Addresses)
             {
-                var name = address.Interface.Length > 0 ? address.Interface : plan.Settings.Interface;
-                if (addressesOf(name) is not { } own)
-                {
-                    errors.Add($"{place}: there is no interface {name} on this host; 'ip link' shows which there are");
-                    return;
-                }
-
-                if (name == plan.Settings.Interface && !own.Any(one => one.Address.IsIpv6 == plan.Settings.IsIpv6))
-                {
-                    errors.Add($"{place}: {name} has no {(plan.Settings.IsIpv6 ? "IPv6" : "IPv4")} address, and adverts need one to "
-                        + "come from; give it one that stays here");
-                    return;
-                }
-
+                var name = address.Interface.Length > 0 ? address.Interface : device;
+                var own = addressesOf(name) ?? [];
                 var here = own.FirstOrDefault(one => one.Address == address.Address);
                 if (plan.Settings.IsOwner && here == default)
                 {
-                    errors.Add($"{member.Origin}: priority 255 is for the host whose own address it is, and {name} does not have "
+                    missing.Add($"{member.Origin}: priority 255 is for the host whose own address it is, and {name} does not have "
                         + $"{address.Address}: nobody would have it; write 254 or less");
                 }
                 else if (!plan.Settings.IsOwner && here.IsHostsOwn)

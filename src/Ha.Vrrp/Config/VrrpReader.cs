@@ -111,6 +111,7 @@ public static class VrrpReader
             Interface = scope.Text("interface") ?? "",
             Process = scope.Text("process") ?? "",
             File = scope.Text("file") ?? "",
+            IfMissing = scope.Integer("if-missing"),
             Interval = DurationInRange(scope, "interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
             Timeout = DurationInRange(scope, "timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
             Rise = InRange(scope, "rise", 1, 1000) ?? 1,
@@ -189,7 +190,7 @@ public static class VrrpReader
                 .Select(role => KeyValuePair.Create(role, scope.Texts($"notify-{role}")))
                 .Where(role => !role.Value.IsEmpty)),
             NotifyUser = AccountOf(scope, "notify-user") is { Length: > 0 } own ? own : user,
-            NotifyTimeout = DurationInRange(scope, "notify-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1))
+            NotifyTimeout = DurationInRange(scope, "notify-timeout", TimeSpan.Zero, TimeSpan.FromHours(1))
                 ?? TimeSpan.FromSeconds(10),
             Origin = scope.At,
             Places = ValueMap<Origin>.Of(scope.Fields.Select(field =>

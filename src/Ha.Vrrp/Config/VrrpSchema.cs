@@ -24,6 +24,7 @@ public static class VrrpSchema
         Of("interface", ValueKind.Text, "", "Or an interface that must be up"),
         Of("process", ValueKind.Text, "", "Or a process that must run, by its name"),
         Of("file", ValueKind.Text, "", "Or a file that holds a number: 0 is good; with a weight, they are multiplied"),
+        Of("if-missing", ValueKind.Integer, "", "The number that a missing file counts as; without it, the check fails"),
         Of("interval", ValueKind.Duration, "1s", "How often it runs"),
         Of("timeout", ValueKind.Duration, "1s", "How long it may take"),
         Of("rise", ValueKind.Integer, "1", "So many successes make it good"),
@@ -39,7 +40,7 @@ public static class VrrpSchema
         Of("vrid", ValueKind.Integer, "", "Its number on the link, 1 to 255; must be there"),
         new("version", ValueKind.Word, "3", "Version of the protocol", ["2", "3"]),
         Of("interface", ValueKind.Text, "", "The interface that it speaks on; must be there"),
-        Of("addresses", ValueKind.List, "", "Its addresses, such as \"192.0.2.1/24\" or \"192.0.2.1/24 dev eth1\"; must be there"),
+        Of("addresses", ValueKind.List, "", "Its addresses, such as \"192.0.2.1/24\" or \"192.0.2.1/24 dev eth1 label eth1:web\"; required, but may be empty"),
         Of("more-addresses", ValueKind.List, "", "Addresses that go with them and that adverts do not name"),
         Of("routes", ValueKind.List, "", "Routes that are there while it is active, in the words of ip route add: \"10.1.0.0/16 via 192.0.2.254\""),
         Of("rules", ValueKind.List, "", "Rules for routing, in the words of ip rule add: \"from 192.0.2.1 table 100\""),
@@ -67,7 +68,7 @@ public static class VrrpSchema
         Of("notify-fault", ValueKind.List, "", "The same, when it becomes unfit"),
         Of("notify-stopped", ValueKind.List, "", "The same, when it ends"),
         Of("notify-user", ValueKind.Text, "", "The account that it runs as, where it is not script-user"),
-        Of("notify-timeout", ValueKind.Duration, "10s", "How long it may take"),
+        Of("notify-timeout", ValueKind.Duration, "10s", "How long it may take; with 0 it is never killed, and the next call waits for it for 10s at most"),
     ]);
 
     /// <summary>The schema of the per-node settings of a virtual router.</summary>

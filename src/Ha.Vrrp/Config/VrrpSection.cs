@@ -41,6 +41,9 @@ public sealed record VrrpCheck
     /// <summary>The path of a file that contains a number. The value 0 means success.</summary>
     public string File { get; init; } = "";
 
+    /// <summary>The number that a missing file counts as; null if the check then fails.</summary>
+    public int? IfMissing { get; init; }
+
     /// <summary>The interval at which the check runs.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -172,7 +175,7 @@ public sealed record VrrpRouter
     /// <summary>The account that runs the notify programs, as USER or USER:GROUP; empty if not configured.</summary>
     public string NotifyUser { get; init; } = "";
 
-    /// <summary>The timeout for a notify program.</summary>
+    /// <summary>The timeout for a notify program; zero if it is never killed.</summary>
     public TimeSpan NotifyTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The position of the definition in the configuration file.</summary>

@@ -36,9 +36,11 @@ internal sealed class ControlClient(string control) : IDisposable
 
             return (null, "its process does not answer");
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
+            // The reply may still arrive, and the next request must not take it for its own.
             Close();
+            cancel.ThrowIfCancellationRequested();
             return (null, $"its process has not answered for {s_timeout.TotalSeconds:0} s");
         }
         finally

@@ -30,6 +30,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
     private readonly Dictionary<(int Router, int Reason), long> _discardLoggedAt = [];
     private readonly Dictionary<int, ((int Faults, int Weight) Own, (int Faults, int Weight) Cluster)> _tracked = [];
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly GuardSharedMemory? _sharedMemory;
+    private readonly TaskCompletionSource _reloadRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // The roles from before a reload, by router. Returning to such a role is not a role change.
+    private readonly Dictionary<int, VirtualRouterRole> _formerRoles = [];
+    private ResolvedVrrpConfig? _next;
+    private Task _formerNotifications = Task.CompletedTask;
+    private bool _isDisposed;
     private Thread? _events;
     private volatile bool _isEnding;
 
@@ -43,7 +51,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
     public VrrpProcess(
         string host, ResolvedVrrpConfig config, string socket, ConsoleLog log, GuardSharedMemory? sharedMemory = null)
     {
-        (_host, _config, _log) = (host, config, log);
+        (_host, _config, _log, _sharedMemory) = (host, config, log, sharedMemory);
 
         // Bind the control socket first. It acts as a lock, so a second process fails before it changes anything.
         _control = new VrrpControl(socket, this);
@@ -91,8 +99,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
     /// <summary>Returns the current state of all routers.</summary>
     public VrrpReply GetStatus() => VrrpView.Of(_host, _config, _link, _tracks.States, VrrpLink.Now);
 
-    /// <summary>Runs until <see cref="Leave"/> is called.</summary>
-    public async Task Run()
+    /// <summary>Completes when <see cref="Leave"/> is called.</summary>
+    public Task Ended => _ended.Task;
+
+    /// <summary>Completes when the guard offers another configuration.</summary>
+    public Task ReloadRequested => _reloadRequested.Task;
+
+    /// <summary>Starts the routers.</summary>
+    public async Task Start()
     {
         foreach (var problem in _link.Problems)
         {
@@ -113,16 +127,42 @@ internal sealed class VrrpProcess : IAsyncDisposable
             _ = GetStatus();
         }
 
-        await _tracks.RunInitialChecks();
-        _events = new Thread(ProcessEvents) { IsBackground = true, Name = "events" };
-        _events.Start();
-        _link.Start();
+        await StartRouters(null);
         RealTime.Prepare();
-        _tracks.Start();
-        _control.Start();
-        _log.Write(
-            LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"{_config.Routers.Count} virtual routers run"));
-        await _ended.Task;
+    }
+
+    /// <summary>Replaces this object with one for another configuration. An active router that continues there stays
+    /// active and keeps its addresses, and its advertisements pause only while the sockets are reopened.</summary>
+    /// <param name="config">The new configuration.</param>
+    /// <param name="socket">The path of the control socket.</param>
+    /// <param name="sharedMemory">The guard's memory for the new configuration.</param>
+    /// <exception cref="LinkException">A socket or interface cannot be set up. All routers have then
+    /// stopped.</exception>
+    public async Task<VrrpProcess> Reload(ResolvedVrrpConfig config, string socket, GuardSharedMemory sharedMemory)
+    {
+        var states = await _tracks.StatesFor(config);
+        await _tracks.DisposeAsync();
+        _control.Dispose();
+        _link.HandOver(_next = config);
+        var roles = _link.Suspend();
+        var notifications = Close();
+        var former = config.Routers.Select(router => _config.IndexOf(router.Settings)).ToList();
+        for (var index = 0; index < former.Count; index++)
+        {
+            var isKept = former[index] >= 0 && roles[former[index]] == VirtualRouterRole.Active;
+            sharedMemory.SetHeld(index, isKept);
+            _ = sharedMemory.TryTransfer(index, AddressHolder.Process, AddressHolder.Guard);
+        }
+
+        var next = new VrrpProcess(_host, config, socket, _log, sharedMemory) { _formerNotifications = notifications };
+        foreach (var (index, old) in former.Index().Where(pair => pair.Item >= 0))
+        {
+            next._formerRoles[index] = roles[old];
+        }
+
+        await next.StartRouters(states);
+        sharedMemory.IsAdopted = true;
+        return next;
     }
 
     /// <summary>Requests a clean shutdown, in which active routers resign so that a backup takes over.</summary>
@@ -131,15 +171,37 @@ internal sealed class VrrpProcess : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        _control.Dispose();
-        await _tracks.DisposeAsync();
-        _link.HandOver();
+        if (!_isDisposed)
+        {
+            _control.Dispose();
+            await _tracks.DisposeAsync();
+            _link.HandOver();
+            await Close();
+        }
+    }
+
+    private async Task StartRouters(IReadOnlyList<TrackState?>? states)
+    {
+        await _tracks.RunInitialChecks(states);
+        _events = new Thread(ProcessEvents) { IsBackground = true, Name = "events" };
+        _events.Start();
+        _link.Start();
+        _tracks.Start();
+        _control.Start();
+        _log.Write(
+            LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"{_config.Routers.Count} virtual routers run"));
+    }
+
+    // Stops the routers at once, and returns a task that ends when their notify scripts have run.
+    private Task Close()
+    {
+        _isDisposed = true;
         _link.End();
         _isEnding = true;
         _link.Wake();
         _events?.Join();
         _link.Dispose();
-        await _notifier.DisposeAsync();
+        return Task.WhenAll(_formerNotifications, _notifier.DisposeAsync().AsTask());
     }
 
     private void UpdateTracking(int router, (int Faults, int Weight)? checks, (int Faults, int Weight)? outside)
@@ -191,6 +253,11 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 IsOutdated = true;
                 _log.Write(LogLevel.WarningLevel, "link", "an interface was made anew: the virtual routers begin again");
                 Leave();
+            }
+
+            if (_sharedMemory?.Successor is not null)
+            {
+                _reloadRequested.TrySetResult();
             }
 
             _link.Wait(s_eventWait);
@@ -250,6 +317,11 @@ internal sealed class VrrpProcess : IAsyncDisposable
     {
         var state = _link.StateOf(what.Router);
         var settings = _config.Routers[what.Router].Settings;
+        if (IsPartOfReload(what))
+        {
+            return;
+        }
+
 #pragma warning disable RS0030 // People's time is the time of day.
         var change = new RoleChange(
             settings.Id, what.From, what.To, what.Cause, VirtualRouterTimes.Priority(settings, state.Weight),
@@ -259,6 +331,28 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _notifier.Enqueue(what.Router, change);
         _control.Broadcast(what, settings.Id);
     }
+
+    private bool IsPartOfReload(in VrrpLinkEvent what)
+    {
+        if (what.To == VirtualRouterRole.Initialize)
+        {
+            return _next?.IndexOf(_config.Routers[what.Router].Settings) >= 0;
+        }
+
+        if (!_formerRoles.TryGetValue(what.Router, out var former))
+        {
+            return false;
+        }
+
+        // The routers of a sync group pass through the backup role while they wait for each other.
+        var isPassing = what is { From: VirtualRouterRole.Initialize, To: VirtualRouterRole.Backup }
+            && former == VirtualRouterRole.Active && _config.Groups.Any(IsResumingGroupOf(what.Router));
+        return isPassing || (_formerRoles.Remove(what.Router) && what.To == former);
+    }
+
+    private Func<RouterGroup, bool> IsResumingGroupOf(int router) => group =>
+        router >= group.First && router < group.First + group.Count && Enumerable.Range(group.First, group.Count)
+            .All(member => _formerRoles.GetValueOrDefault(member) == VirtualRouterRole.Active || _link.Holds(member));
 
     // Rate-limits logging to one line in each interval for the same router and reason.
     private bool ShouldLog(in VrrpLinkEvent what)

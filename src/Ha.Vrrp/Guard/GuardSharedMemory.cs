@@ -38,6 +38,11 @@ public sealed unsafe class GuardSharedMemory : IDisposable
     private const int HeadBytes = 64;
     private const uint CloseOnExec = 1;
 
+    // Offsets in the header, which begins with the configuration's fingerprint. The source text follows the slots.
+    private const int RoutersAt = 8;
+    private const int SuccessorAt = 12;
+    private const int AdoptedAt = 16;
+
     private readonly FileStream _file;
     private readonly MemoryMappedFile _map;
     private readonly MemoryMappedViewAccessor _view;
@@ -47,7 +52,7 @@ public sealed unsafe class GuardSharedMemory : IDisposable
     {
         (_file, Routers, GuardProcess) = (file, routers, guard);
         _map = MemoryMappedFile.CreateFromFile(
-            file, null, SizeOf(routers), MemoryMappedFileAccess.ReadWrite, HandleInheritability.None, leaveOpen: true);
+            file, null, 0, MemoryMappedFileAccess.ReadWrite, HandleInheritability.None, leaveOpen: true);
         _view = _map.CreateViewAccessor(0, SizeOf(routers));
         _view.SafeMemoryMappedViewHandle.AcquirePointer(ref _start);
     }
@@ -63,23 +68,41 @@ public sealed unsafe class GuardSharedMemory : IDisposable
     public string Name => string.Create(
         CultureInfo.InvariantCulture, $"{GuardProcess}:{_file.SafeFileHandle.DangerousGetHandle()}");
 
+    /// <summary>The <see cref="Name"/> of the memory with the configuration that the process should switch to; null if
+    /// there is none.</summary>
+    public string? Successor => Volatile.Read(ref *(int*)(_start + SuccessorAt)) is > 0 and var descriptor
+        ? string.Create(CultureInfo.InvariantCulture, $"{GuardProcess}:{descriptor}") : null;
+
+    /// <summary>True once the process has switched to this memory after a reload.</summary>
+    public bool IsAdopted
+    {
+        get => Volatile.Read(ref *(int*)(_start + AdoptedAt)) != 0;
+        set => Volatile.Write(ref *(int*)(_start + AdoptedAt), value ? 1 : 0);
+    }
+
     /// <summary>Creates the shared memory, with one slot for each router of the VRRP configuration.</summary>
+    /// <param name="config">The configuration.</param>
+    /// <param name="source">What the process builds the same configuration from. It does not read the file itself,
+    /// which may have been edited since.</param>
     /// <exception cref="LinkException">The kernel refused to create it.</exception>
-    public static GuardSharedMemory Create(ResolvedVrrpConfig config)
+    public static GuardSharedMemory Create(ResolvedVrrpConfig config, byte[] source)
     {
         var descriptor = LinkSocket.Check(Libc.memfd_create("ha-vrrp", CloseOnExec), "make memory to share");
         var file = new FileStream(new SafeFileHandle(descriptor, ownsHandle: true), FileAccess.ReadWrite, 0);
         file.SetLength(SizeOf(config.Routers.Count));
+        RandomAccess.Write(file.SafeFileHandle, source, SizeOf(config.Routers.Count));
         var memory = new GuardSharedMemory(file, config.Routers.Count, Environment.ProcessId);
         *(ulong*)memory._start = FingerprintOf(config);
+        *(int*)(memory._start + RoutersAt) = config.Routers.Count;
         return memory;
     }
 
     /// <summary>Opens the shared memory of a running guard.</summary>
     /// <param name="name">The memory's <see cref="Name"/>.</param>
-    /// <param name="config">This process's VRRP configuration, which must match the guard's.</param>
+    /// <param name="resolve">Builds the configuration from the source that the guard stored.</param>
     /// <exception cref="LinkException">The guard does not exist or has a different configuration.</exception>
-    public static GuardSharedMemory Open(string name, ResolvedVrrpConfig config)
+    public static (GuardSharedMemory Memory, ResolvedVrrpConfig Config) Open(
+        string name, Func<byte[], ResolvedVrrpConfig?> resolve)
     {
         if (name.Split(':') is not [var process, var number]
             || !int.TryParse(process, NumberStyles.None, CultureInfo.InvariantCulture, out var guard)
@@ -93,22 +116,28 @@ public sealed unsafe class GuardSharedMemory : IDisposable
             var file = new FileStream(
                 string.Create(CultureInfo.InvariantCulture, $"/proc/{guard}/fd/{descriptor}"), FileMode.Open,
                 FileAccess.ReadWrite, FileShare.ReadWrite, 0);
-            if (file.Length != SizeOf(config.Routers.Count))
+            var bytes = new byte[file.Length];
+            file.ReadExactly(bytes);
+            var routers = bytes.Length < HeadBytes ? -1 : BitConverter.ToInt32(bytes, RoutersAt);
+            if (routers < 0 || SizeOf(routers) > bytes.Length || resolve(
+                bytes[(int)SizeOf(routers)..]) is not { } config
+                || BitConverter.ToUInt64(bytes) != FingerprintOf(config))
             {
                 file.Dispose();
-                throw new LinkException("the file is another one than at the start: all is begun anew");
+                throw new LinkException("the guard process has a different configuration; restart the service");
             }
 
-            var memory = new GuardSharedMemory(file, config.Routers.Count, guard);
-            return *(ulong*)memory._start == FingerprintOf(config)
-                ? memory
-                : throw new LinkException("the file is another one than at the start: all is begun anew");
+            return (new GuardSharedMemory(file, routers, guard), config);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new LinkException($"there is no guard {name}: {e.Message}");
         }
     }
+
+    /// <summary>Asks the process to switch to the configuration of another memory.</summary>
+    public void SetSuccessor(GuardSharedMemory next) =>
+        Volatile.Write(ref *(int*)(_start + SuccessorAt), (int)next._file.SafeFileHandle.DangerousGetHandle());
 
     /// <summary>Reads a router's slot.</summary>
     public HeldRouter ReadSlot(int router)

@@ -13,6 +13,9 @@ public sealed class GuardedProcess : IDisposable
     private const int FailedCode = 1;
     private const long LongestWaitNs = 60 * LinkClock.Second;
 
+    // How often the guard checks whether the process has switched to a new configuration.
+    private const long ReloadPollNs = 100 * LinkClock.Millisecond;
+
     // Runtime settings for the VRRP process. Tiered compilation is off, because a normal-priority thread suspends all
     // threads to swap in optimized code, which would stall advertisements on a busy host. The GC's generation 0 is 32
     // MB (the value is hexadecimal), which the process takes most of a day to fill.
@@ -21,30 +24,35 @@ public sealed class GuardedProcess : IDisposable
         ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCgen0size"] = "2000000",
     };
 
-    private readonly ResolvedVrrpConfig _config;
     private readonly string _program;
     private readonly IReadOnlyList<string> _arguments;
     private readonly string _stateFile;
     private readonly Action<string> _log;
-    private readonly GuardSharedMemory _sharedMemory;
-    private readonly AddressGuard _guard;
     private readonly LinkSignal _asked = new();
     private readonly List<long> _deaths = [];
+    private ResolvedVrrpConfig _config;
+    private GuardSharedMemory _sharedMemory;
+    private AddressGuard _guard;
+
+    // The configuration that was last requested, and the one that the process has been asked to switch to.
+    private Replacement? _requested;
+    private Replacement? _offered;
     private volatile bool _isEnding;
 
     /// <summary>Prepares the guard without starting the VRRP process.</summary>
     /// <param name="config">The VRRP configuration that the process will run.</param>
+    /// <param name="source">What the process builds that configuration from.</param>
     /// <param name="program">The path of the VRRP process's executable.</param>
     /// <param name="arguments">The executable's arguments. The guard appends the name of the shared memory.</param>
     /// <param name="stateFile">The file in which the process saves the original sysctl values.</param>
     /// <param name="log">Writes a log message.</param>
     /// <exception cref="LinkException">The shared memory cannot be created.</exception>
     public GuardedProcess(
-        ResolvedVrrpConfig config, string program, IReadOnlyList<string> arguments, string stateFile,
+        ResolvedVrrpConfig config, byte[] source, string program, IReadOnlyList<string> arguments, string stateFile,
         Action<string> log)
     {
         (_config, _program, _arguments, _stateFile, _log) = (config, program, arguments, stateFile, log);
-        _sharedMemory = GuardSharedMemory.Create(_config);
+        _sharedMemory = GuardSharedMemory.Create(_config, source);
         _guard = new AddressGuard(_config, _sharedMemory, log);
     }
 
@@ -52,6 +60,15 @@ public sealed class GuardedProcess : IDisposable
     public void End()
     {
         _isEnding = true;
+        _asked.Raise();
+    }
+
+    /// <summary>Makes the process switch to another configuration. Safe to call from any thread.</summary>
+    /// <exception cref="LinkException">The shared memory cannot be created.</exception>
+    public void Reload(ResolvedVrrpConfig config, byte[] source)
+    {
+        Interlocked.Exchange(ref _requested, new Replacement(config, GuardSharedMemory.Create(config, source)))
+            ?.Memory.Dispose();
         _asked.Raise();
     }
 
@@ -71,8 +88,11 @@ public sealed class GuardedProcess : IDisposable
                 child.Terminate();
             }
 
+            ContinueReload();
             if (child?.TryEnd(out var exitCode, out var signal) == true)
             {
+                // The process may have switched just before it exited.
+                ContinueReload();
                 var now = LinkClock.Now;
                 var isAgain = signal == 0 && exitCode == GuardChecks.RestartExitCode;
                 if (!isAgain)
@@ -105,7 +125,28 @@ public sealed class GuardedProcess : IDisposable
     {
         _guard.Dispose();
         _sharedMemory.Dispose();
+        _offered?.Memory.Dispose();
+        _requested?.Memory.Dispose();
         _asked.Dispose();
+    }
+
+    // The guard acts on the old configuration until the process has adopted the new one. A process that is restarted in
+    // between finds the offer again.
+    private void ContinueReload()
+    {
+        if (_offered is { Memory.IsAdopted: true } next)
+        {
+            _guard.Dispose();
+            _sharedMemory.Dispose();
+            (_config, _sharedMemory, _offered) = (next.Config, next.Memory, null);
+            _guard = new AddressGuard(_config, _sharedMemory, _log);
+        }
+
+        if (_offered is null && Interlocked.Exchange(ref _requested, null) is { } requested)
+        {
+            _offered = requested;
+            _sharedMemory.SetSuccessor(requested.Memory);
+        }
     }
 
     // Removes devices and nftables rules, and restores sysctls. After a clean exit the process has already done this.
@@ -153,7 +194,7 @@ public sealed class GuardedProcess : IDisposable
         ];
         var entries = descriptors
             .Select(one => new LinkNative.PollEntry { Descriptor = one, Events = LinkNative.PollIn }).ToArray();
-        var rest = Math.Clamp(_guard.NextDeadline - LinkClock.Now, 0, LongestWaitNs);
+        var rest = Math.Clamp(_guard.NextDeadline - LinkClock.Now, 0, _offered is null ? LongestWaitNs : ReloadPollNs);
         var time = new LinkNative.Time { Seconds = rest / LinkClock.Second, Nanoseconds = rest % LinkClock.Second };
         fixed (LinkNative.PollEntry* first = entries)
         {
@@ -162,4 +203,6 @@ public sealed class GuardedProcess : IDisposable
 
         _asked.Clear();
     }
+
+    private sealed record Replacement(ResolvedVrrpConfig Config, GuardSharedMemory Memory);
 }

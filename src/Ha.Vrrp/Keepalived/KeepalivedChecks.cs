@@ -8,7 +8,29 @@ internal static class KeepalivedChecks
     private const string ShellOperators = "|&;<>";
 
     /// <summary>Converts a vrrp_script block.</summary>
-    public static KeepalivedCheck OfScript(KeepalivedFile file, KeepalivedStatement script) => Of(
+    public static KeepalivedCheck OfScript(KeepalivedFile file, KeepalivedStatement script)
+    {
+        var check = WrittenScript(file, script);
+
+        // keepalived's default timeout is the interval.
+        if (!check.Entries.Exists(entry => entry.Item1 == "timeout")
+            && check.Entries.FindLast(entry => entry.Item1 == "interval").Item2 is { } interval)
+        {
+            check.Entries.Add(("timeout", interval));
+        }
+
+        return check;
+    }
+
+    /// <summary>True if a check looks for the keepalived process or service, which no longer runs after the
+    /// import.</summary>
+    public static bool TestsKeepalived(KeepalivedStatement check) => (check.Block ?? []).Any(line =>
+        line.Name is "script" or "process" && KeepalivedTokenizer.OfCommand(line.Value)
+            .SelectMany(word => word.Split([' ', ';', '|', '&', '(', ')']))
+            .Any(word => word is "keepalived" or "keepalived.service" or "/usr/sbin/keepalived"
+                || word.EndsWith("/keepalived.pid", StringComparison.Ordinal)));
+
+    private static KeepalivedCheck WrittenScript(KeepalivedFile file, KeepalivedStatement script) => Of(
         file, script, (statement, check) =>
         {
             switch (statement.Name)
@@ -18,6 +40,8 @@ internal static class KeepalivedChecks
                     break;
                 case "interval" or "timeout" when statement.Value.Contains('.', StringComparison.Ordinal):
                     file.Note(statement, "was left out, as keepalived does it: it is no whole number of seconds");
+                    break;
+                case "interval" or "timeout" when statement.Value == "0":
                     break;
                 case "interval" or "timeout":
                     Add(check, statement.Name, file.Seconds(statement, statement.Value));
@@ -32,7 +56,7 @@ internal static class KeepalivedChecks
                     file.Note(statement, "is not needed: every check runs once before its routers start");
                     break;
                 default:
-                    file.Note(statement, "was left out");
+                    file.Drop(statement);
                     break;
             }
         });
@@ -40,12 +64,42 @@ internal static class KeepalivedChecks
     /// <summary>Converts a vrrp_track_process block.</summary>
     public static KeepalivedCheck OfProcess(KeepalivedFile file, KeepalivedStatement process) => Of(
         file, process, (statement, check) =>
-            TakeOne(file, statement, "process", statement.Value[(statement.Value.LastIndexOf('/') + 1)..], check));
+        {
+            if (statement is { Name: "process", Words.Count: > 2 })
+            {
+                file.Lose(statement, "is matched by its name alone; use a vrrp_script with pgrep -f to match its arguments");
+            }
 
-    /// <summary>Converts a vrrp_track_file block.</summary>
-    public static KeepalivedCheck OfFile(KeepalivedFile file, KeepalivedStatement tracked) => Of(
-        file, tracked, (statement, check) =>
-            TakeOne(file, statement, "file", statement.Value, check), weight: 1);
+            if (statement is not { Name: "quorum", Value: "1" })
+            {
+                TakeOne(file, statement, "process", statement.Value[(statement.Value.LastIndexOf('/') + 1)..], check);
+            }
+        });
+
+    /// <summary>Converts a vrrp_track_file block. For keepalived, a missing file has the value 0.</summary>
+    public static KeepalivedCheck OfFile(KeepalivedFile file, KeepalivedStatement tracked)
+    {
+        HoconValue? initial = null;
+        var result = Of(
+            file, tracked, (statement, check) =>
+            {
+                if (statement.Name != "init_file")
+                {
+                    TakeOne(file, statement, "file", statement.Value, check);
+                    return;
+                }
+
+                initial = statement.Value is "" or "overwrite" ? null
+                    : file.Number(statement, statement.Value, int.MinValue, int.MaxValue);
+                if (statement.Words.Contains("overwrite"))
+                {
+                    file.Lose(statement, "does not overwrite the file at startup; remove the file before the service starts");
+                }
+            },
+            weight: 1);
+        result.Entries.Add(("if-missing", initial ?? HoconWriter.Text("0")));
+        return result;
+    }
 
     // Handles "weight", which all kinds of check share, and passes every other statement to the callback.
     private static KeepalivedCheck Of(
@@ -77,7 +131,7 @@ internal static class KeepalivedChecks
         }
         else
         {
-            file.Note(statement, "was left out");
+            file.Drop(statement);
         }
     }
 

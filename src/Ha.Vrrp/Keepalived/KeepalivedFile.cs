@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Keepalived;
 
@@ -31,6 +32,13 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
 
     public List<string> Problems { get; } = [];
 
+    public List<string> Losses { get; } = [];
+
+    /// <summary>True if smtp_alert is set anywhere. Without it, keepalived sends no mail.</summary>
+    public bool SendsMail { get; private set; }
+
+    public HoconValue? StartupDelay { get; set; }
+
     public List<KeepalivedCheck> Checks { get; } = [];
 
     public List<(string Name, HoconObject Value)> Routers { get; } = [];
@@ -39,11 +47,24 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
 
     public void Note(KeepalivedStatement statement, string what) => notes.Add($"{statement.Line}: {statement.Name} {what}");
 
-    public void NoteUnless(HashSet<string> harmless, KeepalivedStatement statement)
+    /// <summary>Reports that the imported routers behave differently, because of something that cannot be
+    /// imported.</summary>
+    public void Lose(KeepalivedStatement statement, string what) => Losses.Add($"{statement.Line}: {statement.Name} {what}");
+
+    /// <summary>Handles a statement that has no setting of its own here.</summary>
+    public void Drop(KeepalivedStatement statement)
     {
-        if (!harmless.Contains(statement.Name))
+        if (statement.Name is "smtp_alert" or "smtp_alert_vrrp")
+        {
+            SendsMail |= !BooleanText.IsFalse(statement.Value);
+        }
+        else if (KeepalivedImport.IsMinor(statement.Name))
         {
             Note(statement, "was left out");
+        }
+        else if (!KeepalivedImport.IsHarmless(statement.Name))
+        {
+            Lose(statement, "is not supported and was left out; remove it if you do not need it");
         }
     }
 
@@ -119,7 +140,7 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
             alerts.Add(("fifo", HoconWriter.Text(Fifo)));
         }
 
-        if (MailServer.Length > 0 && MailFrom.Length > 0 && MailTo.Count > 0)
+        if (SendsMail && MailServer.Length > 0 && MailFrom.Length > 0 && MailTo.Count > 0)
         {
             alerts.Add(("smtp-server", HoconWriter.Text(MailServer)));
             alerts.Add(("smtp-from", HoconWriter.Text(MailFrom)));

@@ -5,9 +5,14 @@ namespace Ha.Vrrp.Keepalived;
 
 /// <summary>The result of importing a keepalived.conf.</summary>
 /// <param name="Text">A configuration file for <c>ha vrrp run</c>; empty if the input has no virtual router.</param>
-/// <param name="Notes">Statements that were dropped or changed, each as "LINE: message".</param>
-/// <param name="Problems">Errors that must be fixed before the result can be used.</param>
-public sealed record KeepalivedResult(string Text, IReadOnlyList<string> Notes, IReadOnlyList<string> Problems);
+/// <param name="Notes">Changes that need no action, each as "LINE: message".</param>
+/// <param name="Problems">Errors, and dropped statements that change the behavior. They must be dealt with before the
+/// result is used.</param>
+public sealed record KeepalivedResult(string Text, IReadOnlyList<string> Notes, IReadOnlyList<string> Problems)
+{
+    /// <summary>The problems that are dropped statements. If there are no others, the text is a valid file.</summary>
+    public IReadOnlyList<string> Losses { get; init; } = [];
+}
 
 /// <summary>Converts a keepalived configuration to a virtual router configuration file: instances, sync groups,
 /// scripts, and tracked files and processes. Load balancing and its health checkers are not supported and are reported
@@ -20,9 +25,22 @@ public static class KeepalivedImport
     {
         "router_id", "dynamic_interfaces", "vrrp_rt_priority", "vrrp_priority",
         "vrrp_no_swap", "vrrp_rlimit_rttime", "vrrp_garp_interval", "vrrp_gna_interval", "vrrp_version", "debug", "state",
-        "smtp_alert", "smtp_connect_timeout", "max_auto_priority", "vrrp_skip_check_adv_addr",
+        "smtp_connect_timeout", "max_auto_priority", "vrrp_skip_check_adv_addr",
         "vmac_xmit_base", "accept", "native_ipv6", "checker_priority", "default_interface", "process_names",
+        "no_virtual_ipaddress", "checker_no_swap", "skip_check_adv_addr",
     };
+
+    // Keywords with these prefixes are dropped with a note. They tune announcements, logging, scheduling or the load
+    // balancer, and do not affect which host has an address. Dropping any other keyword is a problem.
+    private static readonly string[] s_minorPrefixes =
+    [
+        "lvs_", "checker_", "bfd_priority", "bfd_no_swap", "bfd_rt", "garp_", "vrrp_garp_", "vrrp_netlink_", "vrrp_rx_bufs",
+        "vrrp_cpu_", "vrrp_rlimit", "process_monitor_", "process_name", "vrrp_process_name", "kernel_rx_buf_size",
+        "min_auto_priority", "smtp_helo_name", "no_email_faults", "vrrp_iptables", "vrrp_ipsets", "nftables", "linkbeat_",
+        "promote_secondaries", "umask", "tmp_config_directory", "log_unknown_vrids", "vrrp_lower_prio_no_advert",
+        "lower_prio_no_advert", "vrrp_higher_prio_send_advert", "higher_prio_send_advert", "vrrp_check_unicast_src",
+        "check_unicast_src", "vrrp_min_garp", "use_pid_dir",
+    ];
 
     /// <summary>Imports a keepalived.conf without reading included files.</summary>
     /// <param name="text">The content of keepalived.conf.</param>
@@ -49,7 +67,10 @@ public static class KeepalivedImport
 
         return new KeepalivedResult(
             file.Routers.Count == 0 ? "" : HoconWriter.Document(file.ToHocon()), Sorted(notes),
-            file.Routers.Count == 0 ? ["1: there is no vrrp_instance in it"] : Sorted(file.Problems));
+            file.Routers.Count == 0 ? ["1: there is no vrrp_instance in it"] : Sorted(file.Problems.Concat(file.Losses)))
+        {
+            Losses = Sorted(file.Losses),
+        };
     }
 
     private static List<string> Sorted(IEnumerable<string> lines) =>
@@ -79,16 +100,26 @@ public static class KeepalivedImport
             case "vrrp_track_file" or "track_file":
                 AddCheck(file, statement, KeepalivedChecks.OfFile(file, statement));
                 break;
+            case "vrrp_instance" when file.Routers.Exists(router => router.Name == statement.Value):
+            case "vrrp_sync_group" when file.Groups.Exists(group => group.Name == statement.Value):
+                file.Problems.Add($"{statement.Line}: {statement.Name} {statement.Value} is defined twice; rename or remove one");
+                break;
             case "vrrp_sync_group":
                 TakeGroup(file, statement);
                 break;
             case "vrrp_instance":
                 file.Routers.Add((statement.Value, KeepalivedInstance.Of(file, statement)));
                 break;
+            case "virtual_server" or "virtual_server_group":
+                file.Lose(statement, "was left out, because load balancing is not supported; keep keepalived -C running for it");
+                break;
+            case "static_ipaddress" or "static_routes" or "static_rules" when statement.Block is [_, ..]:
+                file.Lose(statement, "was left out; move its entries to the host's network configuration");
+                break;
+            case "static_ipaddress" or "static_routes" or "static_rules":
+                break;
             default:
-                file.Note(statement, statement.Name is "virtual_server" or "virtual_server_group" or "bfd_instance"
-                    ? "is no virtual router, and has no counterpart here; it was left out"
-                    : "was left out");
+                file.Drop(statement);
                 break;
         }
     }
@@ -96,7 +127,15 @@ public static class KeepalivedImport
     // Adds the check, unless it names no script, process or file. keepalived ignores such a check too.
     private static void AddCheck(KeepalivedFile file, KeepalivedStatement statement, KeepalivedCheck check)
     {
-        if (check.Entries.Exists(entry => entry.Item1 is "command" or "process" or "file"))
+        if (file.Checks.Exists(other => other.Name == check.Name))
+        {
+            file.Problems.Add($"{statement.Line}: the check {check.Name} is defined twice; rename or remove one");
+        }
+        else if (KeepalivedChecks.TestsKeepalived(statement))
+        {
+            file.Lose(statement, $"{check.Name} was left out, because it refers to keepalived itself and would always fail");
+        }
+        else if (check.Entries.Exists(entry => entry.Item1 is "command" or "process" or "file"))
         {
             file.Checks.Add(check);
         }
@@ -141,10 +180,18 @@ public static class KeepalivedImport
                     break;
                 case "notify_fifo" or "vrrp_notify_fifo":
                     file.Fifo = statement.Value;
-                    file.Note(statement, "gets lines of another form here: router \"NAME\" FROM TO PRIORITY \"CAUSE\"");
+                    file.Lose(statement, "gets lines in another format; adapt its reader to: router \"NAME\" FROM TO PRIORITY \"CAUSE\"");
+                    break;
+                case "vrrp_startup_delay":
+                    file.StartupDelay = file.Seconds(statement, statement.Value);
+                    break;
+                case "vrrp_strict":
+                    file.Lose(
+                        statement, "was left out. With it, keepalived drops packets to the addresses and ignores passwords; "
+                        + "remove it, or set accept = false for the routers");
                     break;
                 default:
-                    file.NoteUnless(s_harmless, statement);
+                    file.Drop(statement);
                     break;
             }
         }
@@ -173,7 +220,7 @@ public static class KeepalivedImport
                     hasWeights = true;
                     break;
                 default:
-                    file.NoteUnless(s_harmless, statement);
+                    file.Drop(statement);
                     break;
             }
         }
@@ -183,4 +230,8 @@ public static class KeepalivedImport
 
     /// <summary>True if the keyword can be dropped without a note to the user.</summary>
     internal static bool IsHarmless(string name) => s_harmless.Contains(name);
+
+    /// <summary>True if dropping the keyword deserves a note, but is not a problem.</summary>
+    internal static bool IsMinor(string name) =>
+        s_minorPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Ha.Hocon;
 
 namespace Ha.Vrrp.Keepalived;
@@ -132,15 +131,15 @@ internal sealed class KeepalivedInstance
                 Add("virtual-mac", HoconWriter.Text("true"));
                 if (statement.Words.Count > 1)
                 {
-                    _file.Note(statement, $"stands without {string.Join(' ', statement.Words.Skip(1))}: the device has a name of ours");
+                    _file.Lose(statement, $"cannot name the device {statement.Value}; it is called vr4.VRID.INDEX, so update what refers to it");
                 }
 
                 break;
             case "virtual_ipaddress":
-                Add("addresses", Addresses(statement));
+                Add("addresses", KeepalivedAddresses.Of(_file, statement, _known));
                 break;
             case "virtual_ipaddress_excluded":
-                Add("more-addresses", Addresses(statement));
+                Add("more-addresses", KeepalivedAddresses.Of(_file, statement, _known));
                 break;
             case "virtual_routes":
                 Add("routes", KeepalivedRoutes.Of(_file, statement));
@@ -188,11 +187,7 @@ internal sealed class KeepalivedInstance
                 Add("accept", HoconWriter.Text("false"));
                 break;
             default:
-                if (!KeepalivedImport.IsHarmless(statement.Name))
-                {
-                    _file.Note(statement, "was left out");
-                }
-
+                _file.Drop(statement);
                 break;
         }
     }
@@ -239,46 +234,16 @@ internal sealed class KeepalivedInstance
         }
     }
 
-    // Each line is "ADDRESS[/LENGTH] [brd B] [dev D] [scope S] [label L]". Only the address and the device are
-    // imported.
-    private HoconValue Addresses(KeepalivedStatement block)
-    {
-        var texts = new List<string>();
-        foreach (var line in block.Block ?? [])
-        {
-            if (!_known.Add(line.Name.Split('/')[0]))
-            {
-                _file.Note(line, "was left out: this router has it already");
-                continue;
-            }
-
-            var text = new StringBuilder(line.Name);
-            for (var at = 1; at < line.Words.Count; at++)
-            {
-                switch (line.Words[at])
-                {
-                    case "dev" when at + 1 < line.Words.Count:
-                        text.Append(" dev ").Append(line.Words[++at]);
-                        break;
-                    case "brd" or "broadcast" or "scope" or "label" or "preferred_lft" or "peer" when at + 1 < line.Words.Count:
-                        _file.Note(line, $"stands without {line.Words[at]} {line.Words[++at]}");
-                        break;
-                    case var other:
-                        _file.Note(line, $"stands without {other}");
-                        break;
-                }
-            }
-
-            texts.Add(text.ToString());
-        }
-
-        return KeepalivedFile.Texts(texts);
-    }
-
     private void TakePassword(KeepalivedStatement block)
     {
         var kind = (block.Block ?? []).FirstOrDefault(line => line.Name == "auth_type");
         var pass = (block.Block ?? []).FirstOrDefault(line => line.Name == "auth_pass");
+        if (kind?.Value is "AH" or "2" && _version == 2)
+        {
+            _file.Lose(block, "was left out, because AH is not supported; routers that still use it ignore this one");
+            return;
+        }
+
         if (kind?.Value is not ("PASS" or "1") || pass is null)
         {
             _file.Note(block, "was left out: only PASS has a counterpart, and it is no protection");
@@ -402,7 +367,7 @@ internal sealed class KeepalivedInstance
 
     private HoconObject BuildRouter(KeepalivedStatement instance)
     {
-        foreach (var need in (string[])["vrid", "interface", "addresses"])
+        foreach (var need in (string[])["vrid", "interface"])
         {
             if (!_router.Exists(item => item.Name == need))
             {
@@ -410,6 +375,9 @@ internal sealed class KeepalivedInstance
             }
         }
 
+        // An instance without addresses can move a cloud provider's address with its notify scripts.
+        Add("addresses", KeepalivedFile.Texts([]));
+        Add("startup-delay", _file.StartupDelay);
         _router.Insert(0, ("version", HoconWriter.Text(_version == 3 ? "3" : "2")));
         if (_checks.Count > 0)
         {
@@ -459,7 +427,13 @@ internal sealed class KeepalivedInstance
 
     private void Add(string name, HoconValue? value)
     {
-        if (value is not null)
+        // keepalived joins repeated blocks, such as two virtual_ipaddress blocks.
+        var before = _router.FindIndex(item => item.Name == name);
+        if (value is HoconArray more && before >= 0 && _router[before].Value is HoconArray known)
+        {
+            _router[before] = (name, HoconWriter.List(known.Items.Concat(more.Items)));
+        }
+        else if (value is not null)
         {
             _router.Add((name, value));
         }

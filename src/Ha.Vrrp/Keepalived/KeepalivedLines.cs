@@ -69,7 +69,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
     {
         if (source.Include is null || depth >= MaxDepth)
         {
-            notes.Add($"{number}: the included file was not read; import it by itself: {name}");
+            Problem = $"{number}: the included file was not read; import it by itself: {name}";
             return;
         }
 
@@ -83,8 +83,8 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         {
             if (text is null)
             {
-                notes.Add($"{number}: a file of {name} cannot be read; it was not included");
-                continue;
+                Problem = $"{number}: a file of {name} cannot be read; check its permissions";
+                return;
             }
 
             _parameters["_PWD"] = where;

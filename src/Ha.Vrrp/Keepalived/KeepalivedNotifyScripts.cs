@@ -24,15 +24,21 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
             _ => "notify",
         };
         var user = string.Join(':', statement.Words.Skip(2).Take(2));
-        if (KeepalivedTokenizer.OfCommand(statement.Value).Count == 0 || _entries.Exists(entry => entry.Key == key))
+        if (KeepalivedTokenizer.OfCommand(statement.Value).Count == 0)
         {
-            file.Note(statement, "was left out: one program is called for each role");
+            file.Note(statement, "was left out, because it names no program");
+            return;
+        }
+
+        if (_entries.Exists(entry => entry.Key == key))
+        {
+            file.Lose(statement, "was left out, because a router has one program for each role; call both from one script");
             return;
         }
 
         if (_entries.Count > 0 && user != _user)
         {
-            file.Note(statement, $"runs as {(_user.Length > 0 ? _user : "script-user")}, like the others of this router");
+            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "script-user")}, like the others of this router");
         }
         else
         {
@@ -41,7 +47,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (key == "notify" && kind == "GROUP")
         {
-            file.Note(statement, "is called with INSTANCE and the first router's name, in place of GROUP and the group's");
+            file.Lose(statement, "is called with INSTANCE and the first router's name, in place of GROUP and the group's");
         }
 
         _entries.Add((key, KeepalivedFile.Texts(KeepalivedFile.Command(statement.Value))));
@@ -51,7 +57,11 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
         }
     }
 
-    /// <summary>Returns the notify keys to add to the router definition.</summary>
-    public IEnumerable<(string, HoconValue)> Entries() =>
-        _user.Length > 0 ? _entries.Append(("notify-user", HoconWriter.Text(_user))) : _entries;
+    /// <summary>Returns the notify keys to add to the router definition. keepalived never kills a notify
+    /// script.</summary>
+    public IEnumerable<(string, HoconValue)> Entries()
+    {
+        var entries = _entries.Count == 0 ? _entries : _entries.Append(("notify-timeout", HoconWriter.Text("0")));
+        return _user.Length > 0 ? entries.Append(("notify-user", HoconWriter.Text(_user))) : entries;
+    }
 }

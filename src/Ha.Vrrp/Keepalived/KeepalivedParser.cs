@@ -48,8 +48,8 @@ public static class KeepalivedParser
                 switch (word)
                 {
                     case "{" when stack.Count > MaxDepth:
-                        notes.Add($"{number}: blocks are nested too deep");
-                        return top;
+                        problem = $"{number}: blocks are nested too deep";
+                        return [];
                     case "{":
                         // The opening brace may be on the line after the block's name.
                         var owner = statement.Count == 0 ? TakeLast(stack.Peek().Block) : statement;
@@ -79,7 +79,7 @@ public static class KeepalivedParser
 
         if (stack.Count > 1)
         {
-            notes.Add($"{stack.Peek().Line}: the block {string.Join(' ', stack.Peek().Words)} has no }}");
+            problem = $"{stack.Peek().Line}: the block {string.Join(' ', stack.Peek().Words)} has no }}";
         }
 
         return top;

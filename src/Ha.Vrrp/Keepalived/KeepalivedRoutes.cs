@@ -27,7 +27,7 @@ internal static class KeepalivedRoutes
             var problem = isRule ? RuleText.Read(text).Problem : RouteText.Read(text).Problem;
             if (problem.Length > 0)
             {
-                file.Note(block, $"has a {(isRule ? "rule" : "route")} on line {line.Line} that was left out: {problem}");
+                file.Lose(block, $"has a {(isRule ? "rule" : "route")} on line {line.Line} that was left out: {problem}");
                 continue;
             }
 

@@ -38,9 +38,11 @@ internal sealed class AcceptFilter(ResolvedVrrpConfig config)
     public void Set() => RunNft(string.Concat(NonAccepting().Select(RulesOf)));
 
     /// <summary>Removes the rules. Rules that are already gone are not an error.</summary>
-    public void Clear()
+    /// <param name="next">A configuration that takes over, whose tables are left in place; null for none.</param>
+    public void Clear(ResolvedVrrpConfig? next = null)
     {
-        foreach (var settings in NonAccepting())
+        var kept = next is null ? [] : new AcceptFilter(next).NonAccepting().Select(TableOf).ToList();
+        foreach (var settings in NonAccepting().Where(one => !kept.Contains(TableOf(one))))
         {
             var table = TableOf(settings);
             RunNft($"add table inet {table}\ndelete table inet {table}\n");

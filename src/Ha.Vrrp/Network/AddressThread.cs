@@ -51,6 +51,10 @@ internal sealed class AddressThread : IDisposable
     private static readonly long[] s_reannounceAfterNs =
         [.. new[] { 2, 4, 7, 10, 14, 19, 25, 32, 40, 50, 62, 76 }.Select(ms => ms * LinkClock.Millisecond)];
 
+    // How long the first removal of addresses that were kept across a restart or reload is delayed. The routers of a
+    // sync group pass through the backup role while they wait for each other.
+    private const long KeptGraceNs = 50 * LinkClock.Millisecond;
+
     private const int NoSuchAddress = 99;
     private const int NoSuchDevice = 19;
 
@@ -72,6 +76,8 @@ internal sealed class AddressThread : IDisposable
     private readonly Func<long> _heartbeat;
     private readonly GuardSharedMemory? _sharedMemory;
     private readonly byte[] _scratch = new byte[LinkMessageCodec.MaxBytes];
+    private readonly bool[] _isKept;
+    private long _keptUntil = long.MaxValue;
     private Thread? _thread;
     private long _asked;
     private long _carriedOut;
@@ -97,6 +103,7 @@ internal sealed class AddressThread : IDisposable
         _devices = devices;
         _isOwner = isOwner;
         _isHeld = new bool[addresses.Length];
+        _isKept = new bool[addresses.Length];
         _switchOffAt = new long[addresses.Length];
         Array.Fill(_switchOffAt, long.MaxValue);
         _announcedAt = new long[addresses.Length];
@@ -160,6 +167,7 @@ internal sealed class AddressThread : IDisposable
     /// <param name="isKept">For each router, true if its addresses are in use and must stay.</param>
     public void RemoveStale(bool[] isKept)
     {
+        isKept.CopyTo(_isKept, 0);
         var all = Netlink.List(out _);
         for (var router = 0; router < _addresses.Length; router++)
         {
@@ -189,7 +197,8 @@ internal sealed class AddressThread : IDisposable
         var renewAt = LinkClock.Now + RenewIntervalNs;
         while (!_isEnding)
         {
-            _ = _signal.Wait(Math.Min(renewAt, Math.Min(NextSwitchOff(), NextReannounce())) - LinkClock.Now);
+            var due = Math.Min(Math.Min(renewAt, _keptUntil), Math.Min(NextSwitchOff(), NextReannounce()));
+            _ = _signal.Wait(due - LinkClock.Now);
             while (_orders.TryTake(out var command))
             {
                 CarryOut(command);
@@ -198,6 +207,7 @@ internal sealed class AddressThread : IDisposable
             }
 
             var now = LinkClock.Now;
+            RemoveKept(now);
             Reannounce(now);
             SwitchOff(now);
             if (now >= renewAt)
@@ -214,7 +224,11 @@ internal sealed class AddressThread : IDisposable
     {
         switch (command.Order)
         {
+            case AddressOrder.Remove when _isKept[command.Router]:
+                _keptUntil = LinkClock.Now + KeptGraceNs;
+                break;
             case AddressOrder.Install:
+                _isKept[command.Router] = false;
                 Volatile.Write(ref _isHeld[command.Router], true);
                 _sharedMemory?.SetHeld(command.Router, true);
                 Install(command.Router);
@@ -245,6 +259,20 @@ internal sealed class AddressThread : IDisposable
 
                 break;
         }
+    }
+
+    private void RemoveKept(long now)
+    {
+        for (var router = 0; router < _isKept.Length && now >= _keptUntil; router++)
+        {
+            if (_isKept[router])
+            {
+                _isKept[router] = false;
+                CarryOut(new AddressThreadCommand(AddressOrder.Remove, router, 0));
+            }
+        }
+
+        _keptUntil = now >= _keptUntil ? long.MaxValue : _keptUntil;
     }
 
     private void Install(int router)

@@ -58,6 +58,7 @@ internal sealed class HeldAddress
             new AddressMessage(true, device.Index, ip, prefix, leaseSeconds)
             {
                 NoPrefixRoute = !isVirtual && NetworkRoutes.IsHostsOwn(device.Name, ip, prefix),
+                Label = address.Label,
             },
             AddressMessageCodec.RequestWithAck | AddressMessageCodec.CreateOrReplace);
         Remove = Encode(new AddressMessage(false, device.Index, ip, prefix, 0), AddressMessageCodec.RequestWithAck);

@@ -25,6 +25,7 @@ public sealed class VrrpLink : IDisposable
     private readonly VrrpAddress[] _sources;
     private readonly AddressThread _addressThread;
     private readonly RouterLoop _loop;
+    private ResolvedVrrpConfig? _next;
 
     /// <summary>Opens the sockets and creates the devices that the routers need, without sending anything
     /// yet.</summary>
@@ -178,13 +179,15 @@ public sealed class VrrpLink : IDisposable
 
     /// <summary>Before shutdown, starts a planned handover of every active "free" router and waits until it completes
     /// or times out.</summary>
-    public void HandOver()
+    /// <param name="next">The configuration after a reload, whose routers are not handed over; null for none.</param>
+    public void HandOver(ResolvedVrrpConfig? next = null)
     {
+        _next = next;
         var limit = LinkClock.Now;
         for (var index = 0; index < _routers.Length; index++)
         {
             var settings = _routers[index].Settings;
-            if (settings is { Class: VipClass.Free, IsOwner: false }
+            if (settings is { Class: VipClass.Free, IsOwner: false } && SuccessorOf(index) is null
                 && _loop.Snapshot(index).Role == VirtualRouterRole.Active
                 && _loop.Enqueue(index, VirtualRouterEvent.Of(VirtualRouterEventKind.Yield)))
             {
@@ -199,23 +202,55 @@ public sealed class VrrpLink : IDisposable
         }
     }
 
+    /// <summary>Before a reload, stops the routers that continue in the next configuration. They do not resign, and
+    /// keep the addresses and routes that they still have there. Call <see cref="HandOver"/> first.</summary>
+    /// <returns>The last role of each router.</returns>
+    public VirtualRouterRole[] Suspend()
+    {
+        var roles = _routers.Select((_, index) => _loop.Snapshot(index).Role).ToArray();
+        var continuing = Enumerable.Range(0, _routers.Length).Where(index => SuccessorOf(index) is not null).ToList();
+        continuing.ForEach(
+            index => _loop.Enqueue(index, VirtualRouterEvent.Stop(resigns: false, keepsAddresses: true)));
+        using var pause = new LinkSignal();
+        var limit = LinkClock.Now + LinkClock.Second;
+        while (LinkClock.Now < limit && continuing.Exists(index => StateOf(index).Role != VirtualRouterRole.Initialize))
+        {
+            _ = pause.Wait(LinkClock.Millisecond);
+        }
+
+        _loop.End();
+        _addressThread.WaitUntilDone(LinkClock.Second);
+        foreach (var index in continuing)
+        {
+            // The role may have changed since it was read, and the addresses show what counts.
+            roles[index] = Holds(index) ? VirtualRouterRole.Active
+                : roles[index] == VirtualRouterRole.Active ? VirtualRouterRole.Initialize : roles[index];
+        }
+
+        return roles;
+    }
+
     /// <summary>Stops all routers. Each active router removes its addresses and then resigns.</summary>
     public void End() => _loop.End();
 
     /// <summary>Stops all routers, removes their addresses, devices and nftables rules, and restores the
-    /// sysctls.</summary>
+    /// sysctls. Before a reload, it leaves in place what the next configuration takes over.</summary>
     public void Dispose()
     {
         _loop.End();
         _addressThread.Dispose();
-        foreach (var name in _virtualDevices)
+        _accept.Clear(_next);
+        if (_next is null)
         {
-            VirtualDevice.Remove(_netlink, name);
+            _virtualDevices.ForEach(name => VirtualDevice.Remove(_netlink, name));
+            _devices.Delete();
+            _kernel.Restore();
+        }
+        else
+        {
+            RemoveDropped();
         }
 
-        _devices.Delete();
-        _accept.Clear();
-        _kernel.Restore();
         foreach (var socket in _sockets.Values)
         {
             socket.Dispose();
@@ -230,6 +265,35 @@ public sealed class VrrpLink : IDisposable
         _watch.Dispose();
         _netlink.Dispose();
         _eventSignal.Dispose();
+    }
+
+    private VirtualRouterSettings? SuccessorOf(int router) =>
+        _next?.IndexOf(_routers[router].Settings) is >= 0 and var index ? _next.Routers[index].Settings : null;
+
+    // Removes the addresses and routes that an active router no longer has after a reload.
+    private void RemoveDropped()
+    {
+        for (var index = 0; index < _routers.Length; index++)
+        {
+            if (!Holds(index) || SuccessorOf(index) is not { } next)
+            {
+                continue;
+            }
+
+            var (router, settings) = (_routers[index], _routers[index].Settings);
+            object[] before = [.. settings.Routes, .. settings.Rules];
+            object[] kept = [.. next.Routes, .. next.Rules];
+            foreach (var (held, route) in router.Routes.Zip(before).Reverse())
+            {
+                _ = kept.Contains(route) ? 0 : held.Remove(_netlink);
+            }
+
+            foreach (var (held, address) in settings.IsOwner ? [] : router.Addresses.Zip(settings.Addresses))
+            {
+                _ = next.Addresses.Any(one => one with { IsAdvertised = address.IsAdvertised } == address)
+                    ? 0 : _netlink.Request(held.Remove);
+            }
+        }
     }
 
     // Opens a socket on every interface that carries advertisements or a virtual IP.
@@ -269,7 +333,7 @@ public sealed class VrrpLink : IDisposable
     {
         for (var index = 0; index < _routers.Length; index++)
         {
-            if (_routers[index].Settings is { Class: VipClass.Free, IsOwner: false }
+            if (_routers[index].Settings is { Class: VipClass.Free, IsOwner: false } && SuccessorOf(index) is null
                 && _loop.Snapshot(index).Role == VirtualRouterRole.Active)
             {
                 return true;

@@ -14,6 +14,15 @@ public sealed class RoleNotifier : IAsyncDisposable
     // The queue size per router. Further notifications are dropped and logged.
     private const int MaxQueued = 256;
 
+    // How many of a router's scripts without a timeout may still be running when the next one starts.
+    private const int MaxUnfinished = 16;
+
+    // How long the next script waits for one without a timeout.
+    private static readonly TimeSpan s_orderLimit = TimeSpan.FromSeconds(10);
+
+    // The timeout that stands for none. Timers accept at most about 24 days.
+    private static readonly TimeSpan s_unlimited = TimeSpan.FromDays(20);
+
     private readonly ResolvedVrrpConfig _config;
     private readonly Action<string> _log;
     private readonly Channel<RoleChange>[] _programs;
@@ -63,15 +72,29 @@ public sealed class RoleNotifier : IAsyncDisposable
 
     private async Task CallInOrder(VrrpRouter router, ChannelReader<RoleChange> changes)
     {
+        var unfinished = new List<Task>();
         await foreach (var change in changes.ReadAllAsync())
         {
             foreach (var command in CommandsOf(router, change))
             {
-                if (await Call(router, command) is { Length: > 0 } problem)
+                unfinished.RemoveAll(task => task.IsCompleted);
+                unfinished.Add(CallAndLog(router, command, change));
+                var limit = router.NotifyTimeout > TimeSpan.Zero ? Timeout.InfiniteTimeSpan : s_orderLimit;
+                await unfinished[^1].WaitAsync(limit, TimeProvider.System)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (unfinished.Count > MaxUnfinished)
                 {
-                    _log($"notify of '{change.Router}' ({RoleChange.RoleName(change.From)} to {RoleChange.RoleName(change.To)}): {problem}");
+                    _ = await Task.WhenAny(unfinished);
                 }
             }
+        }
+    }
+
+    private async Task CallAndLog(VrrpRouter router, IReadOnlyList<string> command, RoleChange change)
+    {
+        if (await Call(router, command) is { Length: > 0 } problem)
+        {
+            _log($"notify of '{change.Router}' ({RoleChange.RoleName(change.From)} to {RoleChange.RoleName(change.To)}): {problem}");
         }
     }
 
@@ -110,11 +133,12 @@ public sealed class RoleNotifier : IAsyncDisposable
             return refusal;
         }
 
+        var timeout = router.NotifyTimeout > TimeSpan.Zero ? router.NotifyTimeout : s_unlimited;
         var end = await ChildProcess.Run(
-            command[0], command, NotifyEnvironment.Minimal, "", router.NotifyTimeout, CancellationToken.None, 1024);
+            command[0], command, NotifyEnvironment.Minimal, "", timeout, CancellationToken.None, 1024);
         return end.ExitCode == 0 ? ""
             : end.SpawnError != 0 ? $"{arguments[0]} cannot be started: error {end.SpawnError}"
-            : end.TimedOut ? $"killed after {router.NotifyTimeout.TotalSeconds} s"
+            : end.TimedOut ? $"killed after {timeout.TotalSeconds} s"
             : $"ended with {end.ExitCode}: {SafeText.Of(end.Errors.Trim())}";
     }
 }

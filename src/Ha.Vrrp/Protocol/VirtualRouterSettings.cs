@@ -47,7 +47,11 @@ public enum VrrpChecksumChoice
 /// <param name="PrefixLength">The network prefix length.</param>
 /// <param name="Interface">The interface to add it to; empty for the router's own interface.</param>
 /// <param name="IsAdvertised">True if it is listed in advertisements.</param>
-public sealed record VirtualAddress(VrrpAddress Address, int PrefixLength, string Interface, bool IsAdvertised);
+public sealed record VirtualAddress(VrrpAddress Address, int PrefixLength, string Interface, bool IsAdvertised)
+{
+    /// <summary>The label of an IPv4 address, such as eth0:1; empty for none.</summary>
+    public string Label { get; init; } = "";
+}
 
 /// <summary>A unicast peer of a virtual router.</summary>
 /// <param name="Address">The peer's address.</param>

@@ -2,8 +2,8 @@ using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>Finds the check and notify scripts in a VRRP configuration that this host would refuse to run, for example
-/// because their user does not exist. The problem can then be reported before a script is needed.</summary>
+/// <summary>Finds the check and notify scripts in a VRRP configuration that this host would refuse or fail to run, for
+/// example because their user does not exist. The problem can then be reported before a script is needed.</summary>
 public static class ScriptChecks
 {
     /// <summary>Returns one message for each script that would be refused.</summary>
@@ -11,12 +11,50 @@ public static class ScriptChecks
     {
         var calls = config.Checks.Where(check => !check.Command.IsEmpty)
             .Select(check => (Name: $"check '{check.Id}'", User: check.User, Command: check.Command))
-            .Concat(config.Routers.Where(router => !router.Source.Notify.IsEmpty)
-                .Select(router => (Name: $"notify of '{router.Settings.Id}'", User: router.Source.NotifyUser, Command: router.Source.Notify)));
+            .Concat(config.Routers.Select(router => router.Source).Distinct().SelectMany(router =>
+                router.NotifyOf.Select(role => (Key: $"notify-{role.Key}", role.Value)).Append((Key: "notify", Value: router.Notify))
+                    .Where(call => !call.Value.IsEmpty)
+                    .Select(call => (Name: $"{call.Key} of '{router.Id}'", User: router.NotifyUser, Command: call.Value))));
         return
         [
-            .. calls.Select(call => (call.Name, Problem: ScriptAccount.Prepare(call.User, [.. call.Command], out _)))
-                .Where(call => call.Problem.Length > 0).Select(call => $"{call.Name}: {call.Problem}"),
+            .. from call in calls
+               let refusal = ScriptAccount.Prepare(call.User, [.. call.Command], out _)
+               let problem = refusal.Length > 0 ? refusal : WhyNotExecutable(call.Command)
+               where problem is not null
+               select $"{call.Name}: {problem}",
         ];
+    }
+
+    private static string? WhyNotExecutable(IReadOnlyList<string> command)
+    {
+        const UnixFileMode Executable =
+            UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+        var program = ScriptSecurity.WithoutEnv(command)[0];
+        if (!program.StartsWith('/') || !File.Exists(program))
+        {
+            return $"{program} cannot run, because it does not exist on this host";
+        }
+
+        try
+        {
+            if ((File.GetUnixFileMode(program) & Executable) == 0)
+            {
+                return $"{program} cannot run, because it is not executable; run chmod +x on it";
+            }
+
+            // env passes a file of an unknown format to the shell, but a direct call fails.
+            using var file = new FileInfo(program) is { Length: 0, LinkTarget: null } ? Stream.Null : File.OpenRead(
+                program);
+            var start = new byte[4];
+            _ = file.Read(start);
+            return program != command[0] || start is [(byte)'#', (byte)'!', ..]
+                or [0x7f, (byte)'E', (byte)'L', (byte)'F'] ? null
+                : $"{program} cannot run, because it names no interpreter; add #!/bin/sh as its first line";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The script's own user may be able to read it.
+            return null;
+        }
     }
 }

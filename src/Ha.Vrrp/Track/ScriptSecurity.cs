@@ -10,19 +10,48 @@ internal static class ScriptSecurity
 
     // For these programs, the files named in the arguments are checked too.
     private static readonly string[] s_interpreters =
-        ["sh", "bash", "dash", "ash", "ksh", "zsh", "env", "perl", "python", "ruby", "php", "node"];
+        ["sh", "bash", "dash", "ash", "ksh", "zsh", "perl", "python", "ruby", "php", "node"];
 
     /// <summary>Returns a description of the first path that a non-root user can modify, or null if there is
     /// none.</summary>
     /// <param name="command">The executable's absolute path, followed by its arguments.</param>
     public static string? Problem(IReadOnlyList<string> command)
     {
-        var name = Path.GetFileName(command[0]).TrimEnd([.. "0123456789."]);
-        var files = s_interpreters.Contains(name, StringComparer.Ordinal)
-            ? command.Where(word => word.StartsWith('/') && File.Exists(word))
-            : [command[0]];
-        return files.Select(ProblemOf).FirstOrDefault(problem => problem is not null);
+        var run = WithoutEnv(command);
+        var name = Path.GetFileName(run[0]).TrimEnd([.. "0123456789."]);
+        var scripts = s_interpreters.Contains(name, StringComparer.Ordinal)
+            ? run.Skip(1).Where(word => word.StartsWith('/') && IsRegularFile(word)) : [];
+        return scripts.Prepend(run[0]).Prepend(command[0]).Select(ProblemOf)
+            .FirstOrDefault(problem => problem is not null);
     }
+
+    /// <summary>Returns the command that env would execute, with its program looked up in the scripts' PATH. Other
+    /// commands are returned unchanged.</summary>
+    public static IReadOnlyList<string> WithoutEnv(IReadOnlyList<string> command)
+    {
+        if (Path.GetFileName(command[0]) != "env")
+        {
+            return command;
+        }
+
+        // Options such as -u take an argument, so the program is the first word that can be found.
+        var words = command.Skip(1).SkipWhile(
+            word => word.StartsWith('-') || word.Contains('=', StringComparison.Ordinal)).ToList();
+        var at = command[1 % command.Count].StartsWith('-') ? words.FindIndex(word => Find(word) is not null) : 0;
+        return words.Count == 0 || at < 0 ? command : [Find(words[at]) ?? words[at], .. words.Skip(at + 1)];
+    }
+
+    private static string? Find(string program) => program.Contains('/', StringComparison.Ordinal)
+        ? File.Exists(program) ? Path.GetFullPath(program) : null
+        : NotifyEnvironment.Minimal["PATH"].Split(':').Select(directory => $"{directory}/{program}").FirstOrDefault(File.Exists);
+
+    // A device such as /dev/null is not a script.
+    private static bool IsRegularFile(string path) => FileStat.Of(path)?.Kind switch
+    {
+        FileKind.File => true,
+        FileKind.Link => File.Exists(path) && !path.StartsWith("/dev/", StringComparison.Ordinal),
+        _ => false,
+    };
 
     private static string? ProblemOf(string path)
     {

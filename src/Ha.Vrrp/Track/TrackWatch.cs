@@ -49,11 +49,25 @@ public sealed class TrackWatch : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns the states for a new configuration while this one is still running. A check that has not
+    /// changed keeps its state, and the others run once.</summary>
+    public async Task<IReadOnlyList<TrackState?>> StatesFor(ResolvedVrrpConfig next)
+    {
+        await using var watch = new TrackWatch(next, static (_, _, _) => { }, _log);
+        var known = _config.Checks.Select(check => check with { Origin = default }).Zip(States).ToList();
+        await watch.RunInitialChecks(
+            [.. next.Checks.Select(check => known.Find(old => old.First == check with { Origin = default }).Second)]);
+        return watch.States;
+    }
+
     /// <summary>Runs every check once and reports the results, so that a failing member never becomes active at
     /// startup.</summary>
-    public async Task RunInitialChecks()
+    /// <param name="known">The states of the checks that need not run; null for none.</param>
+    public async Task RunInitialChecks(IReadOnlyList<TrackState?>? known = null)
     {
-        await Task.WhenAll(Enumerable.Range(0, _config.Checks.Count).Select(RunCheck));
+        known?.ToArray().CopyTo(_states, 0);
+        await Task.WhenAll(
+            Enumerable.Range(0, _config.Checks.Count).Where(index => known?[index] is null).Select(RunCheck));
         for (var router = 0; router < _config.Routers.Count; router++)
         {
             Report(router);
@@ -138,8 +152,11 @@ public sealed class TrackWatch : IAsyncDisposable
         }
         else if (check.File.Length > 0)
         {
-            var value = NumberOf(check.File);
-            RecordResult(index, value == 0, value ?? 1);
+            var exists = Path.Exists(check.File);
+            var value = exists ? NumberOf(check.File) : check.IfMissing;
+            var reason = value is { } number ? number == 0 ? "" : $"{check.File} has the value {number}"
+                : $"{check.File} {(exists ? "does not contain a number" : "does not exist")}";
+            RecordResult(index, value == 0, value ?? 1, reason);
         }
         else
         {

@@ -45,8 +45,8 @@ public sealed class GuardChecksTests
     public void Guard_and_process_share_what_is_held_and_one_of_them_has_it()
     {
         var plan = PlanOf(Router(), Router() with { Vrid = 52 });
-        using var guard = GuardSharedMemory.Create(plan);
-        using var process = GuardSharedMemory.Open(guard.Name, plan);
+        using var guard = GuardSharedMemory.Create(plan, [1, 2, 3]);
+        using var process = GuardSharedMemory.Open(guard.Name, source => source is [1, 2, 3] ? plan : null).Memory;
         process.SetHeld(1, isHeld: true);
         process.RecordAdvert(1, 30, true, Own, 77);
         Assert.Equal(new HeldRouter(AddressHolder.Process, 30, 77, Own, true), guard.ReadSlot(1));
@@ -59,16 +59,16 @@ public sealed class GuardChecksTests
     [Fact]
     public void A_process_with_another_plan_is_refused()
     {
-        using var guard = GuardSharedMemory.Create(PlanOf(Router()));
+        using var guard = GuardSharedMemory.Create(PlanOf(Router()), []);
         foreach (var other in (ResolvedVrrpConfig[])[PlanOf(Router() with { Vrid = 52 }), PlanOf(Router(), Router())])
         {
-            var error = Assert.Throws<LinkException>(() => GuardSharedMemory.Open(guard.Name, other));
-            Assert.Contains("another one than at the start", error.Message, StringComparison.Ordinal);
+            var error = Assert.Throws<LinkException>(() => GuardSharedMemory.Open(guard.Name, _ => other));
+            Assert.Contains("a different configuration", error.Message, StringComparison.Ordinal);
         }
 
         foreach (var name in (string[])["", "1", "x:y", "0:0", $"{Environment.ProcessId}:99999"])
         {
-            Assert.Throws<LinkException>(() => GuardSharedMemory.Open(name, PlanOf(Router())));
+            Assert.Throws<LinkException>(() => GuardSharedMemory.Open(name, _ => PlanOf(Router())));
         }
     }
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using Akka.Event;
 using Ha.Api;
@@ -10,7 +9,6 @@ using Ha.InformationBase.Model;
 using Ha.Resources.Linux;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Daemon;
-using Ha.Vrrp.Guard;
 using Ha.Vrrp.Network;
 using Ha.Vrrp.Track;
 
@@ -48,7 +46,7 @@ internal static class VrrpRunCommands
         var (file, name, control) = (File(), Name(), Control());
         var debug = new Option<bool>("--debug") { Description = "Log more" };
         var guarded = new Option<string?>("--guarded") { Hidden = true };
-        var command = new ServiceCommand("run", "Run the virtual routers of a file until SIGTERM")
+        var command = new ServiceCommand("run", "Run the virtual routers of a file until SIGTERM; SIGHUP reloads it")
         {
             file, name, control, debug, guarded,
         };
@@ -56,17 +54,9 @@ internal static class VrrpRunCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             var host = parsed.GetValue(name) ?? Environment.MachineName;
-            var guard = parsed.GetValue(guarded);
-            var (code, plan) = Load(call, parsed.GetValue(file)!, host, isAgain: guard is not null);
-            if (plan is null)
-            {
-                return code;
-            }
-
             var log = new ConsoleLog(parsed.GetValue(debug) ? LogLevel.DebugLevel : LogLevel.InfoLevel);
-            return guard is null
-                ? Guard(call, plan, parsed.GetValue(control)!, log)
-                : await Run(call, host, plan, parsed.GetValue(control)!, log, guard);
+            var service = new VrrpService(call, parsed.GetValue(file)!, host, parsed.GetValue(control)!, log);
+            return parsed.GetValue(guarded) is { } guard ? await service.RunGuarded(guard) : service.RunGuard();
         });
         return command;
     }
@@ -107,81 +97,8 @@ internal static class VrrpRunCommands
     // Runs a cluster-managed virtual router. It needs no guard process, because the cluster daemon supervises it. If
     // this process is killed, the kernel removes its addresses when their lifetimes expire.
     private static Task<int> RunMember(Invocation call, string host, ResolvedVrrpConfig plan, string control) =>
-        RunUntilSignaled(call, () => new VrrpProcess(host, plan, control, new ConsoleLog(LogLevel.InfoLevel)));
-
-    // Starts a second copy of this executable, which runs the VRRP protocol. This process stays behind as the guard
-    // that supervises the copy.
-    private static int Guard(Invocation call, ResolvedVrrpConfig plan, string control, ConsoleLog log)
-    {
-        try
-        {
-            var words = Environment.GetCommandLineArgs();
-            var program = Environment.ProcessPath!;
-            var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
-            using var guarded = new GuardedProcess(
-                plan, program, isHost ? words : words[1..], VrrpProcess.SavedSettingsPath(control),
-                text => log.Write(LogLevel.WarningLevel, "guard", text));
-            using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => End(context, guarded));
-            using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => End(context, guarded));
-            return guarded.Run();
-        }
-        catch (LinkException e)
-        {
-            return call.Fail(ExitCode.Failed, e.Message);
-        }
-    }
-
-    private static void End(PosixSignalContext context, GuardedProcess guarded)
-    {
-        context.Cancel = true;
-        guarded.End();
-    }
-
-    private static async Task<int> Run(
-        Invocation call, string host, ResolvedVrrpConfig plan, string control, ConsoleLog log, string guard)
-    {
-        try
-        {
-            using var sharedMemory = GuardSharedMemory.Open(guard, plan);
-            return await RunUntilSignaled(call, () =>
-            {
-                var process = new VrrpProcess(host, plan, control, log, sharedMemory);
-                sharedMemory.WhenGuardEnds(process.Leave);
-                return process;
-            });
-        }
-        catch (LinkException e)
-        {
-            return call.Fail(ExitCode.Failed, e.Message);
-        }
-    }
-
-    // Runs the VRRP process until SIGTERM or SIGINT. The handlers stay registered until the shutdown completes, because
-    // Ctrl-C arrives twice: directly, and again from the guard process. An unhandled second signal would abort the
-    // clean shutdown.
-    private static async Task<int> RunUntilSignaled(Invocation call, Func<VrrpProcess> begin)
-    {
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Take);
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Take);
-        try
-        {
-            await using var process = begin();
-            _ = asked.Task.ContinueWith(_ => process.Leave(), TaskScheduler.Default);
-            await process.Run();
-            return process.IsOutdated ? GuardChecks.RestartExitCode : ExitCode.Ok;
-        }
-        catch (LinkException e)
-        {
-            return call.Fail(ExitCode.Failed, e.Message);
-        }
-
-        void Take(PosixSignalContext context)
-        {
-            context.Cancel = true;
-            asked.TrySetResult();
-        }
-    }
+        VrrpService.RunUntilSignaled(
+            call, () => new VrrpProcess(host, plan, control, new ConsoleLog(LogLevel.InfoLevel)));
 
     private static Command Check()
     {
@@ -191,7 +108,8 @@ internal static class VrrpRunCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file)!;
-            var (code, plan) = Load(call, path, parsed.GetValue(name) ?? Environment.MachineName);
+            var (code, plan, _) = Load(
+                call, path, parsed.GetValue(name) ?? Environment.MachineName, InterfaceAddresses.Of);
             if (plan is not null)
             {
                 foreach (var problem in ScriptChecks.Of(plan))
@@ -208,28 +126,30 @@ internal static class VrrpRunCommands
         return command;
     }
 
-    private static (int Code, ResolvedVrrpConfig? Plan) Load(
-        Invocation call, string path, string host, bool isAgain = false)
+    /// <summary>Reads and resolves a file, and prints its errors and warnings.</summary>
+    /// <param name="addressesOf">Returns an interface's addresses; null to skip the checks against this host.</param>
+    public static (int Code, ResolvedVrrpConfig? Plan, byte[] Bytes) Load(
+        Invocation call, string path, string host, Func<string, IReadOnlyList<InterfaceAddress>?>? addressesOf)
     {
         var (bytes, error) = ClusterFileInput.ReadBytes(path);
         if (bytes is null)
         {
-            return (call.Fail(ExitCode.BadData, error), null);
+            return (call.Fail(ExitCode.BadData, error), null, []);
         }
 
         var (section, diagnostics) = VrrpReader.ReadFile(Path.GetFileName(path), bytes, isClusterFile: true);
-        if (section is null || (diagnostics.Count > 0 && !isAgain))
+        if (section is null || diagnostics.Count > 0)
         {
             DiagnosticsText.Print(call, path, diagnostics, section is null);
         }
 
         if (section is null)
         {
-            return (ExitCode.BadConfiguration, null);
+            return (ExitCode.BadConfiguration, null, bytes);
         }
 
-        var (plan, errors) = VrrpConfigResolver.Of(section, host, InterfaceAddresses.Of);
-        return plan is null ? (call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", errors)), null) : (ExitCode.Ok, plan);
+        var (plan, errors) = VrrpConfigResolver.Of(section, host, addressesOf);
+        return (plan is null ? call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", errors)) : ExitCode.Ok, plan, bytes);
     }
 
     private static Command List()

@@ -17,6 +17,9 @@ internal sealed record AddressMessage(bool IsNew, int Device, IPAddress Address,
     /// <summary>IPv4 only: true if this is a secondary address, because the interface already had an address in the
     /// same subnet.</summary>
     public bool IsSecondary { get; init; }
+
+    /// <summary>IPv4 only: the label of a new address, of at most 15 bytes; empty for none.</summary>
+    public string Label { get; init; } = "";
 }
 
 /// <summary>Encodes and decodes rtnetlink address messages, assuming a little-endian host. Sources: rtnetlink(7),
@@ -36,6 +39,7 @@ internal static class AddressMessageCodec
     private const ushort ErrorMessage = 2;
     private const ushort AddressAttribute = 1;
     private const ushort LocalAttribute = 2;
+    private const ushort LabelAttribute = 3;
     private const ushort LeaseAttribute = 6;
     private const ushort FlagsAttribute = 8;
     private const uint Secondary = 0x01;
@@ -64,6 +68,11 @@ internal static class AddressMessageCodec
         if (!isV6)
         {
             at = Put(message, at, AddressAttribute, bytes);
+        }
+
+        if (request is { IsNew: true, Label.Length: > 0 })
+        {
+            at = Put(message, at, LabelAttribute, System.Text.Encoding.UTF8.GetBytes($"{request.Label}\0"));
         }
 
         if (request.IsNew)

@@ -103,7 +103,7 @@ public sealed class KeepalivedAgreementTests
     private static string Ours(string text, out bool isRefused)
     {
         var result = KeepalivedImport.Of(text, "lb1");
-        isRefused = result.Problems.Count > 0;
+        isRefused = result.Problems.Except(result.Losses).Any();
         if (isRefused)
         {
             return string.Join('\n', result.Problems);

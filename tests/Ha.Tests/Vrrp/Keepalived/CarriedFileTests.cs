@@ -2,6 +2,7 @@ using System.Text;
 using Ha.Resources.Agents.Vip;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Keepalived;
+using Ha.Vrrp.Track;
 
 namespace Ha.Tests.Vrrp.Keepalived;
 
@@ -19,20 +20,18 @@ public sealed class CarriedFileTests
     public void A_file_that_is_carried_is_right_on_its_host(string lines)
     {
         var (section, result) = Read(lines);
-        Assert.Empty(result.Problems);
+        Assert.Empty(result.Problems.Except(result.Losses));
         var (plan, mistakes) = VrrpConfigResolver.Of(section, "lb1", name => name == "eth0" ? [AddressOf("192.0.2.5")] : null);
         Assert.True(plan is not null, string.Join('\n', mistakes));
     }
 
     [Theory]
     [InlineData("virtual_ipaddress {\n192.0.2.100/24 label eth0:1 home\n}",
-        "5: 192.0.2.100/24 stands without label eth0:1|5: 192.0.2.100/24 stands without home")]
+        "5: 192.0.2.100/24 was imported without home")]
     [InlineData("virtual_ipaddress {\n192.0.2.100/24\n192.0.2.100\n}", "6: 192.0.2.100 was left out: this router has it already")]
-    [InlineData("use_vmac vrrp.51", "4: use_vmac stands without vrrp.51: the device has a name of ours")]
     [InlineData("unicast_peer {\n192.0.2.6 min_ttl 254 max_ttl 254\n192.0.2.7 min_ttl 255\n}",
         "5: 192.0.2.6 stands without max_ttl|6: 192.0.2.7 has min_ttl 254 now: it is one for all peers")]
-    [InlineData("virtual_routes {\n10.2.0.0/16 proto bird\n}",
-        "4: virtual_routes has a route on line 5 that was left out: it has neither via nor dev|5: 10.2.0.0/16 stands without proto bird")]
+    [InlineData("virtual_routes {\n10.2.0.0/16 proto bird\n}", "5: 10.2.0.0/16 stands without proto bird")]
     [InlineData("}\nvrrp_script c {\ninterval 2", "5: vrrp_script c was left out: it does not say what it looks at")]
     [InlineData("lvs_sync_daemon_interface eth1", "4: lvs_sync_daemon_interface was left out")]
     public void Each_thing_that_is_left_out_is_said(string lines, string notes) =>
@@ -73,6 +72,24 @@ public sealed class CarriedFileTests
         var (_, mistakes) = VrrpConfigResolver.Of(owner, "lb1", _ => [AddressOf("192.0.2.5")]);
         Assert.Contains("priority 255 is for the host whose own address it is", Assert.Single(mistakes), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData(false, false, 1)]
+    [InlineData(true, false, 1)]
+    [InlineData(true, true, 0)]
+    public void A_router_waits_for_its_interface_and_source_address(bool exists, bool hasAddress, int waiting)
+    {
+        var section = Read("virtual_ipaddress {\n192.0.2.100\n}").Section;
+        var (config, _) = VrrpConfigResolver.Of(section, "lb1", _ => [AddressOf("192.0.2.5")]);
+        var errors = new List<string>();
+        Assert.Equal(waiting, VrrpConfigResolver.Waiting(
+            config!, "lb1", _ => !exists ? null : hasAddress ? [AddressOf("192.0.2.5")] : [], errors).Keys.Count());
+        Assert.Empty(errors);
+    }
+
+    [Fact]
+    public void A_device_among_the_arguments_is_not_checked_as_a_script() =>
+        Assert.Null(ScriptSecurity.Problem(["/usr/bin/env", "cat", "/dev/null"]));
 
     private static (VrrpSection Section, KeepalivedResult Result) Read(string lines)
     {

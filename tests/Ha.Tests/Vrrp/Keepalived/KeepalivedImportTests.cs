@@ -76,7 +76,12 @@ public sealed class KeepalivedImportTests
     private const string Carried = """
         vrrp {
           checks {
-            chk_haproxy { process = haproxy, interval = 2s, weight = -30 }
+            chk_haproxy {
+              process = haproxy
+              interval = 2s
+              timeout = 2s
+              weight = -30
+            }
             chk_web {
               command = [/bin/sh, -c, "/usr/bin/curl -fs http://localhost/ | grep ok"]
               fall = 3
@@ -91,13 +96,14 @@ public sealed class KeepalivedImportTests
               virtual-mac = true
               transport = unicast
               peers = [192.0.2.2, 192.0.2.3]
-              addresses = ["192.0.2.100/24 dev eth0"]
+              addresses = ["192.0.2.100/24 dev eth0 label eth0:1"]
               track {
                 checks = [chk_web]
                 interfaces = [eth1, eth0]
               }
               garp { repeat-after = 10s }
               notify-active = [/etc/up.sh, master]
+              notify-timeout = 0
               members {
                 lb1 { priority = 150, address = 192.0.2.1 }
               }
@@ -121,11 +127,6 @@ public sealed class KeepalivedImportTests
               routers = [VI_1, VI_2]
             }
           }
-          alerts {
-            smtp-server = 127.0.0.1
-            smtp-from = "lb@example.org"
-            smtp-to = ["ops@example.org"]
-          }
         }
 
         """;
@@ -135,7 +136,9 @@ public sealed class KeepalivedImportTests
     {
         var result = KeepalivedImport.Of(Tutorial, "lb1");
         Assert.Equal(Carried, result.Text);
-        Assert.Empty(result.Problems);
+        Assert.Equal(
+            ["9: vrrp_strict", "58: virtual_routes", "62: virtual_server"],
+            result.Problems.Select(problem => string.Join(' ', problem.Split(' ')[..2])));
         var (section, diagnostics) = VrrpReader.ReadFile("f", Encoding.UTF8.GetBytes(result.Text));
         Assert.True(section is not null, string.Join('\n', diagnostics));
         var (plan, mistakes) = VrrpConfigResolver.Of(section, "lb1", name => name == "eth0" ? [Of("192.0.2.1")] : [Of("10.9.0.2")]);
@@ -145,7 +148,6 @@ public sealed class KeepalivedImportTests
 
     // Everything that is not carried is said, with its line.
     [Theory]
-    [InlineData("9: vrrp_strict was left out")]
     [InlineData("12: script looks for the process haproxy itself, without a program")]
     [InlineData("17: script needs a shell, and names it now")]
     [InlineData("34: vrrp_unicast_bind is the spelling of an old patched version; today it is unicast_src_ip")]
@@ -154,8 +156,6 @@ public sealed class KeepalivedImportTests
     [InlineData("44: eth1 has no weight: its router is in a group")]
     [InlineData("56: auth_pass is longer than 8 letters; the first 8 count, as with keepalived")]
     [InlineData("59: 10.3.0.1/16 stands without no_track: what somebody takes away is set again")]
-    [InlineData("58: virtual_routes has a route on line 59 that was left out: '10.3.0.1/16' is an address in a network; write 10.3.0.0/16")]
-    [InlineData("62: virtual_server is no virtual router, and has no counterpart here; it was left out")]
     public void What_is_not_carried_is_said(string expected) => Assert.Contains(
         KeepalivedImport.Of(Tutorial, "lb1").Notes, note => note.StartsWith(expected, StringComparison.Ordinal));
 
@@ -165,13 +165,13 @@ public sealed class KeepalivedImportTests
     [InlineData("vrrp_instance A { priority x }", "1: priority is 'x'; write a number from 1 to 255")]
     [InlineData("vrrp_instance A { advert_int soon }", "1: advert_int is 'soon'; write a number of seconds")]
     [InlineData("vrrp_instance A {\n interface e\n}", "1: vrrp_instance A has no vrid")]
+    [InlineData("vrrp_instance A {", "1: the block vrrp_instance A has no }")]
+    [InlineData("include other.conf", "1: the included file was not read; import it by itself: other.conf")]
     public void What_must_be_mended_is_said(string text, string expected) =>
         Assert.Contains(expected, KeepalivedImport.Of(text, "n").Problems);
 
     [Theory]
     [InlineData("}", "1: there is a } too many")]
-    [InlineData("vrrp_instance A {", "1: the block vrrp_instance A has no }")]
-    [InlineData("include other.conf", "1: the included file was not read")]
     public void A_file_of_another_form_is_no_crash(string text, string expected) => Assert.Contains(
         KeepalivedImport.Of(text, "n").Notes, note => note.StartsWith(expected, StringComparison.Ordinal));
 
@@ -294,7 +294,7 @@ public sealed class KeepalivedImportTests
     public void What_stands_later_in_the_file_counts_as_well()
     {
         var section = Read(Instance("priority 255\nauthentication {\nauth_type PASS\nauth_pass S3cr3t!\n}\ntrack_file {\nf\n}\n"
-            + "notify /x/all.sh\nnotify_master \"/x/up.sh 'a b'\" app") + "track_file f {\nfile /run/f\n}\nglobal_defs {\nvrrp_version 2\n}\n");
+            + "notify /x/all.sh\nnotify_master \"/x/up.sh 'a b'\"") + "track_file f {\nfile /run/f\n}\nglobal_defs {\nvrrp_version 2\n}\n");
         var router = section.Routers[0];
         Assert.Equal((2, "S3cr3t", 254, 1), (router.Version, router.Password, router.Members[0].Priority, section.Checks[0].Weight));
         Assert.Equal((true, "/x/all.sh", "/x/up.sh|a b"), (

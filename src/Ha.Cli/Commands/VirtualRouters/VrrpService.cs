@@ -1,0 +1,252 @@
+using System.Runtime.InteropServices;
+using Akka.Event;
+using Ha.Api;
+using Ha.InformationBase.Model;
+using Ha.Resources.Linux;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Daemon;
+using Ha.Vrrp.Guard;
+using Ha.Vrrp.Network;
+using Ha.Vrrp.Track;
+
+namespace Ha.Cli.Commands.VirtualRouters;
+
+/// <summary>The two processes of <c>ha vrrp run</c>. The first is the guard: it reads the file, waits for interfaces
+/// and addresses, and supervises a second copy of this executable, which runs the VRRP protocol.</summary>
+/// <param name="call">The command's output streams.</param>
+/// <param name="path">The configuration file.</param>
+/// <param name="host">This host's name in the member lists.</param>
+/// <param name="control">The path of the control socket.</param>
+/// <param name="log">The log.</param>
+internal sealed class VrrpService(Invocation call, string path, string host, string control, ConsoleLog log)
+{
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly SemaphoreSlim _signaled = new(0);
+    private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
+    private volatile GuardedProcess? _guarded;
+    private volatile bool _isEnding;
+    private bool _isReloadRequested;
+
+    /// <summary>Runs the VRRP process until SIGTERM or SIGINT.</summary>
+    /// <remarks>The handlers stay registered until the shutdown completes, because Ctrl-C arrives twice: directly, and
+    /// again from the guard process. An unhandled second signal would abort the clean shutdown.</remarks>
+    /// <param name="call">Receives errors.</param>
+    /// <param name="begin">Creates the process object.</param>
+    /// <param name="reload">Replaces it when the guard offers another configuration; null if there is no guard.</param>
+    /// <param name="stop">Requests a shutdown, as the signals do; null for none.</param>
+    public static async Task<int> RunUntilSignaled(
+        Invocation call, Func<VrrpProcess> begin, Func<VrrpProcess, Task<VrrpProcess>>? reload = null,
+        TaskCompletionSource? stop = null)
+    {
+        var asked = stop ?? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var terminate = OnSignal(PosixSignal.SIGTERM, () => asked.TrySetResult());
+        using var interrupt = OnSignal(PosixSignal.SIGINT, () => asked.TrySetResult());
+        VrrpProcess? process = null;
+        try
+        {
+            process = begin();
+            await process.Start();
+            while (await Task.WhenAny(asked.Task, process.Ended, process.ReloadRequested) == process.ReloadRequested)
+            {
+                process = await reload!(process);
+            }
+
+            return process.IsOutdated ? GuardChecks.RestartExitCode : ExitCode.Ok;
+        }
+        catch (LinkException e)
+        {
+            return call.Fail(ExitCode.Failed, e.Message);
+        }
+        finally
+        {
+            await (process?.DisposeAsync() ?? ValueTask.CompletedTask);
+        }
+    }
+
+    /// <summary>Runs the guard.</summary>
+    public int RunGuard()
+    {
+        using var terminate = OnSignal(PosixSignal.SIGTERM, End);
+        using var interrupt = OnSignal(PosixSignal.SIGINT, End);
+        using var hangUp = OnSignal(PosixSignal.SIGHUP, RequestReload);
+        if (Read(out var code) is not { } file)
+        {
+            return code;
+        }
+
+        while (file.Runnable.Routers.Count == 0 && !_isEnding)
+        {
+            file = NextChange(file);
+        }
+
+        try
+        {
+            return _isEnding ? ExitCode.Ok : Supervise(file);
+        }
+        catch (LinkException e)
+        {
+            return call.Fail(ExitCode.Failed, e.Message);
+        }
+    }
+
+    /// <summary>Runs the VRRP process for the guard with the given shared memory.</summary>
+    public async Task<int> RunGuarded(string guard)
+    {
+        // The guard handles SIGHUP, which a terminal sends to both processes.
+        using var hangUp = OnSignal(PosixSignal.SIGHUP, static () => { });
+        var stop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        GuardSharedMemory? memory = null;
+        try
+        {
+            return await RunUntilSignaled(call, Begin, Reload, stop);
+        }
+        finally
+        {
+            memory?.Dispose();
+        }
+
+        VrrpProcess Begin()
+        {
+            (memory, var config) = GuardSharedMemory.Open(guard, Resolve);
+            memory.WhenGuardEnds(() => stop.TrySetResult());
+            return new VrrpProcess(host, config, control, log, memory);
+        }
+
+        async Task<VrrpProcess> Reload(VrrpProcess process)
+        {
+            var (next, config) = GuardSharedMemory.Open(memory!.Successor!, Resolve);
+            var reloaded = await process.Reload(config, control, next);
+            memory.Dispose();
+            memory = next;
+            return reloaded;
+        }
+    }
+
+    private static PosixSignalRegistration OnSignal(PosixSignal signal, Action handle) =>
+        PosixSignalRegistration.Create(signal, context =>
+        {
+            context.Cancel = true;
+            handle();
+        });
+
+    private ResolvedVrrpConfig? Resolve(byte[] source) => RouterFile.Resolve(source, Path.GetFileName(path), host);
+
+    private void End()
+    {
+        _isEnding = true;
+        _guarded?.End();
+        _signaled.Release();
+    }
+
+    private void RequestReload()
+    {
+        Volatile.Write(ref _isReloadRequested, true);
+        _signaled.Release();
+    }
+
+    private int Supervise(RouterFile first)
+    {
+        var words = Environment.GetCommandLineArgs();
+        var program = Environment.ProcessPath!;
+        var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
+        using var guarded = new GuardedProcess(
+            first.Runnable, first.Source, program, isHost ? words : words[1..], VrrpProcess.SavedSettingsPath(control),
+            text => log.Write(LogLevel.WarningLevel, "guard", text));
+        _guarded = guarded;
+        if (_isEnding)
+        {
+            return ExitCode.Ok;
+        }
+
+        // The guard's own thread has real-time priority, so another one reads files and interfaces.
+        var watcher = new Thread(() => Watch(first, guarded)) { IsBackground = true, Name = "reload" };
+        watcher.Start();
+        var code = guarded.Run();
+        End();
+        _guarded = null;
+        watcher.Join();
+        return code;
+    }
+
+    private void Watch(RouterFile file, GuardedProcess guarded)
+    {
+        while ((file = NextChange(file)) is var next && !_isEnding)
+        {
+            try
+            {
+                guarded.Reload(next.Runnable, next.Source);
+            }
+            catch (LinkException e)
+            {
+                log.Write(LogLevel.ErrorLevel, "guard", $"The routers keep their configuration: {e.Message}");
+            }
+        }
+    }
+
+    // Waits until the file has been reloaded, a waiting router can run, or the service is stopping.
+    private RouterFile NextChange(RouterFile file)
+    {
+        while (!_isEnding)
+        {
+            _ = _signaled.Wait(file.Waiting.IsEmpty ? Timeout.InfiniteTimeSpan : s_pollInterval);
+            if (Interlocked.Exchange(ref _isReloadRequested, false))
+            {
+                if (Read(out _) is { } reloaded)
+                {
+                    log.Write(LogLevel.InfoLevel, "guard", $"Reloading {path}");
+                    return reloaded;
+                }
+
+                log.Write(LogLevel.ErrorLevel, "guard", $"{path} was not reloaded, because it has errors. The routers keep their configuration.");
+            }
+
+            // A running router stays, even if its interface is gone: the protocol handles that.
+            var errors = new List<string>();
+            var waiting = VrrpConfigResolver.Waiting(file.All, host, InterfaceAddresses.Of, errors);
+            if (file.Waiting.Keys.Except(waiting.Keys).Any() && errors.Count == 0)
+            {
+                return file with { Waiting = ValueMap<string>.Of(
+                    waiting.Where(one => file.Waiting.ContainsKey(one.Key))) };
+            }
+
+            ReportOnce(errors);
+        }
+
+        return file;
+    }
+
+    private void ReportOnce(List<string> errors)
+    {
+        foreach (var error in errors.Where(_reported.Add))
+        {
+            log.Write(LogLevel.ErrorLevel, "guard", error);
+        }
+    }
+
+    private RouterFile? Read(out int code)
+    {
+        (code, var config, var bytes) = VrrpRunCommands.Load(call, path, host, addressesOf: null);
+        if (config is null)
+        {
+            return null;
+        }
+
+        var errors = new List<string>();
+        var waiting = VrrpConfigResolver.Waiting(config, host, InterfaceAddresses.Of, errors);
+        if (errors.Count > 0)
+        {
+            code = call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", errors));
+            return null;
+        }
+
+        _reported.Clear();
+        ReportOnce([.. ScriptChecks.Of(config)]);
+        foreach (var (router, reason) in waiting)
+        {
+            log.Write(LogLevel.WarningLevel, "guard", $"Router '{router}' is waiting to start. {reason}");
+        }
+
+        return new RouterFile(bytes, config, waiting);
+    }
+}
