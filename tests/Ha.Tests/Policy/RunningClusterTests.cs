@@ -204,6 +204,18 @@ public sealed class RunningClusterTests
             "ha cleanup app --node n1", FeasibilityView.WhyUnachievable(_world.Cib, undrain, _world.Now), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_ban_on_a_group_moves_what_an_inner_member_is_colocated_with()
+    {
+        Begin(App + """
+            resources { first.agent = "ocf:lab:a", second.agent = "ocf:lab:b" }
+            groups.g.members = [first, second]
+            constraints.colocation.c { rsc = second, with-rsc = app }
+            constraints.location.ban { rsc = g, node = n1, score = -INFINITY }
+            """);
+        Assert.Equal(["app on n2", "first on n2", "second on n2"], Do("state").Split('\n').Order(StringComparer.Ordinal));
+    }
+
     // The world's clock is at 08:00 UTC.
     [Theory]
     [InlineData("", "app on n1")]

@@ -223,9 +223,9 @@ internal static class RemoteOrders
             }
 
             // The node was fenced and reconnect_interval is set, so the next connection attempt will show whether it is
-            // reachable.
+            // reachable. IsShuttingDown does not apply, because a stopped connection also sets it.
             return connection.NextRole == Role.Stopped && connection.RemoteReconnectMs != 0 && node.WasRemoteFenced
-                && !node.IsShuttingDown
+                && node.Attribute("shutdown") is null or "0"
                 ? RemoteState.Unknown
                 : RemoteState.Failed;
         }

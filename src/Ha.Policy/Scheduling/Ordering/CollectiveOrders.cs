@@ -88,8 +88,8 @@ internal static class CollectiveOrders
     }
 
     /// <summary>Returns true if "first" is a start or promotion of a clone or bundle in which no instance can actually
-    /// start or be promoted, and the resource of "then" is already active. That resource then does not need to
-    /// restart.</summary>
+    /// start, stop or be promoted, and the resource of "then" is already active. That resource then does not need
+    /// to restart.</summary>
     public static bool WillChangeNoInstance(PolicyRun run, PolicyAction first, PolicyAction then) =>
         first.Resource is { Kind: ResourceKind.Clone or ResourceKind.Bundle } whole
         && PlacementQueries.IsActive(then.Resource!)
@@ -99,9 +99,13 @@ internal static class CollectiveOrders
     private static bool WillChangeAnyInstance(PolicyRun run, PolicyResource whole, string task) =>
         PartsFor(whole, task).Any(
         part => part.IsPrimitive
-            ? ActionTable.FindTask(part, task) is { IsOptional: false } change
-                && CanRun(change, run.NextTraversalId(), MaxLookupDepth)
+            ? WillRun(run, part, task)
+                || (task == Tasks.Start && part.ActiveOn.Count > 0 && WillRun(run, part, Tasks.Stop))
             : WillChangeAnyInstance(run, part, task));
+
+    private static bool WillRun(PolicyRun run, PolicyResource instance, string task) =>
+        ActionTable.FindTask(instance, task) is { IsOptional: false } action
+        && CanRun(action, run.NextTraversalId(), MaxLookupDepth);
 
     // True if the action and its mandatory predecessors are runnable. The predecessors are checked because their
     // unrunnable state may not have propagated yet, for example if the action runs in a guest whose host is blocked.

@@ -77,6 +77,12 @@ internal static class BundleAssignment
         var run = assigner.Run;
         if (replica.Ip is { } ip)
         {
+            // Colocation treats a replica's guest node as its host, but the address belongs on the host itself.
+            foreach (var guest in run.Nodes.Where(one => NodeAttributes.IsOfBundle(one) && ip.Allowed.Has(one.Index)))
+            {
+                ip.Allowed.Set(guest.Index, Scores.MinusInfinity);
+            }
+
             assigner.Assign(ip, preferred, stopIfFailed);
         }
 

@@ -25,6 +25,14 @@ internal static class ColocationConstraints
 
         var dependents = Expand(run, dependentId);
         var primaries = Expand(run, primaryId);
+
+        // Pacemaker ignores this constraint in a CIB. In a cluster file, it colocates every pair.
+        if (dependents is not null && primaries is not null && run.Cib.ImportedAttributes.ContainsKey("validate-with"))
+        {
+            run.Warnings.Add($"colocation '{colocation.Id}' is ignored: both of its sides are tags or templates");
+            return;
+        }
+
         if (dependents is not null || primaries is not null)
         {
             // A tag or template is treated as an unordered set of the resources that use it.

@@ -184,6 +184,11 @@ internal static class DependentScores
         var attribute = colocation?.NodeAttribute ?? NodeAttributes.Name;
         var isByName = attribute == NodeAttributes.Name && !NodeAttributes.IsBundled(source)
             && !NodeAttributes.IsBundled(target);
+
+        // A group's location constraints are applied only to its first member, but they bind the other members too.
+        var group = colocation is { IsExplicit: true } && colocation.Dependent == source
+            && source.Parent is { Kind: ResourceKind.Group, Parent: null } parent && parent.Children[0] != source
+                ? parent : null;
         foreach (var node in run.Nodes)
         {
             if (!work.Has(node.Index))
@@ -194,6 +199,8 @@ internal static class DependentScores
             var score = isByName
                 ? ScoreOn(source, node)
                 : BestMatching(run, source, attribute, NodeAttributes.ForColocation(node, attribute, target));
+            score = group is null ? score : Scores.Add(score, isByName ? ScoreOn(group, node)
+                : BestMatching(run, group, attribute, NodeAttributes.ForColocation(node, attribute, target)));
             if (factor < 0 && score < 0 && ShouldSkipDoubleNegative(run, colocation!, score))
             {
                 continue;
