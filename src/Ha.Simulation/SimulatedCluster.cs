@@ -60,6 +60,7 @@ public sealed partial class SimulatedCluster : IDisposable
         Witnesses = isQuick ? [new PlacementWitness(this)] :
         [
             new PlacementWitness(this), new LogWitness(this), new AnswerWitness(this), new ExecutionWitness(this),
+            new RateWitness(this),
             new FencingWitness(this), new OrderWitness(this), new ReportingWitness(this),
         ];
     }
@@ -218,7 +219,7 @@ public sealed partial class SimulatedCluster : IDisposable
         var agents = new SimulatedRouterAgents(
             Routers, host, Scheduler,
             new SimulatedAgents(
-                Scheduler, host.Truth, Streams.Of($"agents {incarnation}"), () => host.AgentFaults, new AgentPort(this)),
+                Scheduler, host.Truth, Streams.Of($"agents {incarnation}"), () => host.AgentFaults, new AgentPort(this), World),
             new AgentPort(this));
         var fencing = new SimulatedFencing(
             Scheduler, Streams.Of($"fencing {incarnation}"), request => DeviceFaults?.Invoke(request) ?? FencingFaults, new PowerPort(this, host.Incarnation), name);

@@ -9,7 +9,7 @@ namespace Ha.Simulation.Fakes;
 /// suspended.</summary>
 internal sealed class SimulatedAgents(
     SimulatedScheduler scheduler, SimulatedHostTruth host, Random random, Func<AgentFaults> faults,
-    IAgentWitness witness)
+    IAgentWitness witness, SimulatedWorld world)
     : IResourceAgents
 {
     private readonly HashSet<string> _devices = new(StringComparer.Ordinal);
@@ -81,7 +81,7 @@ internal sealed class SimulatedAgents(
     private AgentResult End(AgentRequest request, AgentResult result)
     {
         witness.AgentEnds(host.Name, request, result);
-        return result;
+        return request.Agent == LiveScenario.ReloadingAgent ? result with { RestartParameters = [] } : result;
     }
 
     private AgentResult ResultOf(AgentRequest request, AgentFaults now, TimeSpan took)
@@ -89,7 +89,10 @@ internal sealed class SimulatedAgents(
         var runs = host.Running.Contains(request.ResourceId);
         switch (request.Action)
         {
-            case OperationName.Promote or OperationName.Demote when !runs:
+            case OperationName.MigrateTo:
+                return new AgentResult(OperationStatus.Done, Migrate(request, now) ? 0 : 1, "", took);
+            case OperationName.Promote or OperationName.Demote or OperationName.MigrateFrom or OperationName.ReloadAgent
+                when !runs:
                 return new AgentResult(OperationStatus.Done, 7, "does not run", took);
             case OperationName.Start or OperationName.Promote when random.Next(100) < now.StartFailPercent:
                 if (random.Next(2) == 0)
@@ -116,6 +119,22 @@ internal sealed class SimulatedAgents(
                 Change(request);
                 return new AgentResult(OperationStatus.Done, 0, "", took);
         }
+    }
+
+    // As with a virtual machine, migrate_to moves the resource, and migrate_from only checks that it has arrived. A
+    // migration can fail before or after the move.
+    private bool Migrate(AgentRequest request, AgentFaults now)
+    {
+        var target = world[request.Meta["migrate_target"]];
+        if (!host.Running.Contains(request.ResourceId) || !target.IsPowered || random.Next(100) < now.StartFailPercent)
+        {
+            return false;
+        }
+
+        host.Stop(request.ResourceId);
+        target.Start(request.ResourceId);
+        witness.ResourceStarted(target.Name, request.ResourceId);
+        return random.Next(100) >= now.StartFailPercent;
     }
 
     private int MonitorExitCode(string resource) =>

@@ -121,7 +121,8 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         var entry = result.Entry;
         var isDone = entry.Status is OperationStatus.Done or OperationStatus.Error;
         if (entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending && !_agentResults.Contains(
-            ResultKey(result.Node, result.ResourceId, entry.Operation, entry.ExitCode, isDone, entry.ExecTimeMs)))
+            ResultKey(result.Node, result.ResourceId, Reloads.ActionOf(entry), entry.ExitCode, isDone,
+                entry.ExecTimeMs)))
         {
             Violate("S16", $"the log says that {entry.Operation} of {result.ResourceId} on {result.Node} ended with {entry.Status} {entry.ExitCode}; no agent said so");
         }

@@ -38,6 +38,7 @@ public static class InvariantTable
         ("S27", "a change that was reported as failed is never applied", nameof(AnswerWitness)),
         ("S28", "a node whose log differs from the majority stops acting", "FaultKind.Alter: an entry that differs at one replica"),
         ("S29", "every actor message is handled by its recipient", nameof(SimulatedCluster)),
+        ("S50", "a resource's operations and log entries on a node stay below a limit per minute", nameof(RateWitness)),
         ("M1", "adding a node stops no resource", nameof(MembershipRun)),
         ("M2", "a node that has never joined is not fenced", nameof(MembershipRun)),
         ("M3", "every membership change completes, and all nodes end with the same members and votes", nameof(MembershipRun)),
