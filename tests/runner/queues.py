@@ -32,7 +32,7 @@ def run_side_by_side(suites: list[Suite], run: Callable[[Suite], None]) -> None:
         try:
             for suite in queue:
                 run(suite)
-        except Exception as error:  # noqa: BLE001
+        except Exception as error:
             errors.append(error)
 
     queues: dict[str, list[Suite]] = {}

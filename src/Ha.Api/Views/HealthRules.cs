@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -46,9 +47,14 @@ internal static class HealthRules
     private static ResourcePlan WithUnmanagedFailures(Cib cib, ResourcePlan resource) =>
         resource.IsManaged || !resource.FailedOn.IsEmpty ? resource : resource with
         {
-            FailedOn = resource.ActiveOn.Where(node => LastEntry(cib, resource.Id, node)
-                is { Operation: OperationName.Monitor, ExitCode: not (0 or 8) }).ToValueList(),
+            FailedOn = resource.ActiveOn.Where(node => HasFailedSinceLastResult(cib, resource.Id, node)).ToValueList(),
         };
+
+    // Maintenance mode cancels the monitors. A failure that one still reports is recorded only in a node attribute.
+    private static bool HasFailedSinceLastResult(Cib cib, string resource, string node) =>
+        LastEntry(cib, resource, node) is { } last && cib.Status.Find(node)!.Attributes.SelectMany(set => set.Values)
+            .Any(pair => pair.Name.StartsWith($"last-failure-{resource}#monitor_", StringComparison.Ordinal)
+                && long.TryParse(pair.Value, CultureInfo.InvariantCulture, out var at) && at > last.LastChange);
 
     private static HistoryEntry? LastEntry(Cib cib, string resource, string node) => cib.Status.Find(node)?.History
         .Where(history => InstanceId.ResourceOf(history.ResourceId) == resource)

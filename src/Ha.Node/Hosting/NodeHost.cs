@@ -118,8 +118,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _clients = new ConnectionTracker(
             ConnectionTracker.OfHost, () => HistoryBackfill.PeersOf(View).Present,
             (node, content) => _node?.Tell(new ReplicaMessage.SendDirect(node, content)), TickleAck.Send,
-            TimeProvider.System,
-            text => Log(LogLevel.InfoLevel, text));
+            TimeProvider.System, text => Log(LogLevel.InfoLevel, text));
         _addresses = new AddressWatch(MonitorNow) { OnAddressesChanged = _clients.SetLocalAddresses,
             OnAddressAdded = _clients.OnAddressAcquired };
         var config = new ReplicaConfig(
@@ -141,8 +140,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var journal = new OperationJournal(settings.OperationDirectory, _cgroups);
         var agents = new HostAgents(
             new OcfAgents(settings.OcfRoot, settings.ToolDirectory, ToolVariables(settings), journal, Log, _cgroups),
-            _builtIn, fenceAgents,
-            _systemd,
+            _builtIn, fenceAgents, _systemd,
             new LsbAgents(settings.InitDirectory, journal, Log, _cgroups), secrets, started)
         { Addresses = _addresses, Reloads = new(settings.OcfRoot) };
         Subscribe<EverythingStopped>(OnEverythingStopped);

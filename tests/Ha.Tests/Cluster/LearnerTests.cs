@@ -169,11 +169,11 @@ public sealed class LearnerTests
     }
 
     [Fact]
-    public void A_frozen_engine_is_no_quorum()
+    public void A_node_with_a_frozen_engine_leaves_its_epoch_and_has_no_votes()
     {
         var world = Active(18, 3);
         world.Silence(2, isSilent: true);
-        Assert.False(Assert.IsType<EpochState.Inactive>(world[2].State.Epoch).IsQuorate);
+        Assert.False(Assert.IsType<EpochState.Inactive>(world[2].State.Epoch).HasVotes);
         world.Silence(2, isSilent: false);
         world.Tick(TimeSpan.FromSeconds(5));
         Assert.All(world.Replicas, replica => Assert.True(replica.IsActive));

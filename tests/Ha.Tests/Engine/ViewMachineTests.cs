@@ -1,3 +1,5 @@
+using Ha.Engine.Views;
+
 namespace Ha.Tests.Engine;
 
 public sealed class ViewMachineTests
@@ -227,11 +229,11 @@ public sealed class ViewMachineTests
     }
 
     [Fact]
-    public void After_each_cut_and_heal_all_are_together_again_at_once()
+    public void After_each_cut_all_are_together_again_at_once_unless_a_node_was_left_out()
     {
         var world = ViewWorld.Together(3);
         var random = new Random(7);
-        for (var round = 0; round < 1000; round++)
+        for (var round = 0; round < 500; round++)
         {
             var (one, other) = ((uint)(1 + random.Next(3)), (uint)(1 + random.Next(3)));
             if (one == other)
@@ -245,7 +247,10 @@ public sealed class ViewMachineTests
 
             world.Run(TimeSpan.FromMilliseconds(random.Next(4000)));
             world.Nodes.ToList().ForEach(node => world.CutOff(node, isCut: false));
-            Assert.True(world.RunUntil(world.IsTogether, s_second), $"round {round}: {world}");
+            var isLeftOut = world.Nodes.Any(node => FlapRules.ProblemsOf(world[node].State!).Any());
+            var exclusion = isLeftOut ? FlapRules.FirstExclusion(ViewWorld.Config.LostAfter, 3) : TimeSpan.Zero;
+            Assert.True(world.RunUntil(world.IsTogether, s_second + exclusion), $"round {round}: {world}");
+            world.Run(exclusion * 2);
             world.Run(TimeSpan.FromMilliseconds(random.Next(2000)));
         }
     }

@@ -6,6 +6,7 @@ using Ha.Api.Alerts;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
@@ -127,10 +128,17 @@ public sealed class TruthfulStatusTests : IDisposable
     public void A_resource_that_fails_in_maintenance_mode_is_down()
     {
         Begin();
-        _world.Do("answer monitor web on n1 rc 7", "");
-        _world.Do("monitor web on n1", "");
         _world.Do("property maintenance-mode true", "");
-        var status = StatusOf(Active());
+        _world.Do("settle", "");
+        Assert.Equal("DEGRADED", StatusOf(Active()).State);
+        var late = Result("monitor", _world.Now + 100);
+        var cib = CibChanges.Apply(_world.Cib, late with
+        {
+            Entry = late.Entry with { Interval = TimeSpan.FromSeconds(60), ExitCode = OcfExit.NotRunning },
+            Failure = new OperationFailure(IsFatal: false),
+            IsLate = true,
+        }).Cib;
+        var status = StatusView.Of(Active() with { Cib = cib }, PolicyEngine.Plan(cib, late.At), late.At);
         Assert.Equal(("DOWN", "failed"), (status.State, status.Resources[0].State));
     }
 
