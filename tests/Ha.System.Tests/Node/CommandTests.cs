@@ -95,6 +95,10 @@ public sealed class CommandTests : IAsyncLifetime
         {
             await DryRunOnEmbeddedEngine(path);
         }
+        else if (path.StartsWith("db ", StringComparison.Ordinal))
+        {
+            await DatabaseDryRun.Check(_node, path, ArgumentsOf(path));
+        }
         else if (Find(path).Options.Any(option => option.Name == "--dry-run"))
         {
             var (code, output, _) = await CommandLine.Run(_node, [.. path.Split(' '), .. ArgumentsOf(path), "--dry-run"]);
@@ -436,7 +440,10 @@ public sealed class CommandTests : IAsyncLifetime
                 "name" or "resource" => "a",
                 "node" => "n1",
                 "router" => "a",
-                "file" when path is "vrrp run" or "vrrp check" => File("vrrp.conf", OfNoInterface),
+                "mark" => "no-reads",
+                // With a valid file, it would wait for the interface.
+                "file" when path == "vrrp run" => "/nonexistent/vrrp.conf",
+                "file" when path == "vrrp check" => File("vrrp.conf", OfNoInterface),
                 "file" when path == "restore" => Backup(),
                 "file" => File("cluster.conf", TestNode.Configuration),
                 "shell" => "bash",

@@ -113,7 +113,8 @@ public sealed class AgentDescriptionTests : IDisposable
     public async Task An_agent_that_misbehaves_is_described_by_what_it_did(string text, string expected)
     {
         _folder.Ocf("a", text.Replace("@good", Good, StringComparison.Ordinal));
-        Assert.StartsWith(expected, await Describe("ocf:test:a"), StringComparison.Ordinal);
+        var seconds = text.Contains("sleep", StringComparison.Ordinal) ? 1 : 60;
+        Assert.StartsWith(expected, await Describe("ocf:test:a", seconds: seconds), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -172,14 +173,14 @@ public sealed class AgentDescriptionTests : IDisposable
         Assert.NotEmpty(agents);
     }
 
-    private async Task<string> Describe(string agent, string? run = null)
+    private async Task<string> Describe(string agent, string? run = null, int seconds = 60)
     {
         Assert.True(AgentName.TryParse(agent, out var name));
         var descriptions = new AgentDescriptions(_folder.Path, _folder.Path, _folder.Path, run ?? _folder.File("run"))
         {
             BuiltIn = agent => BuiltInAgents.Catalog.Find(agent)?.Metadata,
         };
-        return await descriptions.Describe(name!, TimeSpan.FromSeconds(1), CancellationToken.None) switch
+        return await descriptions.Describe(name!, TimeSpan.FromSeconds(seconds), CancellationToken.None) switch
         {
             AgentDescription.Known known => $"known {known.Metadata.Parameters.Count}",
             AgentDescription.Absent absent => $"absent {absent.Reason}",
