@@ -2,7 +2,7 @@ namespace Ha.Lab.Tests;
 
 /// <summary>All faults of `lab faults`, on clusters that differ from the usual one of three hosts, a 1 s token and an
 /// immediate power switch.</summary>
-[Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/matrix")]
+[Requires(Need.Lab, Need.Corosync)]
 public abstract class FaultMatrixTests(Engine engine)
 {
     [Theory]
@@ -30,6 +30,8 @@ public abstract class FaultMatrixTests(Engine engine)
 }
 
 // xunit runs two classes side by side, but not two tests of one class.
+[Trait("Tier", "full/matrix")]
 public sealed class EmbeddedFaultMatrixTests() : FaultMatrixTests(Engine.Embedded);
 
+[Trait("Tier", "full/matrix")]
 public sealed class CorosyncFaultMatrixTests() : FaultMatrixTests(Engine.Corosync);
