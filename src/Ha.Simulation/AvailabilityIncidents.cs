@@ -29,7 +29,7 @@ public sealed partial class AvailabilityRun
             case 2 when hasMajority:
                 return Flap(host);
 
-            // Excluding the node takes longer than watchdog fencing lets the others run without an epoch.
+            // Excluding the node takes so long that the healthy nodes' watchdogs can expire.
             case 3 when hasMajority && Cluster.WatchdogTimeout is null && Cluster.Network is EmbeddedNetwork network:
                 return DropLargeMessages(host, network);
             case 4 when hasMajority:
@@ -138,7 +138,7 @@ public sealed partial class AvailabilityRun
         // The host is fenced once it is left out, and its new daemon must then be left out again.
         var limit = (Exclusion * 2) + FailoverTime + _timings.Boot;
         var (epoch, since) = (0L, Cluster.Scheduler.Now);
-        Expect("L13: a member that cannot follow keeps the others from working", limit, () =>
+        Expect("L13: the majority has no stable epoch while one node drops large messages", limit, () =>
         {
             var current = others.Min(other => other.View?.Epoch is EpochState.Active active ? active.Number : 0);
             (epoch, since) = current == epoch && current > 0 ? (epoch, since) : (current, Cluster.Scheduler.Now);

@@ -324,7 +324,7 @@ internal static class CommitMachine
         or CibChange.SetMeta { Name: "maintenance" or "is-managed" };
 
     // The commit index normally reaches the disk with the next entry. A daemon that restarts without quorum before then
-    // would miss that maintenance mode has begun, and would stop its resources.
+    // would not find maintenance mode in its CIB, and would stop its resources.
     private static ReplicaState SaveCommitIndex(StepContext step, ReplicaState state)
     {
         var meta = state.Log.Meta with { Commit = Math.Min(state.Log.CommitIndex, state.Log.IssuedIndex) };

@@ -61,8 +61,8 @@ internal static class NotificationRules
         });
     }
 
-    /// <summary>Adds the old graph's post-notifications to the new one, if they are running or their actions have
-    /// begun. The actions that waited for them keep waiting.</summary>
+    /// <summary>Adds the old graph's post-notifications to the new one, if they are running or their actions
+    /// have started. The actions that depended on them still do.</summary>
     public static RunningTransition CarryOver(
         RunningTransition before, Cib cib, PendingWork pending, RunningTransition next)
     {

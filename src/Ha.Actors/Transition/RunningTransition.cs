@@ -37,7 +37,7 @@ public sealed record RunningTransition
     /// <summary>The running actions, by the ID of their intent or fencing request.</summary>
     internal ImmutableDictionary<string, int> Running { get; init; } = ImmutableDictionary<string, int>.Empty;
 
-    /// <summary>The actions that have begun, including those that are done.</summary>
+    /// <summary>The actions that have started, whether they are running or finished.</summary>
     internal ImmutableHashSet<int> Begun { get; init; } = [];
 
     /// <summary>The actions that have finished, with any result.</summary>

@@ -82,7 +82,7 @@ public static class TransitionMachine
         List<CibChange> changes, List<GraphAction> ready, Cib cib, (string Name, long Index, long Now) batch,
         ref RunningTransition running)
     {
-        // Start only one non-recurring operation per resource and node. The others follow in later batches.
+        // Start only one non-recurring operation per resource and node. Later batches start the rest.
         var operations = ready.Where(action => action.Kind == ActionKind.Operation)
             .DistinctBy(action => action.Interval > TimeSpan.Zero
                 ? (action.Key, action.Node) : (action.ResourceId, action.Node));
@@ -110,7 +110,7 @@ public static class TransitionMachine
         }
     }
 
-    // Returns the actions that can begin, the most urgent first. A migration that has begun goes before other actions.
+    // Returns the actions that can start, by priority. The second step of a live migration comes first.
     private static List<GraphAction> Ready(RunningTransition running, PendingWork pending) =>
     [
         .. running.Graph.Ready(action => running.Done.Contains(action.Id))

@@ -22,7 +22,7 @@ internal sealed record FailureStreak(
     public bool WasPromoted =>
         Failure.Operation == OperationName.Promote || Failure.ExpectedExitCode == OcfExit.RunningPromoted;
 
-    /// <summary>True if the node has begun another attempt since the failure.</summary>
+    /// <summary>True if the node has retried since the failure.</summary>
     public bool IsRetried => History.Entries.Any(entry =>
         (entry.Status == OperationStatus.Pending || entry.CallId > Failure.CallId) && (WasPromoted
             ? entry.Operation == OperationName.Promote

@@ -3,7 +3,7 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 
-/// <summary>A live migration that has begun and whose source has not been stopped yet.</summary>
+/// <summary>A live migration in progress, from migrate_to until the stop on the source.</summary>
 /// <param name="Source">The source node.</param>
 /// <param name="History">The resource's history on the source.</param>
 /// <param name="Departure">The migrate_to, which is pending, has succeeded or has failed.</param>

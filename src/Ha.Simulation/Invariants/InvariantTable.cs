@@ -57,6 +57,6 @@ public static class InvariantTable
         ("L10", "a node rejoins when its disk is writable again", nameof(LivenessCheck)),
         ("L11", "fencing starts without delay", nameof(FencingWitness)),
         ("L12", "the cluster recovers from any state without an administrator", nameof(SeedRun)),
-        ("L13", "a member that cannot follow does not keep the others from working", nameof(AvailabilityRun)),
+        ("L13", "the majority keeps a stable epoch although one node cannot receive the log", nameof(AvailabilityRun)),
     ];
 }

@@ -38,7 +38,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (_entries.Count > 0 && user != _user)
         {
-            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "script-user")}, like the others of this router");
+            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "script-user")}, because all notify scripts of a router use one account");
         }
         else
         {

@@ -34,7 +34,7 @@ internal static class ScriptSecurity
             return command;
         }
 
-        // Options such as -u take an argument, so the program is the first word that can be found.
+        // Options such as -u take an argument, so the first word that names an executable is the program.
         var words = command.Skip(1).SkipWhile(
             word => word.StartsWith('-') || word.Contains('=', StringComparison.Ordinal)).ToList();
         var at = command[1 % command.Count].StartsWith('-') ? words.FindIndex(word => Find(word) is not null) : 0;

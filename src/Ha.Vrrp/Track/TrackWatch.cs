@@ -49,8 +49,8 @@ public sealed class TrackWatch : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the states for a new configuration while this one is still running. A check that has not
-    /// changed keeps its state, and the others run once.</summary>
+    /// <summary>Returns the states for a new configuration while this one is still running. An unchanged check
+    /// keeps its state. A new or changed one runs once.</summary>
     public async Task<IReadOnlyList<TrackState?>> StatesFor(ResolvedVrrpConfig next)
     {
         await using var watch = new TrackWatch(next, static (_, _, _) => { }, _log);

@@ -42,7 +42,7 @@ internal static class ImportedDevices
         };
     }
 
-    /// <summary>Removes the hosts that are not nodes from a device's host list, and spells the others as the nodes do.
+    /// <summary>Keeps only cluster nodes in a device's host list, with the letter case of their configured names.
     /// Returns null if the device could fence no node. An empty list would instead allow all nodes.</summary>
     public static Primitive? WithKnownHosts(Primitive device, ValueList<Node> nodes, ImportNotes notes)
     {

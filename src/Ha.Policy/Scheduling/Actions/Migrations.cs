@@ -12,9 +12,8 @@ internal static class Migrations
         resource is { IsAllowedToMigrate: true, IsManaged: true, HasFailed: false, IsStartPending: false }
         && current is { IsUnclean: false } && resource.AssignedTo is { IsUnclean: false };
 
-    /// <summary>Creates the remaining actions of a migration that a running cluster has begun, and no others. Wherever
-    /// the resource belongs now, interrupting the migration would restart it, so the next plan takes care of
-    /// that.</summary>
+    /// <summary>Creates only the remaining actions of a live migration in progress. An interruption would restart the
+    /// resource, so a change of its placement is left to the next plan.</summary>
     /// <returns>False if there is no such migration, or if it needs recovery.</returns>
     public static bool TryComplete(PolicyRun run, PolicyResource resource)
     {
