@@ -8,7 +8,7 @@ namespace Ha.Cli;
 /// command code with this context, then previews or proposes the captured change itself.</summary>
 internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
 {
-    private static readonly string[] s_verbs = ["move", "start", "stop", "cleanup", "pause", "resume"];
+    private static readonly string[] s_verbs = ["move", "start", "stop", "restart", "cleanup", "pause", "resume"];
     private static readonly string[] s_nodeVerbs = ["drain", "undrain", "maintenance", "fence", "confirm-off"];
 
     /// <summary>The intercepted change; null if the command failed before producing one.</summary>

@@ -85,6 +85,22 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
         }
     }
 
+    /// <summary>Leaves this node alone in a cluster of two, after its attempt to fence the other has failed.</summary>
+    public void FailToFence(string peer, string error) => View = View with
+    {
+        Epoch = new EpochState.Inactive(
+            $"{peer} is unreachable and must be fenced before its resources can fail over.", IsQuorate: true, TimeSpan.Zero),
+        LinkMembers = [View.Self],
+        UnloggedFencing =
+        [
+            new FencingRecord
+            {
+                Id = "attempt", Target = peer, Action = "reboot", State = FencingState.Failed, Error = error,
+                Executor = View.Self, RequestedAt = Seconds, CompletedAt = Seconds + 5,
+            },
+        ],
+    };
+
     /// <summary>Commits a change; what follows from it is for <see cref="Settle"/>.</summary>
     public void Commit(CibChange change, string principal)
     {
@@ -149,6 +165,12 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
     public Task<ChangeOutcome> Propose(CibChange change, string principal, TimeSpan deadline, CancellationToken cancel)
     {
         Now = TimeProvider.System.GetUtcNow();
+        if (change is CibChange.ConfirmOff && !View.IsActive)
+        {
+            View = View with { UnloggedFencing = [] };
+            Form([View.Self]);
+        }
+
         Commit(change, principal);
         Settle();
         return Task.FromResult<ChangeOutcome>(new ChangeOutcome.Ok(_epoch, _index));

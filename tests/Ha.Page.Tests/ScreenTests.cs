@@ -35,7 +35,7 @@ public sealed class ScreenTests(Browser browser)
         await using var open = await OpenPage.Of(cluster, await browser.Open(width, 900, isDark));
         var (page, name) = (open.Page, $"{width}-{(isDark ? "dark" : "light")}");
         await Expect(page.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToHaveTextAsync("DOWN");
-        await Expect(page.Locator(".verdict .lead")).ToHaveTextAsync("mail should run, and does not.");
+        await Expect(page.Locator(".verdict .lead")).ToHaveTextAsync("mail is down.");
         await Expect(page.Locator(".advice li", new() { HasText = "port 80 is taken by another program" })).ToBeVisibleAsync();
         await Expect(page.Locator(".row", new() { HasText = "vip" })).ToBeVisibleAsync();
         await Browser.Picture(page, $"{name}-1-state");
@@ -52,7 +52,7 @@ public sealed class ScreenTests(Browser browser)
         await page.Keyboard.PressAsync("Enter");
         var dialog = page.GetByRole(AriaRole.Dialog);
         await Expect(dialog.Locator(".answer")).ToContainTextAsync("mail");
-        await Expect(dialog.Locator(".causes")).ToContainTextAsync("port 80 is taken by another program");
+        await Expect(dialog.Locator(".answer, .causes").GetByText("port 80")).ToContainTextAsync("port 80 is taken by another program");
         await Browser.Picture(page, $"{name}-2-why");
         await Browser.AssertOpenToAll(page);
         await page.Keyboard.PressAsync("Escape");
@@ -78,7 +78,7 @@ public sealed class ScreenTests(Browser browser)
 
         // The node's program ends and comes back: the page says so, and goes on.
         await cluster.Leave();
-        await Expect(page.GetByRole(AriaRole.Status)).ToContainTextAsync("What you see is from");
+        await Expect(page.GetByRole(AriaRole.Status)).ToContainTextAsync("The status below is from");
         await cluster.Return();
         cluster.Commit(new CibChange.SetAttribute(before!, "standby", null, true, ""), "ana");
         cluster.Settle();
@@ -108,14 +108,14 @@ public sealed class ScreenTests(Browser browser)
         await story.Locator(".again").FocusAsync();
         await page.Keyboard.PressAsync("Enter");
         var slider = page.GetByRole(AriaRole.Slider);
-        await Expect(page.Locator(".then")).ToHaveTextAsync("The moment before.");
+        await Expect(page.Locator(".then")).ToHaveTextAsync("The state before the first event.");
         await Expect(page.Locator(".replay .facts")).ToContainTextAsync("3 of 3 nodes");
         var lane = page.Locator(".lanes li", new() { Has = page.GetByText("beta", new() { Exact = true }) });
-        await Expect(lane.First).ToContainTextAsync("beta: before online, after");
-        await Expect(page.Locator(".lanes li", new() { HasText = LongName })).ToContainTextAsync("before beta, after");
+        await Expect(lane.First).ToContainTextAsync("online → unclean after");
+        await Expect(page.Locator(".lanes li", new() { HasText = LongName })).ToContainTextAsync("beta → ");
         await slider.FocusAsync();
         await page.Keyboard.PressAsync("ArrowRight");
-        await Expect(page.Locator(".then")).Not.ToHaveTextAsync("The moment before.");
+        await Expect(page.Locator(".then")).Not.ToHaveTextAsync("The state before the first event.");
         await Browser.Picture(page, $"{width}-{(isDark ? "dark" : "light")}-4-replay");
         await page.Keyboard.PressAsync("End");
         await Expect(page.Locator(".replay .facts")).ToContainTextAsync("2 of 3 nodes");
@@ -134,7 +134,7 @@ public sealed class ScreenTests(Browser browser)
         var page = open.Page;
         var at = await page.Locator("[data-id=mail]").GetAttributeAsync("data-where");
         await page.Keyboard.PressAsync("3");
-        await page.GetByLabel("Which resource").FocusAsync();
+        await page.GetByLabel("Resource", new() { Exact = true }).FocusAsync();
         await page.Keyboard.TypeAsync("mail");
         await page.Keyboard.PressAsync("Enter");
         await Expect(page.Locator(".line code")).ToHaveTextAsync("ha move mail");
@@ -142,9 +142,9 @@ public sealed class ScreenTests(Browser browser)
         Assert.Equal(at, (await PlaceOf(cluster, "mail")));
         await Browser.Picture(page, $"{width}-5-change");
         await Browser.AssertOpenToAll(page);
-        await page.GetByRole(AriaRole.Button, new() { Name = "Do it" }).FocusAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Run this command" }).FocusAsync();
         await page.Keyboard.PressAsync("Enter");
-        await Expect(page.Locator("section > .tried")).ToContainTextAsync("The cluster has taken it on.");
+        await Expect(page.Locator("section > .tried")).ToContainTextAsync("The change was accepted.");
         Assert.NotEqual(at, (await PlaceOf(cluster, "mail")));
         await page.Keyboard.PressAsync("1");
         await Expect(page.Locator("[data-id=mail]")).Not.ToHaveAttributeAsync("data-where", at!);
@@ -159,10 +159,10 @@ public sealed class ScreenTests(Browser browser)
         await page.Keyboard.PressAsync("3");
         await page.Locator(".file summary").FocusAsync();
         await page.Keyboard.PressAsync("Enter");
-        var file = page.GetByLabel("Cluster file");
+        var file = page.GetByLabel("Configuration file");
         await Expect(file).ToHaveValueAsync(Configuration);
         await file.FillAsync(Configuration.Replace("interval = 10s", "interval = 10", StringComparison.Ordinal));
-        var attempt = page.Locator(".file").GetByRole(AriaRole.Button, new() { Name = "Try it" });
+        var attempt = page.Locator(".file").GetByRole(AriaRole.Button, new() { Name = "Preview" });
         await attempt.PressAsync("Enter");
         await Expect(page.Locator(".file .advice li").First).ToContainTextAsync("Line 6, column");
         await Browser.Picture(page, "1000-6-mistakes");
@@ -171,8 +171,8 @@ public sealed class ScreenTests(Browser browser)
         await Expect(page.Locator(".file .tried")).ToContainTextAsync("start db on");
         await Browser.Picture(page, "1000-7-file");
         await Browser.AssertOpenToAll(page);
-        await page.GetByRole(AriaRole.Button, new() { Name = "Apply it" }).PressAsync("Enter");
-        await Expect(page.Locator(".file .tried")).ToContainTextAsync("The cluster has taken it on.");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Apply" }).PressAsync("Enter");
+        await Expect(page.Locator(".file .tried")).ToContainTextAsync("The change was accepted.");
         Assert.NotNull(await PlaceOf(cluster, "db"));
     }
 
@@ -196,9 +196,9 @@ public sealed class ScreenTests(Browser browser)
 
         // He may look and try; the rest is for others.
         await page.Keyboard.PressAsync("3");
-        await page.GetByLabel("Which resource").FillAsync("mail");
+        await page.GetByLabel("Resource", new() { Exact = true }).FillAsync("mail");
         await page.Keyboard.PressAsync("Enter");
-        await Expect(page.Locator("section > .tried")).ToContainTextAsync("You are a viewer, and this needs an operator.");
+        await Expect(page.Locator("section > .tried")).ToContainTextAsync("This action requires the operator role, and your role is viewer.");
         await page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
         await Expect(page.GetByLabel("Token")).ToBeVisibleAsync();
         await page.Context.CloseAsync();
@@ -213,7 +213,7 @@ public sealed class ScreenTests(Browser browser)
         // The same with few runs. On a busy machine even those take their time: everything else comes first.
         await page.RouteAsync("**/v1/rehearsal?runs=*", route => route.ContinueAsync(new() { Url = route.Request.Url.Split('=')[0] + "=3" }));
         await page.Keyboard.PressAsync("4");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Rehearse" }).PressAsync("Enter");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Run the simulation" }).PressAsync("Enter");
         await Expect(page.GetByRole(AriaRole.Heading, new() { Name = "Outage by fault" }))
             .ToBeVisibleAsync(new() { Timeout = 300_000 });
         await Expect(page.Locator(".bars li").First).ToBeVisibleAsync();

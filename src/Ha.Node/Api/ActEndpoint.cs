@@ -26,7 +26,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData,
-                "send the words of one change in JSON, such as [\"move\",\"vip\",\"--to\",\"beta\"]; everything else: ha help");
+                "The body must be the arguments of one change as a JSON array, such as [\"move\",\"vip\",\"--to\",\"beta\"]. Other commands are available only on the command line.");
             return;
         }
 
@@ -68,9 +68,9 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 ReplyJson.Default.PlanReply),
             GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
                 context, ExitCode.Refused,
-                $"this would also stop or move {string.Join(", ", disturbed)}; add --allow {string.Join(' ', disturbed)}, or --yes"),
+                $"This would also stop or move {string.Join(", ", disturbed)}. To accept that, add '--allow {string.Join(' ', disturbed)}' or '--yes'."),
             GuardVerdict.Unreachable unreachable => Refuse(
-                context, ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes"),
+                context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To request it anyway, add '--yes'."),
             _ => changes.Propose(context, change),
         });
     }

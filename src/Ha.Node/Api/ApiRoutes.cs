@@ -41,6 +41,7 @@ internal sealed class ApiRoutes
     [
         "/v1/status", "/v1/why/NAME", "/v1/events", "/v1/cib", "/v1/settled", "/v1/change", "/v1/configuration",
         "/v1/tool", "/v1/command", "/v1/revisions", "/v1/revisions/N", "/v1/access", "/v1/act", "/v1/rehearsal", "/metrics",
+        "/v1/resources/NAME", "/v1/nodes/NAME", "/v1/fencing", "/v1/revisions/N/changes", "/v1/revisions/N/rollback",
     ];
 
     /// <summary>Registers the routes.</summary>
@@ -75,6 +76,13 @@ internal sealed class ApiRoutes
         app.MapGet("/v1/configuration", RequireViewer(new ApiClusterFile(_node).Handle));
         app.MapGet("/v1/rehearsal", RequireViewer(_rehearsals.GetState));
         app.MapPost("/v1/rehearsal", RequireViewer(_rehearsals.Start));
+        var details = new ApiDetails(_node);
+        app.MapGet("/v1/resources/{name}", RequireViewer(details.Resource));
+        app.MapGet("/v1/nodes/{name}", RequireViewer(details.Node));
+        app.MapGet("/v1/fencing", RequireViewer(details.Fencing));
+        var rollback = new ApiRollback(_node, _changes);
+        app.MapGet("/v1/revisions/{revision}/changes", RequireViewer(rollback.Changes));
+        app.MapPost("/v1/revisions/{revision}/rollback", RequireViewer(rollback.Rollback));
     }
 
     // Wraps a handler so that it requires at least the viewer role.

@@ -24,12 +24,12 @@ internal sealed class OneTimeLinkAuth(TimeProvider time) : IWebAuthenticator
     public string Cookie => $"ha-{Port}";
 
     /// <inheritdoc/>
-    public string Help => "this address is used up; for another one, type: ha web";
+    public string Help => "This sign-in link has expired or was already used. Run 'ha web' to get a new one.";
 
     /// <inheritdoc/>
     public string? CheckHost(HostString host) => host.Host is "127.0.0.1" or "localhost" or "[::1]"
         ? null
-        : "this page answers to 127.0.0.1 and localhost alone";
+        : "This web UI accepts only the host names 127.0.0.1 and localhost.";
 
     /// <inheritdoc/>
     public WebUser? Authenticate(string credential)

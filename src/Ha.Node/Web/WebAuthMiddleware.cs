@@ -32,7 +32,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
     private static readonly string[] s_allowedPaths =
     [
         "/v1/status", "/v1/why/", "/v1/events", "/v1/settled", "/v1/access", "/v1/act", "/v1/configuration", "/v1/revisions",
-        "/v1/rehearsal",
+        "/v1/rehearsal", "/v1/resources/", "/v1/nodes/", "/v1/fencing",
     ];
 
     private readonly WebSessions _sessions = new(time);
@@ -56,7 +56,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
-                $"only the page itself may ask here; programs use the Unix socket, and send {CsrfHeader}: 1 if they must");
+                $"The request did not come from the web UI. Other programs should use the Unix socket, or send the header '{CsrfHeader}: 1'.");
         }
         else if (path == SessionPath)
         {
@@ -66,7 +66,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                $"there is no {UserText.Printable(path)} here; there are: {string.Join(", ", s_allowedPaths)}");
+                $"The path {UserText.Printable(path)} is not available on this port. The available paths are: {string.Join(", ", s_allowedPaths)}");
         }
         else
         {
@@ -104,7 +104,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status429TooManyRequests, ExitCode.Unreachable,
-                $"{WebLimits.MaxRequestsOfSession} requests of this browser are under way already; close some of its tabs");
+                $"This browser already has {WebLimits.MaxRequestsOfSession} requests in progress. Close some of its tabs.");
             return;
         }
 
@@ -136,7 +136,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
 
         return ApiServer.Refuse(
             context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage,
-            $"{SessionPath} takes POST with a token, and DELETE");
+            $"{SessionPath} accepts only POST with a token, and DELETE.");
     }
 
     private async Task SignIn(HttpContext context)
@@ -155,14 +155,14 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
             return;
         }
 
-        log.LogDenial("page", $"somebody at {context.Connection.RemoteIpAddress} has no token that is good for the page");
+        log.LogDenial("page", $"Web UI sign-in from {context.Connection.RemoteIpAddress} was refused because the token is not valid.");
         if (!await _failedSignIns.WaitAsync(TimeSpan.Zero, context.RequestAborted))
         {
             context.Response.Headers.RetryAfter =
                 WebLimits.WrongTokenDelay.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
             await ApiServer.Refuse(
                 context, StatusCodes.Status429TooManyRequests, ExitCode.NotPermitted,
-                "too many wrong tokens come in; try again in a second");
+                "There are too many failed sign-in attempts. Try again in a second.");
             return;
         }
 

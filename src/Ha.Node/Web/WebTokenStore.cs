@@ -91,7 +91,7 @@ internal sealed class WebTokenStore(string path)
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"the file of tokens is damaged ({e.Message}); remove it, and add them again", e);
+            throw new InvalidDataException($"The token file is damaged ({e.Message}). Move it aside, and create the tokens again with 'ha token add'.", e);
         }
     }
 }

@@ -52,14 +52,14 @@ internal sealed class WebUiServer : IAsyncDisposable
                     certificate.Prepare();
                     var fingerprint = certificate.Fingerprint();
                     await app.StartAsync(_end.Token);
-                    log(false, $"the page is at https://{settings.Page.Listen}; its certificate's fingerprint is {fingerprint}");
+                    log(false, $"The web UI is listening on https://{settings.Page.Listen}. Its certificate's fingerprint is {fingerprint}");
                     await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token);
                 }
                 catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
                 {
                     if (lastError != e.Message)
                     {
-                        log(true, $"the page cannot be served at {settings.Page.Listen}: {e.Message}; it is tried again until it can");
+                        log(true, $"Cannot start the web UI on {settings.Page.Listen} ({e.Message}). The daemon keeps retrying.");
                     }
 
                     lastError = e.Message;

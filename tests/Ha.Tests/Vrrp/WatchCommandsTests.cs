@@ -32,7 +32,7 @@ public sealed class WatchCommandsTests
         }
     }
 
-    [Theory]
+    [Theory, Requires(Need.Libpcap)]
     [InlineData("vrrp watch", 64, "name an interface")]
     [InlineData("vrrp watch none0", 69, "there is no interface 'none0'")]
     [InlineData("arp watch lo 10.0.0", 64, "'10.0.0' is no address")]

@@ -25,6 +25,11 @@ internal static class RestartCommand
     private static async Task<int> Restart(
         ParseResult parsed, ChangeFlags flags, string resource, CancellationToken cancel)
     {
+        if (parsed.InvocationConfiguration is ChangeInterceptor)
+        {
+            return await Request(parsed, flags, resource, cancel);
+        }
+
         var call = CommandRoot.InvocationOf(parsed);
         using var client = call.ConnectForChange();
         var (_, current, error) = await client.ReadCib(cancel);
@@ -35,12 +40,17 @@ internal static class RestartCommand
 
         return !NodeBuild.CanCompleteRestarts(current)
             ? await RestartInTwoSteps(parsed, flags, resource, cancel)
-            : await ChangeRun.Submit(
-                parsed, flags, cancel, named: [resource],
-                cib => NameLookup.UnknownResource(cib, resource) ?? ReadTargetRole(cib, resource, out _),
-                (reason, _) => new CibChange.SetMeta(resource, RestartRequests.Attribute, "true", reason),
-                mustWait: !parsed.GetValue(flags.NoWait));
+            : await Request(parsed, flags, resource, cancel);
     }
+
+    private static Task<int> Request(
+        ParseResult parsed, ChangeFlags flags, string resource, CancellationToken cancel) => ChangeRun.Submit(
+            parsed, flags, cancel, named: [resource],
+            cib => NameLookup.UnknownResource(cib, resource) ?? ReadTargetRole(cib, resource, out _)
+                ?? (NodeBuild.CanCompleteRestarts(cib) ? null
+                    : $"Not all nodes are upgraded yet. Run 'ha restart {resource}' on the command line instead."),
+            (reason, _) => new CibChange.SetMeta(resource, RestartRequests.Attribute, "true", reason),
+            mustWait: !parsed.GetValue(flags.NoWait));
 
     private static async Task<int> RestartInTwoSteps(
         ParseResult parsed, ChangeFlags flags, string resource, CancellationToken cancel)

@@ -4,7 +4,7 @@ import { h, icon } from './dom.js';
 import { why } from './why.js';
 
 // What the page can try and do by itself; the node says so again for each.
-const tried = /^ha (move|start|stop|cleanup|pause|resume|node (drain|undrain|maintenance|fence|confirm-off))\b/;
+const tried = /^ha (move|start|stop|restart|cleanup|pause|resume|node (drain|undrain|maintenance|fence|confirm-off))\b/;
 
 /** True for a command that the change screen takes. */
 export const canTry = command => tried.test(command);
@@ -39,7 +39,14 @@ export function help(next) {
   const [command, remark] = next.split(/ {2,}/);
   return command.startsWith('ha ')
     ? h('span', { class: 'help' }, code(command),
-      canTry(command) && h('a', { href: placeOf(command), 'data-key': `try ${command}` }, 'Try it'),
+      canTry(command) && h('a', { href: placeOf(command), 'data-key': `try ${command}` }, 'Preview'),
       remark && h('span', { class: 'soft' }, remark))
-    : h('span', { class: 'help' }, next);
+    : h('span', { class: 'help' }, next, previews(next));
+}
+
+/** Links to the previews of the commands that a sentence quotes. */
+export function previews(text) {
+  const quoted = [...text.matchAll(/'(ha [^']+)'/g)].map(match => match[1]).filter(canTry);
+  return [...new Set(quoted)].map(command =>
+    h('a', { href: placeOf(command), 'data-key': `try ${command}` }, `Preview ${command}`));
 }

@@ -12,12 +12,12 @@ const mostShown = 60;
 
 const periods = [['3600000', 'last hour'], ['86400000', 'last day'], ['604800000', 'last week'], ['2592000000', 'last month']];
 const period = h('select', { id: 'period' }, periods.map(([value, name]) => h('option', { value }, name)));
-const search = h('input', { type: 'search', id: 'find', placeholder: 'text, name or person', autocomplete: 'off', spellcheck: 'false' });
+const search = h('input', { type: 'search', id: 'find', placeholder: 'text, name or user', autocomplete: 'off', spellcheck: 'false' });
 const stories = h('div', { class: 'stories' });
 const replay = new Replay();
 const screen = h('div', { class: 'screen' },
-  h('div', { class: 'bar' }, h('h1', {}, 'What happened'),
-    h('label', { class: 'search' }, h('span', {}, 'Find'), search), h('label', {}, h('span', {}, 'In the'), period)),
+  h('div', { class: 'bar' }, h('h1', {}, 'Events'),
+    h('label', { class: 'search' }, h('span', {}, 'Find'), search), h('label', {}, h('span', {}, 'Period'), period)),
   replay.element, stories);
 
 let events = [];
@@ -102,12 +102,12 @@ function show() {
   const all = together(wanted);
   fill(stories,
     trouble && h('p', { class: 'well warn' }, `Older events may be missing: ${trouble}`),
-    all.length === 0 && h('p', { class: 'well' }, text ? `Nothing with "${text}" in it happened then.`
-      : `Nothing happened in the ${period.selectedOptions[0].textContent}.`),
+    all.length === 0 && h('p', { class: 'well' }, text ? `No event in this period matches "${text}".`
+      : `No events in the ${period.selectedOptions[0].textContent}.`),
     all.slice(0, shown).map(story),
     all.length > shown && h('button', {
       class: 'link', type: 'button', onclick: () => { shown += mostShown; show(); },
-    }, `Show more of ${count(all.length - shown, 'older story').replace('storys', 'stories')}`));
+    }, `Show more (${count(all.length - shown, 'older group')})`));
 }
 
 // What was planned and then done is one thing for whoever reads it.
@@ -123,7 +123,7 @@ function story(one, index) {
     h('summary', { 'data-key': `story ${one.from}` }, icon(ofEvent(first)), h('time', { datetime: first.at }, when),
       h('b', {}, first.text),
       one.events.length > 1 && h('span', { class: 'soft' }, `${all.length} events${length >= 1 ? ` in ${span(length)}` : ''}`)),
-    one.events.length > 1 && status && h('a', { class: 'again', href: `#events/${one.from}/${one.to}` }, icon('play'), 'Play it again'),
+    one.events.length > 1 && status && h('a', { class: 'again', href: `#events/${one.from}/${one.to}` }, icon('play'), 'Replay'),
     lines);
 }
 

@@ -2,6 +2,7 @@
 
 import { fill, h, icon } from './dom.js';
 import { ask, guest } from './node.js';
+import { withLineNumbers } from './gutter.js';
 import { code } from './command.js';
 import { done, lacks, plan } from './outcome.js';
 
@@ -14,12 +15,13 @@ export class ClusterFile {
     this.text = h('textarea', {
       id: 'file', rows: '18', spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off', wrap: 'off',
     });
+    this.editor = withLineNumbers(this.text);
     this.tried = h('div', { class: 'tried', 'aria-live': 'polite' });
     this.note = h('p', { class: 'soft', id: 'file-note' });
-    this.element = h('details', { class: 'file' }, h('summary', {}, h('h2', {}, 'The cluster file')),
-      this.note, h('label', { for: 'file', class: 'quiet' }, 'Cluster file'), this.text,
-      h('p', { class: 'do' }, h('button', { type: 'button', onclick: () => this.#attempt() }, 'Try it'),
-        h('button', { type: 'button', class: 'link', onclick: () => this.#read() }, 'Read it anew')),
+    this.element = h('details', { class: 'file' }, h('summary', {}, h('h2', {}, 'Configuration file')),
+      this.note, h('label', { for: 'file', class: 'quiet' }, 'Configuration file'), this.editor.element,
+      h('p', { class: 'do' }, h('button', { type: 'button', onclick: () => this.#attempt() }, 'Preview'),
+        h('button', { type: 'button', class: 'link', onclick: () => this.#read() }, 'Discard edits and reload')),
       this.tried);
     this.element.addEventListener('toggle', () => this.element.open && this.#revision === 0 && this.#read());
     this.text.addEventListener('input', () => fill(this.tried));
@@ -34,10 +36,11 @@ export class ClusterFile {
     try {
       const reply = await ask('/v1/configuration');
       [this.#revision, this.#original, this.text.value] = [reply.revision, reply.text, reply.text];
+      this.editor.update();
       fill(this.tried);
       this.note.textContent = guest.role === 'admin'
-        ? `Revision ${reply.revision}. Edit it, or put another one in its place.`
-        : `Revision ${reply.revision}, without its secrets. You can edit and try it; an admin can apply it.`;
+        ? `Revision ${reply.revision}. Edit the file or paste another one, then preview the change.`
+        : `Revision ${reply.revision}, with secrets hidden. You can preview a change, but only an admin can apply it.`;
     } catch (error) {
       fill(this.tried, h('p', { class: 'well bad' }, icon('cross'), error.message));
     }
@@ -48,13 +51,13 @@ export class ClusterFile {
   }
 
   async #attempt() {
-    fill(this.tried, h('p', { class: 'soft' }, 'One moment ...'));
+    fill(this.tried, h('p', { class: 'soft' }, 'Calculating the preview ...'));
     try {
       const reply = await this.#send('&dryRun=true');
-      const button = h('button', { type: 'button', class: 'main', 'data-key': 'apply' }, 'Apply it');
+      const button = h('button', { type: 'button', class: 'main', 'data-key': 'apply' }, 'Apply');
       button.addEventListener('click', () => this.#apply(button));
       fill(this.tried, code(`ha apply cluster.conf --expect-rev ${this.#revision}`),
-        reply.changes.length === 0 && h('p', {}, 'It says what the cluster has already.'), plan(reply),
+        reply.changes.length === 0 && h('p', {}, 'The file matches the current configuration.'), plan(reply),
         lacks('admin') ?? h('p', { class: 'do' }, button));
     } catch (error) {
       fill(this.tried, this.#mistakes(error));
@@ -78,7 +81,7 @@ export class ClusterFile {
     return found.length === 0 ? h('p', { class: 'well bad' }, icon('cross'), error.message)
       : h('ul', { class: 'advice' }, found.map(one => h('li', { class: one.severity === 'error' ? 'bad' : 'warn' },
         h('button', { type: 'button', class: 'link', onclick: () => this.#goTo(one) }, `Line ${one.line}, column ${one.column}`),
-        h('b', {}, one.message), one.fix && h('span', {}, one.fix))));
+        h('b', {}, one.message, one.code && ` [${one.code}]`), one.fix && h('span', {}, one.fix))));
   }
 
   #goTo({ line, column }) {

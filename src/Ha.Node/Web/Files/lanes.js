@@ -3,16 +3,21 @@
 import { fill, h, icon } from './dom.js';
 import { count, ofNode, ofResource, span } from './words.js';
 
-// What lies apart for longer gets more room, but not as much more: a failover is over long before its host is back.
-const room = ms => 0.6 + Math.log2(1 + ms / 250);
 const mostLanes = 40;
-const leastBetweenTicks = 0.14;
+const tickCount = 5;
+
+// The shortest round interval with which the last tick is at or after the last event.
+function tickInterval(lengthMs) {
+  const least = lengthMs / (tickCount - 1);
+  return [100, 200, 500, 1000, 2000, 5000, 10_000, 30_000].find(ms => ms >= least) ?? Math.ceil(least / 60_000) * 60_000;
+}
 
 /** The lanes. `choose` is called with the number of the moment that somebody points at. */
 export class Lanes {
   #moments = [];
   #places = [];
   #states = [];
+  #tickMs = 1;
 
   constructor(choose) {
     this.ticks = h('div', { class: 'ticks', 'aria-hidden': 'true' });
@@ -31,14 +36,10 @@ export class Lanes {
 
   /** Begins with these moments, in milliseconds. */
   open(moments) {
-    const ends = [0];
-    for (let index = 1; index < moments.length; index++) {
-      ends.push(ends.at(-1) + room(moments[index] - moments[index - 1]));
-    }
-    // The last state has some room, too.
-    const all = ends.at(-1) + Math.max(1, ends.at(-1) / 8);
+    // Time is linear from the first event on. The states before it and after the last event get one tick interval each.
+    this.#tickMs = tickInterval(moments.at(-1) - moments[1]);
     this.#moments = moments;
-    this.#places = ends.map(end => end / all);
+    this.#places = moments.map((ms, index) => (index === 0 ? 0 : (1 + (ms - moments[1]) / this.#tickMs) / (tickCount + 1)));
     this.#states = moments.map(() => null);
     this.#drawTicks();
     fill(this.list);
@@ -62,17 +63,10 @@ export class Lanes {
   }
 
   #drawTicks() {
-    let last = -1;
-    let said = '';
-    fill(this.ticks, this.#moments.map((ms, index) => {
-      const place = this.#places[index];
-      const text = index > 0 ? span(Math.round((ms - this.#moments[1]) / 100) / 10) : '';
-      if (text === said || place - last < leastBetweenTicks || place > 1 - leastBetweenTicks / 2) {
-        return null;
-      }
-      [last, said] = [place, text];
-      const tick = h('span', {}, text);
-      tick.style.setProperty('--from', place);
+    const [unitMs, unit] = this.#tickMs >= 60_000 ? [60_000, 'min'] : [1000, 's'];
+    fill(this.ticks, Array.from({ length: tickCount }, (_, index) => {
+      const tick = h('span', {}, `${index * this.#tickMs / unitMs} ${unit}`);
+      tick.style.setProperty('--from', (index + 1) / (tickCount + 1));
       return tick;
     }));
   }
@@ -93,7 +87,7 @@ export class Lanes {
     const still = lanes.size - changed.length;
     fill(this.list, changed.slice(0, mostLanes).map(lane => this.#lane(lane)));
     fill(this.rest, changed.length > mostLanes && `${changed.length - mostLanes} more changed. `,
-      still > 0 && `${count(still, 'other')} stayed as ${still === 1 ? 'it was' : 'they were'}.`);
+      still > 0 && `${count(still, 'other')} did not change.`);
   }
 
   #add(lanes, key, name, index, look) {
@@ -108,13 +102,13 @@ export class Lanes {
   #lane({ name, parts }) {
     const since = index => (index === 0 ? 'before' : `after ${span(Math.max(0, this.#moments[index] - this.#moments[1]) / 1000)}`);
     return h('li', {}, h('b', { title: name }, name),
-      h('span', { class: 'quiet' }, `: ${parts.map(part => `${since(part.index)} ${part.text}`).join(', ')}`),
       h('span', { class: 'lane', 'aria-hidden': 'true' }, parts.map((part, number) => {
         const from = this.#places[part.index];
         const block = h('i', { class: `tone-${part.tone}`, title: `${part.text}, ${since(part.index)}` }, icon(part.icon), h('span', {}, part.text));
         block.style.setProperty('--from', from);
         block.style.setProperty('--length', (this.#places[parts[number + 1]?.index] ?? 1) - from);
         return block;
-      })));
+      })),
+      h('small', {}, parts.map(part => (part.index === 0 ? part.text : `${part.text} ${since(part.index)}`)).join(' → ')));
   }
 }

@@ -6,10 +6,11 @@ import { clock, sentence } from './words.js';
 
 // The other screens are fetched when somebody goes there.
 const screens = [
-  { id: 'state', name: 'State', load: () => import('./state.js') },
+  { id: 'state', name: 'Status', load: () => import('./state.js') },
   { id: 'events', name: 'Events', load: () => import('./events.js') },
   { id: 'change', name: 'Change', load: () => import('./change.js') },
-  { id: 'rehearsal', name: 'Rehearsal', load: () => import('./rehearsal.js') },
+  { id: 'rehearsal', name: 'Simulate', load: () => import('./rehearsal.js') },
+  { id: 'history', name: 'History', load: () => import('./history.js') },
 ];
 
 const main = document.getElementById('main');
@@ -62,7 +63,7 @@ async function begin() {
     if (error.code === 401) {
       return;
     }
-    tell(error instanceof Refusal ? error.message : 'The node does not answer');
+    tell(error instanceof Refusal ? error.message : 'The ha daemon is not responding');
     setTimeout(begin, 2000);
     return;
   }
@@ -78,10 +79,10 @@ async function begin() {
 }
 
 function tell(text) {
-  const since = heardAt > 0 ? `. What you see is from ${clock(heardAt)}` : '';
+  const since = heardAt > 0 ? ` The status below is from ${clock(heardAt)} and may be out of date.` : '';
   news.classList.toggle('shown', text !== '');
   main.classList.toggle('stale', text !== '');
-  fill(news, text !== '' && [icon('alert'), `${text}${since}.`]);
+  fill(news, text !== '' && [icon('alert'), `${sentence(text, false)}${since}`]);
 }
 
 function askForToken({ detail }) {
@@ -95,7 +96,7 @@ function askForToken({ detail }) {
     h('button', { type: 'submit', class: 'main' }, 'Sign in'), said);
   form.addEventListener('submit', async event => {
     event.preventDefault();
-    said.textContent = 'One moment ...';
+    said.textContent = 'Signing in ...';
     try {
       await ask('/session', { method: 'POST', body: token.value });
       await begin();

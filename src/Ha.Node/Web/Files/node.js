@@ -35,7 +35,7 @@ export async function ask(path, { method = 'GET', body, signal } = {}) {
     dispatchEvent(new CustomEvent('stranger', { detail: reply.text }));
   }
   if (!answer.ok) {
-    throw new Refusal(answer.status, reply.text ?? 'the node refused', reply);
+    throw new Refusal(answer.status, reply.text ?? 'The ha daemon refused the request.', reply);
   }
   return reply;
 }
@@ -86,7 +86,7 @@ export async function live() {
       if (error.code === 401) {
         return;
       }
-      troubles.forEach(tell => tell(error instanceof Refusal ? error.message : 'The node does not answer'));
+      troubles.forEach(tell => tell(error instanceof Refusal ? error.message : 'The ha daemon is not responding'));
       wait = Math.min(longest, wait * 2);
     }
     await pause(wait);

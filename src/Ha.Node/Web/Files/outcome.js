@@ -9,7 +9,7 @@ const ranks = ['none', 'viewer', 'operator', 'admin'];
 export function plan(reply) {
   return [
     reply.changes.length > 0 && h('ul', { class: 'changes' }, reply.changes.map(text => h('li', {}, text))),
-    reply.actions.length > 0 && [h('h2', {}, 'What the cluster would do'),
+    reply.actions.length > 0 && [h('h2', {}, 'Planned actions'),
       h('ol', { class: 'story' }, reply.actions.map(text => h('li', {}, text)))],
     h('p', {}, reply.summary.replace(/\b1 (stop|start)s/g, '1 $1')),
   ].flat();
@@ -17,12 +17,12 @@ export function plan(reply) {
 
 /** Why somebody may not do it himself; null where he may. */
 export const lacks = role => (ranks.indexOf(guest?.role) >= ranks.indexOf(role) ? null
-  : h('p', { class: 'well' }, `You are ${/^[ao]/.test(guest?.role) ? 'an' : 'a'} ${guest?.role}, and this needs ${role === 'admin' ? 'an admin' : 'an operator'}. Show him the command.`));
+  : h('p', { class: 'well' }, `This action requires the ${role} role, and your role is ${guest?.role}. Ask an ${role} to run it.`));
 
 /** What became of a change. */
 export function done(reply) {
   const isDone = reply.outcome === 'ok';
   return h('p', { class: `well ${isDone ? 'good' : 'bad'}`, tabindex: '-1', 'data-key': 'do' },
-    icon(isDone ? 'check' : 'cross'), isDone ? 'The cluster has taken it on. ' : `${reply.text} `,
-    h('a', { href: '#state' }, 'See what it does'));
+    icon(isDone ? 'check' : 'cross'), isDone ? 'The change was accepted. ' : `${reply.text} `,
+    h('a', { href: '#state' }, 'Show the status'));
 }

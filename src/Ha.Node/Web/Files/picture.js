@@ -19,6 +19,7 @@ export class Picture {
   #status = null;
   #shape = '';
   #width = 0;
+  #age = 0;
 
   constructor(open) {
     this.heads = h('div', { class: 'heads', 'aria-hidden': 'true' });
@@ -48,9 +49,22 @@ export class Picture {
     this.show(this.#status);
   }
 
+  /** Advances the "since" column by the seconds that have passed since the status arrived. */
+  age(seconds) {
+    this.#age = Math.floor(seconds);
+    for (const row of this.#rows.values()) {
+      write(row.since, this.#since(row.resource));
+    }
+  }
+
+  #since({ sinceSeconds }) {
+    return typeof sinceSeconds === 'number' ? span(sinceSeconds + this.#age) : '';
+  }
+
   /** Shows a status. */
-  show(status) {
+  show(status, age = this.#age) {
     this.#status = status;
+    this.#age = age;
     const places = new Map(status.nodes.map((node, index) => [node.name, index]));
     this.#columns(status.nodes);
     const wanted = this.#visible(status.resources, 0, []);
@@ -67,7 +81,7 @@ export class Picture {
       }
     }
     write(this.none, wanted.length > 0 ? ''
-      : status.resources.length === 0 ? 'Nothing is configured yet.' : `Nothing here has "${this.#filter}" in it.`);
+      : status.resources.length === 0 ? 'No resources are configured.' : `No resource matches "${this.#filter}".`);
   }
 
   #fit() {
@@ -110,7 +124,7 @@ export class Picture {
   #row({ resource, depth }, places) {
     const { id } = resource;
     const isClosed = this.#isClosed(resource);
-    const since = resource.sinceSeconds === undefined || resource.sinceSeconds === null ? '' : span(resource.sinceSeconds);
+    const since = this.#since(resource);
     const key = JSON.stringify([
       resource.state, resource.on, resource.promotedOn, resource.cause, since, depth, isClosed, resource.members.length,
       places.size, resource.stale, resource.down,
@@ -118,6 +132,7 @@ export class Picture {
     const known = this.#rows.get(id);
     if (known?.key === key) {
       known.resource = resource;
+      write(known.since, since);
       return;
     }
     const row = known ?? this.#make(id);
@@ -153,7 +168,7 @@ export class Picture {
     write(row.said, `, ${resource.state}${where}${resource.cause ? `, ${resource.cause}` : ''}`);
     row.element.dataset.where = resource.on.join(', ');
     if (resource.members.length > 0) {
-      const text = `${isClosed ? 'Show' : 'Hide'} what is in ${resource.id}`;
+      const text = `${isClosed ? 'Show' : 'Hide'} the members of ${resource.id}`;
       const made = fold ?? h('button', { class: 'fold', type: 'button', tabindex: '-1' }, icon('fold'));
       made.setAttribute('aria-label', text);
       made.setAttribute('aria-expanded', String(!isClosed));

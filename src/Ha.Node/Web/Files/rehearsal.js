@@ -9,8 +9,8 @@ const interval = 1500;
 const report = h('div', {});
 const begin = h('p', { class: 'do' });
 const screen = h('div', { class: 'screen' },
-  h('h1', {}, 'Rehearsal'),
-  h('p', { class: 'lead' }, 'A copy of this cluster lives through hundreds of faults in simulation. The real one is not touched.'),
+  h('h1', {}, 'Simulate failures'),
+  h('p', { class: 'lead' }, 'Run hundreds of simulated failures against the current configuration, as "ha rehearse" does. The real cluster is not affected.'),
   begin, report);
 
 let timer = 0;
@@ -42,11 +42,11 @@ function show(state) {
   if (state.running) {
     timer = setTimeout(look, interval);
     fill(begin);
-    fill(report, h('p', { class: 'well', role: 'status' }, icon('gear'), 'It is under way, and takes a minute or so. The node comes first.'));
+    fill(report, h('p', { class: 'well', role: 'status' }, icon('gear'), 'The simulation is running at low priority. It takes about a minute.'));
     return;
   }
   fill(begin, lacks('operator')
-    ?? h('button', { type: 'button', class: 'main', 'data-key': 'begin', onclick: start }, state.report ? 'Rehearse again' : 'Rehearse'));
+    ?? h('button', { type: 'button', class: 'main', 'data-key': 'begin', onclick: start }, state.report ? 'Run the simulation again' : 'Run the simulation'));
   fill(report, state.trouble && h('p', { class: 'well bad' }, icon('cross'), state.trouble),
     state.report && found(state.report, state.revision));
 }
@@ -56,15 +56,15 @@ function found(reply, revision) {
     h('p', { class: 'facts' }, `Revision ${revision} · ${count(reply.nodes.length, 'node')} · ${count(reply.runs, 'run')} · `
       + `${reply.simulatedHours.toFixed(1)} simulated hours`),
     reply.problems.length > 0
-      ? h('p', { class: 'well bad' }, icon('cross'), 'Something ran twice: a fault of ha. Please report it.')
-      : h('p', { class: 'well good' }, icon('check'), 'Nothing ever ran twice.'),
-    reply.neverRan.length > 0 && h('p', { class: 'well bad' }, icon('cross'), `${list(reply.neverRan)} did not run even before any fault.`),
+      ? h('p', { class: 'well bad' }, icon('cross'), 'The simulation violated a safety rule. This is a bug in ha. Please report it.')
+      : h('p', { class: 'well good' }, icon('check'), 'No resource ran on two nodes at once.'),
+    reply.neverRan.length > 0 && h('p', { class: 'well bad' }, icon('cross'), `${list(reply.neverRan)} did not start, even before the first failure.`),
     h('h2', {}, 'Weak points'),
-    reply.advice.length === 0 ? h('p', { class: 'well good' }, icon('check'), 'None that we know of.')
-      : h('ol', { class: 'advice' }, reply.advice.map(one => h('li', {}, h('b', {}, `${one.text}.`), h('span', {}, sentence(one.remedy))))),
+    reply.advice.length === 0 ? h('p', { class: 'well good' }, icon('check'), 'None were found.')
+      : h('ol', { class: 'advice' }, reply.advice.map(one => h('li', {}, h('b', {}, sentence(one.text, false)), h('span', {}, sentence(one.remedy))))),
     h('h2', {}, 'Outage by fault'), bars(reply.byFault),
     h('h2', {}, 'Outage by resource'), bars(reply.byResource),
-    reply.secondFailures.length > 0 && [h('h2', {}, 'When a second node is lost, too'), second(reply.secondFailures)],
+    reply.secondFailures.length > 0 && [h('h2', {}, 'If a second node fails'), second(reply.secondFailures)],
   ].flat();
 }
 
@@ -76,7 +76,7 @@ function second(pairs) {
     ends.set(end, [...ends.get(end) ?? [], pair]);
   }
   return h('ul', { class: 'plain' }, [...ends].map(([end, all]) => h('li', { class: `well ${end ? 'bad' : 'good'}` },
-    icon(end ? 'cross' : 'check'), h('b', {}, end || `All comes back, after ${span(Math.max(...all.map(pair => pair.worst)))} at worst`),
+    icon(end ? 'cross' : 'check'), h('b', {}, end || `All resources recover within ${span(Math.max(...all.map(pair => pair.worst)))}`),
     h('small', {}, ` ${all.map(pair => `${pair.first}, then ${pair.second}`).join(' · ')}`))));
 }
 
@@ -89,7 +89,7 @@ function bars(rows) {
     bar.style.setProperty('--median', row.median / most);
     bar.hidden = row.worst === 0;
     return h('li', {}, h('b', {}, row.name), h('span', {}, bar),
-      h('span', {}, row.worstSeed < 0 ? '' : row.worst === 0 ? 'no outage' : `${span(row.median)}, ${span(row.worst)} at worst`,
+      h('span', {}, row.worstSeed < 0 ? '' : row.worst === 0 ? 'no outage' : `median ${span(row.median)}, worst ${span(row.worst)}`,
         row.notRecovered > 0 && h('span', { class: 'bad' }, ` ${row.notRecovered} of ${row.runs} did not recover`)),
       row.why?.length > 0 && row.notRecovered > 0 && h('small', {}, row.why.slice(0, 3).join('; ')));
   }));

@@ -24,13 +24,13 @@ export class Replay {
   constructor() {
     this.picture = new Picture(name => why(name, this.#steps[this.#at].ms));
     this.lanes = new Lanes(index => { this.#stop(); this.#go(index); });
-    this.slider = h('input', { type: 'range', min: '0', step: '1', id: 'moment', 'aria-label': 'Moment' });
+    this.slider = h('input', { type: 'range', min: '0', step: '1', id: 'moment', 'aria-label': 'Step' });
     this.player = h('button', { type: 'button', class: 'main' });
     this.when = h('h2', { id: 'then' });
     this.said = h('ul', { class: 'plain then', 'aria-live': 'polite' });
     this.verdict = h('p', { class: 'facts' });
     this.element = h('section', { class: 'replay', hidden: true, 'aria-labelledby': 'then' },
-      h('div', { class: 'bar' }, this.when, h('a', { href: '#events' }, 'End')),
+      h('div', { class: 'bar' }, this.when, h('a', { href: '#events' }, 'Close')),
       h('div', { class: 'player' }, this.player, this.slider), this.lanes.element, this.said, this.verdict, this.picture.element);
     this.slider.addEventListener('input', () => { this.#stop(); this.#go(Number(this.slider.value)); });
     this.player.addEventListener('click', () => (this.#timer ? this.#stop() : this.#play()));
@@ -102,7 +102,7 @@ export class Replay {
     this.slider.setAttribute('aria-valuetext', clock(step.ms));
     write(this.when, `${clock(step.ms, true)}, step ${index} of ${this.#steps.length - 1}`);
     fill(this.said, step.events.length > 0 ? step.events.map(item => h('li', {}, item.text))
-      : h('li', {}, 'The moment before.'));
+      : h('li', {}, 'The state before the first event.'));
     try {
       const state = await this.#state(step.ms);
       if (this.#at === index) {

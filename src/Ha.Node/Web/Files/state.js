@@ -3,7 +3,7 @@
 import { fill, h, icon, write } from './dom.js';
 import { follow, heardAt } from './node.js';
 import { count, list, ofNode, verdicts } from './words.js';
-import { help } from './command.js';
+import { help, previews } from './command.js';
 import { Picture } from './picture.js';
 import { why } from './why.js';
 
@@ -23,33 +23,36 @@ const nodesTitle = h('h2', {}, 'Nodes');
 const screen = h('div', { class: 'screen' }, verdict, attention,
   h('section', {}, nodesTitle, nodes),
   h('section', {},
-    h('div', { class: 'bar' }, h('h2', {}, 'What runs where'), h('label', { class: 'search' }, h('span', {}, 'Find'), search)),
+    h('div', { class: 'bar' }, h('h2', {}, 'Resources'), h('label', { class: 'search' }, h('span', {}, 'Find'), search)),
     picture.element),
   databases);
 
 let showsAll = false;
 let last = null;
+let shownAt = 0;
 
 search.addEventListener('input', () => last && picture.filter(search.value));
 
 /** The screen; it follows the cluster from its first opening on. */
 export function open() {
   if (!last) {
-    fill(verdict, h('p', { class: 'soft' }, 'The node is asked ...'));
+    fill(verdict, h('p', { class: 'soft' }, 'Loading ...'));
     follow(show);
+    setInterval(() => last && !document.hidden && picture.age((Date.now() - shownAt) / 1000), 1000);
   }
   return screen;
 }
 
 function show(status) {
   last = status;
+  shownAt = heardAt;
   showVerdict(status);
   showAttention(status.attention);
-  nodesTitle.textContent = status.nodes.length > 0 ? 'Nodes' : 'No node is known';
+  nodesTitle.textContent = status.nodes.length > 0 ? 'Nodes' : 'No nodes';
   const isCrowd = status.nodes.length > crowd;
   nodes.classList.toggle('crowd', isCrowd);
   fill(nodes, status.nodes.map(node => card(node, isCrowd)));
-  picture.show(status);
+  picture.show(status, 0);
   showDatabases(status.databases ?? []);
 }
 
@@ -71,15 +74,15 @@ function sentence(status) {
   const down = leaves(status.resources).filter(resource => resource.down || (resource.cause && resource.on.length === 0));
   switch (status.state) {
     case 'HEALTHY':
-      return status.resources.length === 0 ? 'The nodes are there, and nothing is configured yet.' : 'Everything runs as wanted.';
+      return status.resources.length === 0 ? 'All nodes are online. No resources are configured.' : 'All enabled resources are running.';
     case 'DEGRADED':
-      return `${down.length > 0 || leaves(status.resources).some(resource => resource.stale || resource.cause) ? 'It works' : 'Everything runs'}, and ${count(status.attention.length, 'thing')} `
-        + `${status.attention.length === 1 ? 'needs' : 'need'} a look.`;
+      return `${down.length > 0 || leaves(status.resources).some(resource => resource.stale || resource.cause) ? 'No outage is detected' : 'All enabled resources are running'}, but ${count(status.attention.length, 'problem')} `
+        + `${status.attention.length === 1 ? 'needs' : 'need'} attention.`;
     case 'DOWN':
-      return down.length === 0 ? 'Something that should run does not.'
-        : `${list(down.map(resource => resource.id))} should run, and ${down.length === 1 ? 'does' : 'do'} not.`;
+      return down.length === 0 ? 'A resource that should be running is down.'
+        : `${list(down.map(resource => resource.id))} ${down.length === 1 ? 'is' : 'are'} down.`;
     default:
-      return `${status.node} cannot confirm the state of the cluster. What is shown may be out of date.`;
+      return `${status.node} cannot confirm the state of the cluster. The status below may be out of date.`;
   }
 }
 
@@ -100,8 +103,8 @@ function showVerdict(status) {
 function showAttention(all) {
   attention.hidden = all.length === 0;
   const shown = showsAll ? all : all.slice(0, mostShown);
-  fill(attention, h('h2', { id: 'attention' }, 'What to look at'), h('ol', { class: 'advice' }, shown.map(item =>
-    h('li', {}, h('b', {}, item.text), help(item.next || questionOf(item.text))))),
+  fill(attention, h('h2', { id: 'attention' }, 'Problems'), h('ol', { class: 'advice' }, shown.map(item =>
+    h('li', {}, h('b', {}, item.text), help(item.next || questionOf(item.text)), item.next ? [] : previews(item.text)))),
   shown.length < all.length && h('button', {
     class: 'link', type: 'button', 'data-key': 'all', onclick: () => { showsAll = true; showAttention(last.attention); },
   }, `Show all ${all.length}`));

@@ -3,6 +3,7 @@
 import { fill, h } from './dom.js';
 import { ask, follow } from './node.js';
 import { help } from './command.js';
+import { actions, details } from './details.js';
 
 let dialog = null;
 let asked = null;
@@ -11,7 +12,7 @@ let asked = null;
 export function why(name, atMs) {
   dialog ??= build();
   asked = { name, atMs };
-  fill(dialog.firstChild, heading(name), h('p', { class: 'soft' }, 'The node is asked ...'));
+  fill(dialog.firstChild, heading(name), h('p', { class: 'soft' }, 'Loading ...'));
   if (!dialog.open) {
     dialog.showModal();
   }
@@ -37,9 +38,11 @@ const heading = name => h('header', {},
 
 async function look() {
   const { name, atMs } = asked;
+  const loading = atMs ? [] : details(name);
   let parts;
   try {
-    parts = answer(await ask(`/v1/why/${encodeURIComponent(name)}${atMs ? `?atMs=${atMs}` : ''}`));
+    parts = answer(await ask(`/v1/why/${encodeURIComponent(name)}${atMs ? `?atMs=${atMs}` : ''}`),
+      !atMs && actions(name), await loading);
   } catch (error) {
     parts = [h('p', { class: 'well bad' }, error.message)];
   }
@@ -48,28 +51,34 @@ async function look() {
   }
 }
 
-function answer(reply) {
+function answer(reply, buttons, facts) {
+  const causes = new Map();
+  for (const cause of reply.causes.filter(one => one.text && !reply.answer.includes(one.text))) {
+    causes.set(cause.text, [...causes.get(cause.text) ?? [], cause]);
+  }
   return [
     h('p', { class: 'answer' }, reply.answer),
-    reply.causes.length > 0 && h('ul', { class: 'causes' }, reply.causes.map(cause => h('li', {},
-      h('b', {}, cause.text || cause.code),
-      h('span', { class: 'soft' }, [cause.node, cause.code, cause.source].filter(Boolean).join(' · '))))),
-    reply.next.length > 0 && [h('h3', {}, 'What helps'), h('ul', { class: 'plain' }, reply.next.map(next =>
+    causes.size > 0 && h('ul', { class: 'causes' }, [...causes].map(([text, all]) => h('li', {},
+      h('b', {}, text),
+      h('span', { class: 'soft' }, [...new Set([...all.map(cause => cause.node), ...all.map(cause => cause.source)])].filter(Boolean).join(' · '))))),
+    reply.next.length > 0 && [h('h3', {}, 'What to do'), h('ul', { class: 'plain' }, reply.next.map(next =>
       h('li', {}, help(next))))],
+    buttons,
     steps(reply.steps ?? []),
+    facts,
     scores(reply.scores),
-    reply.history.length > 0 && [h('h3', {}, 'How it got here'), h('ol', { class: 'story' },
-      reply.history.map(line => h('li', {}, line)))],
+    reply.history.length > 0 && [h('h3', {}, 'Recent events'), h('ol', { class: 'story' },
+      [...new Set(reply.history)].map(line => h('li', {}, line)))],
   ].flat();
 }
 
 function steps(all) {
   const shown = all.filter(step => !(step.task === 'monitor' && step.intervalMs > 0));
-  return shown.length === 0 ? null : [h('h3', {}, 'What will be done'), h('ol', { class: 'story' }, shown.map(step =>
+  return shown.length === 0 ? null : [h('h3', {}, 'Planned actions'), h('ol', { class: 'story' }, shown.map(step =>
     h('li', {}, `${step.task} ${step.resource || step.node}${step.resource && step.node ? ` on ${step.node}` : ''}`,
-      step.number === 0 && ', which cannot be done',
+      step.number === 0 && ' (blocked)',
       step.why && h('span', { class: 'soft' }, ` ${step.why}`),
-      step.waitsFor.map(cause => h('span', { class: 'soft' }, ` waits: ${cause.text}`)))))];
+      step.waitsFor.map(cause => h('span', { class: 'soft' }, ` Waiting: ${cause.text}`)))))];
 }
 
 // A row for each thing that counts, a column for each node, as in the command line.
@@ -79,13 +88,13 @@ function scores(all) {
   }
   const key = part => `${part.code}\n${part.text}\n${part.source}`;
   const rows = new Map(all.flatMap(score => score.parts.map(part => [key(part), part])));
-  return [h('h3', {}, 'Why there, and not elsewhere'),
+  return [h('h3', {}, 'Placement scores'),
     h('div', { class: 'wide', tabindex: '0', role: 'region', 'aria-label': 'Scores by node' }, h('table', {},
-      h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'what counts'),
+      h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Reason'),
         all.map(score => h('th', { scope: 'col', class: 'n' }, score.node)))),
       h('tbody', {}, [...rows].map(([id, row]) => h('tr', {},
         h('th', { scope: 'row' }, row.text || row.code, row.source && h('small', {}, row.source)),
         all.map(score => h('td', { class: 'n' }, score.parts.find(part => key(part) === id)?.score.replace('-INFINITY', '−∞') ?? '·'))))),
-      h('tfoot', {}, h('tr', {}, h('th', { scope: 'row' }, 'together'),
+      h('tfoot', {}, h('tr', {}, h('th', { scope: 'row' }, 'Total'),
         all.map(score => h('td', { class: 'n' }, score.total.replace('-INFINITY', '−∞')))))))];
 }

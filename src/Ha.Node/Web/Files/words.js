@@ -61,7 +61,8 @@ export const ofNode = node => ofNodes[node.state] ?? unknown;
 export const ofEvent = event => (/\bfailed\b|\blost\b/.test(event.text) ? 'cross' : ofEvents[event.kind] ?? 'what');
 
 /** With a capital, and a full stop. */
-export const sentence = text => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+export const sentence = (text, capital = true) =>
+  `${capital ? text.charAt(0).toUpperCase() : text.charAt(0)}${text.slice(1).replace(/\.$/, '')}.`;
 
 /** "3 nodes", "1 node". */
 export const count = (number, word) => `${number} ${word}${number === 1 ? '' : 's'}`;
