@@ -11,27 +11,30 @@ public sealed class UnitAdviceTests
     [InlineData("web generated", "")]
     [InlineData("web generated; by multi-user.target static",
         "multi-user.target starts web.service at boot, so it could run on several hosts. Remove the [Install] section from the "
-        + "file that generates it (systemctl show -p SourcePath web.service), then run: systemctl daemon-reload")]
+        + "file that generates it (see 'systemctl show -p SourcePath web.service'), then run 'systemctl daemon-reload'")]
     [InlineData("web enabled",
-        "systemd starts web.service at boot, whatever the cluster wants: systemctl disable web.service")]
+        "systemd starts web.service at boot, outside the cluster's control. Run 'systemctl disable --now web.service' on every node. "
+        + "This also stops the service until the cluster starts it, so omit --now where the cluster already runs it")]
     [InlineData("web enabled-runtime",
-        "systemd starts web.service at boot, whatever the cluster wants: systemctl disable --runtime web.service")]
+        "systemd starts web.service at boot, outside the cluster's control. Run 'systemctl disable --now --runtime web.service' on every node. "
+        + "This also stops the service until the cluster starts it, so omit --now where the cluster already runs it")]
     [InlineData("postgresql@15-main enabled-runtime; by postgresql.service enabled",
-        "postgresql.service starts postgresql@15-main.service at boot, whatever the cluster wants: "
-        + "systemctl disable postgresql.service, or write manual to /etc/postgresql/15/main/start.conf")]
+        "postgresql.service starts postgresql@15-main.service at boot, outside the cluster's control. "
+        + "On every node, run 'systemctl disable postgresql.service', or write 'manual' to /etc/postgresql/15/main/start.conf. "
+        + "That does not stop a running service, so also run 'systemctl stop postgresql@15-main.service' where the cluster did not start it")]
     [InlineData("postgresql@15-main enabled-runtime; by postgresql.service disabled", "")]
     [InlineData("mariadb disabled; on mariadb.socket enabled",
-        "mariadb.socket starts mariadb.service at the first connection, whatever the cluster wants: "
-        + "systemctl disable --now mariadb.socket")]
+        "mariadb.socket starts mariadb.service at the first connection, outside the cluster's control. "
+        + "Run 'systemctl disable --now mariadb.socket' on every node")]
     [InlineData("mariadb disabled; on mariadb.socket disabled", "")]
     [InlineData("backup static; on backup.timer enabled; on backup.path enabled",
-        "backup.timer starts backup.service at its time, whatever the cluster wants: "
-        + "systemctl disable --now backup.timer|"
-        + "backup.path starts backup.service when a file changes, whatever the cluster wants: "
-        + "systemctl disable --now backup.path")]
+        "backup.timer starts backup.service on a schedule, outside the cluster's control. "
+        + "Run 'systemctl disable --now backup.timer' on every node|"
+        + "backup.path starts backup.service when a file changes, outside the cluster's control. "
+        + "Run 'systemctl disable --now backup.path' on every node")]
     [InlineData("postgresql disabled; empty; part postgresql@15-main.service; part postgresql@13-old.service",
-        "postgresql.service runs nothing itself, and is active whatever becomes of its parts: name the one that the "
-        + "cluster is to watch: systemd:postgresql@13-old, systemd:postgresql@15-main")]
+        "postgresql.service runs no process of its own, so it stays active even if its services fail. Use the unit that the "
+        + "cluster should monitor instead: systemd:postgresql@13-old, systemd:postgresql@15-main")]
     public void Each_thing_to_change_is_a_sentence(string situation, string expected)
     {
         var words = situation.Split("; ").Select(part => part.Split(' ')).ToList();

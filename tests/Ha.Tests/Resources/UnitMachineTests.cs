@@ -10,7 +10,7 @@ public sealed class UnitMachineTests
     [InlineData("monitor", "loaded/active/running", "fresh", "0")]
     [InlineData("monitor", "loaded/active/exited", "fresh", "0")]
     [InlineData("monitor", "loaded/inactive/dead", "fresh", "7")]
-    [InlineData("monitor", "loaded/failed/failed", "fresh", "7 u.service is failed")]
+    [InlineData("monitor", "loaded/failed/failed", "fresh", "7 u.service failed; see 'journalctl -u u.service'")]
     [InlineData("monitor", "loaded/activating/start-pre", "fresh", "wait")]
     [InlineData("monitor", "loaded/activating/auto-restart", "fresh", "wait")]
     [InlineData("monitor", "loaded/deactivating/stop-sigterm", "fresh", "wait")]
@@ -27,9 +27,10 @@ public sealed class UnitMachineTests
     [InlineData("start", "loaded/reloading/reload", "done", "wait")]
     [InlineData("start", "loaded/activating/auto-restart", "done", "wait")]
     [InlineData("start", "loaded/activating/auto-restart", "failed",
-        "1 u.service is activating (auto-restart); the job ended with: failed")]
-    [InlineData("start", "loaded/failed/failed", "failed", "1 u.service is failed; the job ended with: failed")]
-    [InlineData("start", "loaded/inactive/dead", "dependency", "1 u.service is inactive (dead); the job ended with: dependency")]
+        "1 u.service is activating (auto-restart), job result 'failed'; see 'journalctl -u u.service'")]
+    [InlineData("start", "loaded/failed/failed", "failed", "1 u.service failed; see 'journalctl -u u.service'")]
+    [InlineData("start", "loaded/failed/failed", "dependency", "1 u.service failed, job result 'dependency'; see 'journalctl -u u.service'")]
+    [InlineData("start", "loaded/inactive/dead", "dependency", "1 u.service is inactive (dead), job result 'dependency'; see 'journalctl -u u.service'")]
     [InlineData("start", "loaded/active/running", "canceled", "0")]
     [InlineData("restart", "loaded/active/running", "fresh", "RestartUnit")]
     [InlineData("reload", "loaded/active/running", "fresh", "ReloadUnit")]
@@ -39,15 +40,15 @@ public sealed class UnitMachineTests
     [InlineData("stop", "loaded/inactive/dead+job", "fresh", "StopUnit")]
     [InlineData("stop", "masked/inactive/dead", "fresh", "0")]
     [InlineData("stop", "loaded/failed/failed", "fresh", "0")]
-    [InlineData("stop", "loaded/failed/failed/77", "fresh", "1 u.service is failed, main process 77, which does not end")]
+    [InlineData("stop", "loaded/failed/failed/77", "fresh", "1 u.service failed, and its main process 77 is still running; see 'journalctl -u u.service'")]
     [InlineData("stop", "loaded/deactivating/stop-sigterm", "asked", "wait")]
     [InlineData("stop", "loaded/deactivating/final-sigkill", "done", "wait")]
     [InlineData("stop", "loaded/inactive/dead", "done", "0")]
-    [InlineData("stop", "loaded/active/running", "canceled", "1 u.service is active (running); the job ended with: canceled")]
+    [InlineData("stop", "loaded/active/running", "canceled", "1 u.service is active (running), job result 'canceled'; see 'journalctl -u u.service'")]
     [InlineData("stop", "loaded/activating/auto-restart", "done", "StopUnit")]
     [InlineData("validate-all", "loaded/inactive/dead", "fresh", "0")]
-    [InlineData("validate-all", "masked/inactive/dead", "fresh", "5 u.service is masked here: systemctl unmask u.service")]
-    [InlineData("promote", "loaded/active/running", "fresh", "3 a unit of systemd has no action promote")]
+    [InlineData("validate-all", "masked/inactive/dead", "fresh", "5 u.service is masked on this node; run 'systemctl unmask u.service'")]
+    [InlineData("promote", "loaded/active/running", "fresh", "3 systemd units do not support the action promote")]
     public void A_state_leads_to_one_next_step(string action, string state, string progress, string expected) =>
         Assert.Equal(expected, Show(UnitMachine.Next(action, Unit(state), progress switch
         {
@@ -63,7 +64,7 @@ public sealed class UnitMachineTests
         var held = Show(UnitMachine.Next(
             "start", Unit("loaded/inactive/dead") with { ConditionHeld = false }, new UnitProgress.Ended("done")));
         Assert.Contains("RemainAfterExit=yes", ended, StringComparison.Ordinal);
-        Assert.Contains("one of its conditions does not hold", held, StringComparison.Ordinal);
+        Assert.Contains("a start condition is not met", held, StringComparison.Ordinal);
     }
 
     [Theory]

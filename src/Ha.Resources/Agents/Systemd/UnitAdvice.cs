@@ -15,7 +15,7 @@ internal static class UnitAdvice
 {
     private const string PostgresInstance = "postgresql@";
 
-    /// <summary>Returns one sentence for each setting that the administrator should change.</summary>
+    /// <summary>Returns one message for each setting that the administrator should change.</summary>
     public static ValueList<string> Check(UnitDependents around)
     {
         var unit = around.Unit;
@@ -23,16 +23,16 @@ internal static class UnitAdvice
         if (around.IsEmpty)
         {
             var parts = unit.Parts.Order(StringComparer.Ordinal).ToList();
-            advice.Add($"{unit.Name} runs nothing itself, and is active whatever becomes of its parts: "
+            advice.Add($"{unit.Name} runs no process of its own, so it stays active even if its services fail. "
                 + (parts.Count > 0
-                    ? $"name the one that the cluster is to watch: systemd:{string.Join(", systemd:", parts.Select(Short))}"
-                    : "name the unit that runs the program"));
+                    ? $"Use the unit that the cluster should monitor instead: systemd:{string.Join(", systemd:", parts.Select(Short))}"
+                    : "Use the unit that runs the service instead"));
         }
 
         foreach (var trigger in around.Triggers.Where(one => one.Active == "active" || IsEnabled(one)))
         {
-            advice.Add($"{trigger.Name} starts {unit.Name} {MomentOf(trigger.Name)}, whatever the cluster wants: "
-                + $"systemctl disable --now {trigger.Name}");
+            advice.Add($"{trigger.Name} starts {unit.Name} {MomentOf(trigger.Name)}, outside the cluster's control. Run 'systemctl disable --now "
+                + $"{trigger.Name}' on every node");
         }
 
         // A systemd generator recreates an "enabled-runtime" link at each boot, so disabling the unit would not last.
@@ -41,21 +41,23 @@ internal static class UnitAdvice
         if (unit.FileState == "enabled" || (unit.FileState == "enabled-runtime" && around.Starters.IsEmpty))
         {
             var runtime = unit.FileState == "enabled" ? "" : "--runtime ";
-            advice.Add($"systemd starts {unit.Name} at boot, whatever the cluster wants: systemctl disable {runtime}{unit.Name}");
+            advice.Add($"systemd starts {unit.Name} at boot, outside the cluster's control. Run 'systemctl disable --now {runtime}{unit.Name}' on "
+                + $"every node. This also stops the service until the cluster starts it, so omit --now where the cluster already runs it");
         }
 
         // A generated unit, such as a Quadlet container, cannot be disabled. Its generator applies the [Install]
         // section.
         if (unit.FileState == "generated" && around.Starters.FirstOrDefault(IsBootTarget) is { } target)
         {
-            advice.Add($"{target.Name} starts {unit.Name} at boot, so it could run on several hosts. Remove the [Install] section "
-                + $"from the file that generates it (systemctl show -p SourcePath {unit.Name}), then run: systemctl daemon-reload");
+            advice.Add($"{target.Name} starts {unit.Name} at boot, so it could run on several hosts. Remove the [Install] section from the file "
+                + $"that generates it (see 'systemctl show -p SourcePath {unit.Name}'), then run 'systemctl daemon-reload'");
         }
 
         foreach (var starter in starters)
         {
-            advice.Add($"{starter.Name} starts {unit.Name} at boot, whatever the cluster wants: "
-                + $"systemctl disable {starter.Name}{OrPostgres(unit.Name)}");
+            advice.Add($"{starter.Name} starts {unit.Name} at boot, outside the cluster's control. On every node, run 'systemctl disable "
+                + $"{starter.Name}'{OrPostgres(unit.Name)}. That does not stop a running service, so also run 'systemctl stop {unit.Name}' where the "
+                + $"cluster did not start it");
         }
 
         return advice.ToValueList();
@@ -72,7 +74,7 @@ internal static class UnitAdvice
     private static string MomentOf(string trigger) => Path.GetExtension(trigger) switch
     {
         ".socket" => "at the first connection",
-        ".timer" => "at its time",
+        ".timer" => "on a schedule",
         _ => "when a file changes",
     };
 
@@ -80,6 +82,6 @@ internal static class UnitAdvice
     private static string OrPostgres(string unit) =>
         unit.StartsWith(PostgresInstance, StringComparison.Ordinal)
         && Short(unit)[PostgresInstance.Length..].Split('-', 2) is [var version, var cluster]
-            ? $", or write manual to /etc/postgresql/{version}/{cluster}/start.conf"
+            ? $", or write 'manual' to /etc/postgresql/{version}/{cluster}/start.conf"
             : "";
 }

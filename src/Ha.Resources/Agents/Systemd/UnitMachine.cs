@@ -56,7 +56,7 @@ internal static class UnitMachine
         OperationName.Start or "restart" or "reload" => Start(action, unit, progress),
         OperationName.Stop => Stop(unit, progress),
         "validate-all" => CheckInstalled(unit) ?? new UnitStep.Answer(OcfExit.Ok, ""),
-        _ => new UnitStep.Answer(OcfExit.Unimplemented, $"a unit of systemd has no action {SafeText.Of(action)}"),
+        _ => new UnitStep.Answer(OcfExit.Unimplemented, $"systemd units do not support the action {SafeText.Of(action)}"),
     };
 
     /// <summary>Returns success if an operation other than stop timed out only because the unit is reloading. Otherwise
@@ -71,12 +71,22 @@ internal static class UnitMachine
         + (unit.Result.Length > 0 && unit.Result != "success" ? $", result {unit.Result}" : "")
         + (unit.MainProcess != 0 ? $", main process {unit.MainProcess}" : "");
 
+    // Kept short, because 'ha why' repeats it for each node. The service's own error is in the journal.
+    private static string FailureOf(UnitState unit, string jobResult = "done")
+    {
+        var isFailed = unit.Active == "failed";
+        var state = !isFailed ? Show(unit)
+            : unit.Result is "" or "success" ? $"{unit.Name} failed" : $"{unit.Name} failed ({unit.Result})";
+        var job = jobResult == "done" || (isFailed && jobResult == "failed") ? "" : $", job result '{SafeText.Of(jobResult)}'";
+        return $"{state}{job}; see 'journalctl -u {unit.Name}'";
+    }
+
     private static UnitStep Probe(UnitState unit) => unit.Active switch
     {
         "active" => new UnitStep.Answer(OcfExit.Ok, ""),
         "activating" or "deactivating" or "reloading" or "refreshing" => s_wait,
         "inactive" => CheckInstalled(unit) ?? new UnitStep.Answer(OcfExit.NotRunning, ""),
-        "failed" => new UnitStep.Answer(OcfExit.NotRunning, Show(unit)),
+        "failed" => new UnitStep.Answer(OcfExit.NotRunning, FailureOf(unit)),
         _ => new UnitStep.Answer(OcfExit.Failed, Show(unit)),
     };
 
@@ -110,34 +120,32 @@ internal static class UnitMachine
             "reloading" or "refreshing" => s_wait,
             "activating" or "deactivating" when result == "done" => s_wait,
             "inactive" when result == "done" => new UnitStep.Answer(OcfExit.Failed, unit.ConditionHeld
-                ? $"{Show(unit)}: it ended at once; a unit that does its work and ends needs RemainAfterExit=yes"
-                : $"{Show(unit)}: one of its conditions does not hold (systemctl status {unit.Name})"),
-            _ => new UnitStep.Answer(
-                OcfExit.Failed, $"{Show(unit)}{(result == "done" ? "" : $"; the job ended with: {SafeText.Of(result)}")}"),
+                ? $"{unit.Name} exited right after it started; a oneshot unit needs RemainAfterExit=yes"
+                : $"{unit.Name} was skipped because a start condition is not met; see 'systemctl status {unit.Name}'"),
+            _ => new UnitStep.Answer(OcfExit.Failed, FailureOf(unit, result)),
         };
     }
 
     private static UnitStep Stop(UnitState unit, UnitProgress progress) => (unit.Active, progress) switch
     {
         ("failed", UnitProgress.NotSubmitted or UnitProgress.Ended) when unit.MainProcess != 0 =>
-            new UnitStep.Answer(OcfExit.Failed, $"{Show(unit)}, which does not end"),
+            new UnitStep.Answer(OcfExit.Failed, $"{unit.Name} failed, and its main process {unit.MainProcess} is still running; see 'journalctl -u {unit.Name}'"),
         ("inactive" or "failed", UnitProgress.Ended) => new UnitStep.Answer(OcfExit.Ok, ""),
         ("inactive" or "failed", UnitProgress.NotSubmitted) when !unit.HasJob => new UnitStep.Answer(OcfExit.Ok, ""),
         (_, UnitProgress.NotSubmitted) => new UnitStep.Submit("StopUnit"),
         (_, UnitProgress.Submitted) or ("deactivating", _) => s_wait,
         ("activating", UnitProgress.Ended { Result: "done" }) => new UnitStep.Submit("StopUnit"),
-        (_, UnitProgress.Ended ended) =>
-            new UnitStep.Answer(OcfExit.Failed, $"{Show(unit)}; the job ended with: {SafeText.Of(ended.Result)}"),
+        (_, UnitProgress.Ended ended) => new UnitStep.Answer(OcfExit.Failed, FailureOf(unit, ended.Result)),
         _ => s_wait,
     };
 
     private static UnitStep.Answer? CheckInstalled(UnitState unit) => unit.Load switch
     {
         "not-found" => new UnitStep.Answer(
-            OcfExit.NotInstalled, $"systemd has no unit {unit.Name} here: is its package installed?"),
-        "masked" => new UnitStep.Answer(OcfExit.NotInstalled, $"{unit.Name} is masked here: systemctl unmask {unit.Name}"),
+            OcfExit.NotInstalled, $"unit {unit.Name} does not exist on this node; install the package that provides it"),
+        "masked" => new UnitStep.Answer(OcfExit.NotInstalled, $"{unit.Name} is masked on this node; run 'systemctl unmask {unit.Name}'"),
         "bad-setting" or "error" => new UnitStep.Answer(
-            OcfExit.NotInstalled, $"systemd cannot load {unit.Name}: systemctl status {unit.Name} says why"),
+            OcfExit.NotInstalled, $"systemd cannot load {unit.Name}; see 'systemctl status {unit.Name}'"),
         _ => null,
     };
 }
