@@ -118,7 +118,7 @@ class Breaker:
         logs = [os.path.join(self.lab.folder, name, "log/ha.log") for name in self.lab.hosts]
         begins = {path: len(read(path)) for path in logs}
         self.killed(primary)
-        wait("a promotion", lambda: any("may be promoted" in read(path)[begins[path]:] for path in logs), every=0.001)
+        wait("a promotion", lambda: any("can be promoted" in read(path)[begins[path]:] for path in logs), every=0.001)
         os.kill(init, signal.SIGKILL)
         self.power("off", host)
         return self.again(host)

@@ -46,8 +46,8 @@ def wrong(stack):
 
     # Which of two databases is meant, only a person knows: nobody is promoted, and the reason says what to do.
     stack.apply(text)
-    for name, word in ("two databases", "have different databases. Choose the one that the cluster will serve"), (
-            "another version", "the data in /var/lib/postgresql/data is of version 14: install that, or set bindir"):
+    for name, word in ("two databases", "have different databases. To choose the one that the cluster will serve"), (
+            "another version", "the data in /var/lib/postgresql/data is from PostgreSQL 14, so install that version or set the parameter bindir"):
         wait(f"ha why db to tell of {name}", lambda: word in stack.ha.ha("n1", "why", "db", "--no-color", check=False), every=1)
         print(f"ok  ha why db, {name}: ... {word}", flush=True)
     return good and not any(map(servers.accepts, stack.hosts))

@@ -7,8 +7,8 @@ namespace Ha.Mariadb;
 internal sealed class MariadbAdapter : IDatabaseAdapter
 {
     private const string ForeignServerError =
-        "the running server was not started by the cluster, so it is restarted. Make sure that systemd does not start it: "
-        + "systemctl disable mariadb.socket mariadb (or mysql)";
+        "the running server was not started by the cluster and must be restarted. To keep systemd from starting it, run 'systemctl disable "
+        + "mariadb.socket mariadb' (for MySQL, 'systemctl disable mysql')";
 
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
 

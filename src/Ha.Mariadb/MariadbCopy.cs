@@ -41,7 +41,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
 
     /// <summary>Returns an error message if the backup tools are not installed on this host, otherwise empty.</summary>
     public static string CheckInstalled() => Array.Find([Backup, Unpack], path => !File.Exists(path)) is { } absent
-        ? $"{absent} does not exist: install mariadb-backup" : "";
+        ? $"{absent} does not exist; install mariadb-backup" : "";
 
     /// <summary>Starts sending a copy in the background if a node has requested one. Only one copy runs at a
     /// time.</summary>
@@ -137,7 +137,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             var isComplete = await CopyLink.Receive(stream, unpack.Input, cancel);
             var error = await unpack.WaitForExit(cancel);
             return error.Length > 0 ? $"the copy cannot be written: {error}"
-                : isComplete ? "" : $"the backup on {primary} failed. Its log has the reason";
+                : isComplete ? "" : $"mariadb-backup failed on {primary}. See the ha daemon's log on that node";
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -174,7 +174,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
         {
             if (error.Length == 0)
             {
-                server.Log($"sending {node} a copy of its data");
+                server.Log($"sending a copy of the data to {node}");
                 error = await Send(node, wanted, cancel);
                 server.Log(error.Length == 0 ? $"sent a copy to {node}" : error);
             }

@@ -193,11 +193,11 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
                 .Select(line => line.IndexOf("[ERROR] ", StringComparison.Ordinal) is var word and >= 0 ? line[(word + 8)..] : "")
                 .Where(line => line.Length > 0 && line != "Aborting")
                 .Take(2).ToList();
-            return errors.Count > 0 ? SafeText.Of(string.Join("; ", errors)) : $"see {StartLog}, or the log that its configuration names";
+            return errors.Count > 0 ? SafeText.Of(string.Join("; ", errors)) : $"see {StartLog} or the server's error log";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"see the log that its configuration names";
+            return "see the server's error log";
         }
     }
 

@@ -16,7 +16,7 @@ internal static class MariadbFileChecks
             {
                 DatabaseFileChecks.Warn(
                     "HA2163", primitive.Origin, $"'{primitive.Id}': the replication user has no password, so anyone who can connect to "
-                    + "the server can read all changes", "ha secret set replicator, and replication_password = \"secret://replicator\"", diagnostics);
+                    + "the server can read all changes", "run 'ha secret set replicator', and set replication_password = \"secret://replicator\"", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("when_alone") is not { } alone)
@@ -25,7 +25,7 @@ internal static class MariadbFileChecks
                 {
                     DatabaseFileChecks.Warn(
                         "HA2165", primitive.Origin, $"'{primitive.Id}': with two nodes, every commit is blocked while one of them is down",
-                        "set when_alone = go-on to continue without a replica, or when_alone = wait to confirm this", diagnostics);
+                        "set when_alone = go-on to continue without a replica, or set when_alone = wait to keep this behavior and silence the warning", diagnostics);
                 }
             }
             else if (alone.Value == "go-on")

@@ -166,7 +166,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (!isBeginning && marker.Era >= era - 1)
         {
             Divergence = new Divergence(
-                $"the server has transactions up to {status.Number}, but {record.Primary} was promoted at {record.Reached.Lsn}");
+                $"the server has transactions up to GTID sequence number {status.Number}, but {record.Primary} was promoted at {record.Reached.Lsn}");
             return;
         }
 
@@ -246,7 +246,7 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         _healthyAt = server.Time.GetTimestamp();
         Error = status.Source!.IsPaused
-            ? $"the SQL thread was stopped outside the cluster. To resume it, run: start {status.Dialect.Replica} sql_thread" : "";
+            ? $"the SQL thread was stopped outside the cluster. To resume it, run 'start {status.Dialect.Replica} sql_thread' on the server" : "";
         if (status.Source.IsPaused)
         {
             // Changing whether the server acknowledges restarts the I/O thread, which would discard the relay log.
@@ -324,7 +324,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (source.Receiving == "No" || source.IsDenied)
         {
             server.Log(source.IsDenied ? "reconnecting with the current replication_password"
-                : "restarting replication, because the I/O thread was stopped. To keep it stopped, use ha pause or stop only the SQL thread");
+                : "restarting replication, because the I/O thread was stopped. To keep it stopped, run 'ha pause' first, or stop only the SQL thread");
             await Repoint(record, marker, status, cancel);
         }
     }

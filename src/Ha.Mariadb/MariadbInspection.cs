@@ -73,7 +73,7 @@ public static class MariadbInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "install mariadb-server or mysql-server on this host, or set user")];
+            return [new HostFinding(BadDataDirectory, error, "install mariadb-server or mysql-server on this host, or set the parameter user")];
         }
 
         var programs = new MariadbPrograms(settings, account, new MariadbDataDirectory(settings, account, ""), "");
@@ -95,7 +95,7 @@ public static class MariadbInspection
         if (Directory.Exists(settings.Data) && account.Owns(settings.Data) == false)
         {
             findings.Add(new HostFinding(
-                BadDataDirectory, $"{settings.Data} is not owned by {account.Name}, so the server cannot start", $"chown -R {account.Name}: {settings.Data}"));
+                BadDataDirectory, $"{settings.Data} is not owned by {account.Name}, so the server cannot start", $"run 'chown -R {account.Name}: {settings.Data}'"));
         }
 
         findings.AddRange(await Tables(settings, account, cancel));
@@ -135,11 +135,11 @@ public static class MariadbInspection
     /// <summary>Returns a warning if some changes are not written to the binlog, otherwise empty.</summary>
     internal static string BinlogFilter(IReadOnlyList<string> configured) =>
         Array.Find(["binlog-do-db", "binlog-ignore-db"], name => MariadbPrograms.ValueOf(configured, name) is not null) is { } filter
-            ? $"{filter.Replace('-', '_')} keeps some changes from the replicas, so a failover loses them. Remove that option" : "";
+            ? $"{filter.Replace('-', '_')} excludes some changes from replication, so a failover loses them. Remove that option" : "";
 
     /// <summary>Returns the warning for the result of <see cref="PrivilegedAccountsSql"/>.</summary>
     internal static string PrivilegedAccountsText(IReadOnlyList<string> accounts) => SafeText.Of(
-        $"{string.Join(", ", accounts)} can write to a replica, where the change is lost. Run: revoke read_only admin on *.* from {accounts[0]}");
+        $"{string.Join(", ", accounts)} can write to a read-only replica, and such writes are lost. Run this SQL statement: revoke read_only admin on *.* from {accounts[0]}");
 
     /// <summary>Returns findings for server options that make the cluster serve other data or lose changes.</summary>
     internal static IEnumerable<HostFinding> Options(MariadbSettings settings, IReadOnlyList<string> configured) =>
@@ -180,8 +180,8 @@ public static class MariadbInspection
         if (enabled.Count > 0)
         {
             yield return new HostFinding(
-                OtherStarter, $"systemd starts {string.Join(" and ", enabled)}outside the cluster, and that server would accept writes",
-                $"systemctl disable --now {string.Join(' ', enabled)}");
+                OtherStarter, $"systemd starts {string.Join(" and ", enabled)} outside the cluster's control, and that server would accept writes",
+                $"run 'systemctl disable --now {string.Join(' ', enabled)}', which also stops a server that systemd started");
         }
     }
 
@@ -204,7 +204,7 @@ public static class MariadbInspection
                 .. privileged,
                 new HostFinding(
                     UnsafeTables, $"{SafeText.Of(string.Join(", ", tables))} are not InnoDB tables, so a crash can lose their rows or leave the replicas different",
-                    "alter table ... engine = InnoDB"),
+                    "convert each table with 'alter table ... engine = InnoDB'"),
             ];
         }
         catch (MySqlException e) when (e.Number is 1045 or 1698)
@@ -226,9 +226,9 @@ public static class MariadbInspection
         MariadbSettings settings, (string Node, string Address) node, CancellationToken cancel) =>
         await LoginError(settings, node.Address, cancel) is not { Length: > 0 } error ? null : new HostFinding(
             NoReplica, $"{node.Node} rejects the replication user '{settings.ReplicationUser}': {error}",
-            "set replication_password to that user's password (ha secret set), or on that server run: "
-            + $"create user if not exists {settings.ReplicationUser}; alter user {settings.ReplicationUser} identified by '...'; "
-            + $"grant replication slave on *.* to {settings.ReplicationUser}");
+            $"set replication_password to that user's password (see 'ha secret set'), or run this SQL on that server: create user if not exists "
+            + $"{settings.ReplicationUser}; alter user {settings.ReplicationUser} identified by '...'; grant replication slave on *.* to "
+            + $"{settings.ReplicationUser}");
 
     /// <summary>Returns the error with which a server rejects the replication user. Returns empty if it accepts the
     /// user or cannot be reached.</summary>

@@ -60,7 +60,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
             lineageError.Length > 0 ? $"replicas cannot connect, because the primary could not publish its GTIDs: {lineageError}" : "",
             wasHolding ? "the primary refuses writes until a replica has a copy of its data"
-                : status.IsReadOnly ? "the primary was made read-only outside the cluster. To allow writes, run: set global read_only = 0" : "",
+                : status.IsReadOnly ? "the primary was made read-only outside the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
@@ -79,7 +79,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = {(mustWait ? 1 : 0)}", cancel);
         if (view.Record.Needed == 0)
         {
-            server.Log(mustWait ? "commits wait for a replica again" : "commits no longer wait, because no replica is connected");
+            server.Log(mustWait ? "commits wait for a replica again" : "commits no longer wait for a replica, because none is connected");
             return "";
         }
 
@@ -107,7 +107,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
                     server.Log($"synchronous replicas: {PromotionChecks.Names(commit.Record.SyncStandbys)}");
                 }
 
-                return error.Length > 0 ? $"the list of synchronous replicas could not be committed: {error}" : "";
+                return error.Length > 0 ? $"the list of synchronous replicas could not be recorded in the CIB: {error}" : "";
             case SyncStandbyStep.NewPoint point:
                 await PublishPoint(record, point.Number, cancel);
                 return "";

@@ -47,8 +47,8 @@ internal sealed class MariadbPrograms(
     {
         if (ServerPath is not { } server)
         {
-            return settings.Binary is { } named ? $"{named} does not exist; set binary"
-                : "there is no MariaDB or MySQL server on this host: install mariadb-server or mysql-server, or set binary";
+            return settings.Binary is { } named ? $"{named} does not exist; correct the parameter binary"
+                : "no MariaDB or MySQL server is installed on this host; install mariadb-server or mysql-server, or set the parameter binary";
         }
 
         if (_refusal is null)

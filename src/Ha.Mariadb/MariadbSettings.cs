@@ -17,11 +17,11 @@ public sealed record MariadbSettings
             new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data directory" },
             new AgentParameter { Name = "binary", ShortDescription = "The path of the server binary, if it is not the package's" },
             new AgentParameter { Name = "config", ShortDescription = "The only configuration file to read, instead of the server's default files" },
-            new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "The server's account, and the agent's database user" },
+            new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "The system account that runs the server, and the agent's database user" },
             new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "The server's port" },
             new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", ShortDescription = "The server's Unix socket" },
             new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The user that replicas connect as" },
-            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "That user's password" },
+            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password of replication_user" },
             new AgentParameter
             {
                 Name = "copy_port", Type = "integer", Default = "4444",
@@ -40,7 +40,7 @@ public sealed record MariadbSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "Whether commits wait or go on when no replica is connected",
+                ShortDescription = "Whether commits block (wait) or continue (go-on) when no replica is connected",
             },
             new AgentParameter { Name = "max_lag", Type = "second", ShortDescription = "The lag above which a replica serves no reads" },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
@@ -115,7 +115,7 @@ public sealed record MariadbSettings
         string Value(string name) => parameters.GetValueOrDefault(name) is { Length: > 0 } text ? text
             : Metadata.Parameters.First(one => one.Name == name).Default ?? "";
         void Refuse(string name, string expected) =>
-            errors.Add($"parameter {name} is '{SafeText.Of(Value(name))}'; write {expected}");
+            errors.Add($"parameter {name} is '{SafeText.Of(Value(name))}'; expected {expected}");
         string? Path(string name)
         {
             if (Value(name) is not { Length: > 0 } path)
@@ -142,7 +142,7 @@ public sealed record MariadbSettings
             return number;
         }
 
-        TimeSpan Seconds(string name) => TimeSpan.FromSeconds(Number(name, Value(name).TrimEnd('s'), 600, "seconds, 1s to 600s"));
+        TimeSpan Seconds(string name) => TimeSpan.FromSeconds(Number(name, Value(name).TrimEnd('s'), 600, "a duration from 1s to 600s"));
         bool Word(string name, string yes, string no)
         {
             if (Value(name) != yes && Value(name) != no)

@@ -146,7 +146,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
                 && requestIds.Split(',').Contains(requestId))
             {
                 return tables.Length == 0 ? ""
-                    : $"a copy of {primary} would lack the rows of {tables}. On that server, run: set sql_log_bin = 0; alter table ... engine = InnoDB";
+                    : $"a copy of {primary} would lack the rows of {tables}, because MySQL clones only InnoDB tables. On that server, run 'set sql_log_bin = 0; alter table ... engine = InnoDB'";
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);

@@ -35,8 +35,8 @@ public sealed record ControlFile(ulong SystemId, DataState State, ulong Checkpoi
         if (!Enumerable.Range(PostgresVersions.Oldest, PostgresVersions.Newest - PostgresVersions.Oldest + 1)
             .Any(major => PostgresVersions.ControlVersionOf(major) == version))
         {
-            error = $"global/pg_control has version {version}: it is of no PostgreSQL from {PostgresVersions.Oldest} to "
-                + $"{PostgresVersions.Newest}, which are known";
+            error = $"global/pg_control has version {version}, which does not belong to a supported PostgreSQL release ({PostgresVersions.Oldest} "
+                + $"to {PostgresVersions.Newest})";
             return false;
         }
 

@@ -32,7 +32,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
         catch (UnauthorizedAccessException)
         {
-            throw new IOException($"{account.Name} cannot read {settings.Data}. Run: chown -R {account.Name}: {settings.Data}");
+            throw new IOException($"{account.Name} cannot read {settings.Data}. Run 'chown -R {account.Name}: {settings.Data}'");
         }
     });
 

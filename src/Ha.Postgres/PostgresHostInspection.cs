@@ -45,7 +45,7 @@ public static class PostgresHostInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "install PostgreSQL on this host, or set user")];
+            return [new HostFinding(BadDataDirectory, error, "install PostgreSQL on this host, or set the parameter user")];
         }
 
         if (!StatWithTimeout.Try(settings.Data, () => Directory.Exists(settings.Data), out _))
@@ -110,7 +110,7 @@ public static class PostgresHostInspection
                 OtherDatabase,
                 string.Create(CultureInfo.InvariantCulture,
                     $"the data in {settings.Data} belongs to a different database than the data on {node} (system identifiers {id} and {welcome.SystemId})"),
-                "the cluster leaves it untouched. To move it aside and copy the primary, use ha db reclone")],
+                "the cluster leaves this data untouched. To move it aside and copy the primary, run 'ha db reclone'")],
         _ => [],
     };
 
@@ -138,10 +138,10 @@ public static class PostgresHostInspection
             [
                 new HostFinding(
                     OtherVersion,
-                    dataDirectory.HasData ? $"the data in {settings.Data} is of version {dataDirectory.Version}, and {program} does not exist"
-                        : $"there is no PostgreSQL in {dataDirectory.BinDirectory}",
-                    dataDirectory.HasData ? $"install PostgreSQL {dataDirectory.Version}, set bindir, or upgrade the data (pg_upgrade)"
-                        : "install it, or set bindir"),
+                    dataDirectory.HasData ? $"the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, but {program} does not exist"
+                        : $"PostgreSQL is not installed in {dataDirectory.BinDirectory}",
+                    dataDirectory.HasData ? $"install PostgreSQL {dataDirectory.Version}, set the parameter bindir, or upgrade the data with pg_upgrade"
+                        : "install PostgreSQL, or set the parameter bindir"),
             ];
         }
 
@@ -155,8 +155,8 @@ public static class PostgresHostInspection
         var major = MajorOf(end.Output);
         return major.Length > 0 && major != version.ToString(CultureInfo.InvariantCulture)
             ? [new HostFinding(
-                OtherVersion, $"the data in {settings.Data} is of version {version}, and {program} is of version {major}",
-                $"set bindir to the programs of version {version}, or upgrade the data (pg_upgrade)")]
+                OtherVersion, $"the data in {settings.Data} is from PostgreSQL {version}, but {program} is version {major}",
+                $"set bindir to the directory of the PostgreSQL {version} binaries, or upgrade the data with pg_upgrade")]
             : dataDirectory.Control() is (null, var unreadable)
             ? [new HostFinding(OtherVersion, unreadable, "")] : [];
     }
@@ -173,14 +173,14 @@ public static class PostgresHostInspection
         if ((File.GetUnixFileMode(settings.Data) & others) != 0)
         {
             yield return new HostFinding(
-                BadDataDirectory, $"{settings.Data} is open to others: PostgreSQL does not start", $"chmod 700 {settings.Data}");
+                BadDataDirectory, $"the permissions of {settings.Data} are too open, so PostgreSQL will not start", $"run 'chmod 700 {settings.Data}'");
         }
 
         if (account.Owns(settings.Data) == false)
         {
             yield return new HostFinding(
-                BadDataDirectory, $"{settings.Data} is not {account.Name}'s: PostgreSQL does not start",
-                $"chown -R {account.Name}: {settings.Data}");
+                BadDataDirectory, $"{settings.Data} is not owned by {account.Name}, so PostgreSQL will not start",
+                $"run 'chown -R {account.Name}: {settings.Data}'");
         }
     }
 
@@ -193,9 +193,9 @@ public static class PostgresHostInspection
             yield return new HostFinding(
                 StaleLock,
                 string.Create(CultureInfo.InvariantCulture,
-                    $"{settings.Data}/postmaster.pid names process {id}, which is ")
-                    + (name.Length == 0 ? "gone" : $"{SafeText.Of(name)} and no server of this data"),
-                $"the cluster removes it before it starts the server; to start one by hand: rm {settings.Data}/postmaster.pid");
+                    $"{settings.Data}/postmaster.pid is stale: process {id} is ")
+                    + (name.Length == 0 ? "not running" : $"{SafeText.Of(name)}, not the server of this data directory"),
+                $"the cluster removes the file before it starts the server. To start the server manually, first run 'rm {settings.Data}/postmaster.pid'");
         }
 
         var socket = Path.Combine(
@@ -205,8 +205,8 @@ public static class PostgresHostInspection
             yield return new HostFinding(
                 StaleLock,
                 string.Create(CultureInfo.InvariantCulture,
-                    $"another server (process {holder}) has port {settings.Port} on this host"),
-                "stop it, and keep it from being started at boot (systemctl disable --now postgresql), or set another port");
+                    $"another server (process {holder}) is using port {settings.Port} on this host"),
+                "stop and disable that server with 'systemctl disable --now postgresql', or set the parameter port to another port");
         }
     }
 }

@@ -128,7 +128,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         {
             case SyncStep.Commit commit:
                 var error = await facts.CommitRecord(record, commit.Record, cancel);
-                return error.Length > 0 ? $"the list of synchronous standbys could not be committed: {error}" : "";
+                return error.Length > 0 ? $"the list of synchronous standbys could not be recorded in the CIB: {error}" : "";
             case SyncStep.Apply obey:
                 server.Log($"commits now wait for {(obey.List.Text.Length > 0 ? obey.List.Text : "no standby")}");
                 server.Configure(("synchronous_standby_names", obey.List.Text));

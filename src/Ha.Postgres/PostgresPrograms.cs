@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Ha.Resources.Agents;
 using Ha.Resources.Database;
 using Ha.Resources.Linux.Processes;
@@ -36,7 +37,7 @@ internal sealed class PostgresPrograms(
             .FirstOrDefault(name => !File.Exists(Path.Combine(dataDirectory.BinDirectory, name)));
         return absent is null ? ""
             : $"{Path.Combine(dataDirectory.BinDirectory, absent)} does not exist" + (dataDirectory.HasData
-                ? $"; the data in {settings.Data} is of version {dataDirectory.Version}: install that, or set bindir" : "");
+                ? $"; the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, so install that version or set the parameter bindir" : "");
     }
 
     /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
@@ -225,8 +226,8 @@ internal sealed class PostgresPrograms(
             ?? end.Errors.Trim().Split('\n')[^1];
         return end switch
         {
-            { SpawnError: not 0 } => $"{program} could not be run: error {end.SpawnError}",
-            { TimedOut: true } => $"{program} took longer than {timeout.TotalSeconds:0} s and was killed",
+            { SpawnError: not 0 } => $"cannot execute {program}: {Marshal.GetPInvokeErrorMessage(end.SpawnError)}",
+            { TimedOut: true } => $"{program} timed out after {timeout.TotalSeconds:0} s and was killed",
             { ExitCode: 0 } => "",
             _ => SafeText.Of($"{program} failed: {message}"),
         };

@@ -16,17 +16,17 @@ public sealed record PostgresSettings
         Parameters =
         [
             new AgentParameter { Name = "pgdata", IsRequired = true, IsUnique = true, ShortDescription = "The data directory" },
-            new AgentParameter { Name = "bindir", ShortDescription = "The directory of PostgreSQL's programs, if it is not Debian's or Red Hat's" },
+            new AgentParameter { Name = "bindir", ShortDescription = "The directory of the PostgreSQL binaries, if it is not the Debian or Red Hat default" },
             new AgentParameter { Name = "config", ShortDescription = "The path of postgresql.conf, if it is not in the data directory" },
-            new AgentParameter { Name = "user", Default = "postgres", ShortDescription = "The server's account and database superuser" },
+            new AgentParameter { Name = "user", Default = "postgres", ShortDescription = "The system account that runs the server, which is also the database superuser" },
             new AgentParameter { Name = "port", Type = "integer", Default = "5432", ShortDescription = "The server's port" },
             new AgentParameter { Name = "socket_folder", Default = "/var/run/postgresql", ShortDescription = "The directory of the server's Unix socket" },
             new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The role that standbys connect as" },
-            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "That role's password" },
+            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password of replication_user" },
             new AgentParameter
             {
                 Name = "synchronous", Type = "select", Default = "quorum", Words = ["quorum", "off"],
-                ShortDescription = "With off, commits do not wait for a standby, and a failover requires max_loss",
+                ShortDescription = "The replication mode. With quorum, commits wait for standbys. With off, they do not, and a failover requires max_loss",
             },
             new AgentParameter
             {
@@ -36,13 +36,13 @@ public sealed record PostgresSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "Whether commits wait or go on when too few standbys are connected",
+                ShortDescription = "Whether commits block (wait) or continue (go-on) when too few standbys are connected",
             },
             new AgentParameter { Name = "max_loss", Type = "integer", ShortDescription = "The bytes of WAL that a failover may lose under asynchronous replication" },
             new AgentParameter
             {
                 Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
-                ShortDescription = "How diverged data is repaired: rewind and then clone, only rewind, or not at all",
+                ShortDescription = "How diverged data is repaired: pg_rewind and then a new copy if needed (clone), only pg_rewind (rewind), or not at all (none)",
             },
             new AgentParameter
             {
@@ -145,7 +145,7 @@ public sealed record PostgresSettings
 
             var value = read(text);
             error = value is null && error.Length == 0
-                ? $"parameter {name} is '{SafeText.Of(text)}'; write {expected}"
+                ? $"parameter {name} is '{SafeText.Of(text)}'; expected {expected}"
                 : error;
             return value ?? otherwise;
         }
@@ -154,7 +154,7 @@ public sealed record PostgresSettings
         {
             if (Value(name) is { } path && !path.StartsWith('/'))
             {
-                return (null, $"parameter {name} is '{SafeText.Of(path)}'; write an absolute path");
+                return (null, $"parameter {name} is '{SafeText.Of(path)}'; expected an absolute path");
             }
         }
 
@@ -181,10 +181,10 @@ public sealed record PostgresSettings
             MaxLoss = Value("max_loss") is null ? null : Must("max_loss", "a number of bytes", 0UL, text =>
                 ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes : null),
             Rejoin = Must<RejoinPolicy>("rejoin", "clone, rewind or none", RejoinPolicy.Clone, RejoinOf),
-            MaxLag = Value("max_lag") is null ? null : Must("max_lag", "seconds, 1s to 600s", TimeSpan.Zero, Seconds),
+            MaxLag = Value("max_lag") is null ? null : Must("max_lag", "a duration from 1s to 600s", TimeSpan.Zero, Seconds),
             CloneCommand = Value("clone_command"),
-            SilenceTimeout = Must("silence_timeout", "seconds, 1s to 600s", TimeSpan.FromSeconds(5), Seconds),
-            DrainTimeout = Must("drain_timeout", "seconds, 1s to 600s", TimeSpan.FromSeconds(1), Seconds),
+            SilenceTimeout = Must("silence_timeout", "a duration from 1s to 600s", TimeSpan.FromSeconds(5), Seconds),
+            DrainTimeout = Must("drain_timeout", "a duration from 1s to 600s", TimeSpan.FromSeconds(1), Seconds),
         };
         return error.Length > 0 ? (null, error) : (settings, "");
     }

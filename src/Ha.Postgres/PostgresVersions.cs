@@ -31,10 +31,10 @@ public static class PostgresVersions
     /// <summary>Returns the reason why data of this major version is unsupported, or empty if it is
     /// supported.</summary>
     public static string CheckVersion(int major) => major is >= Oldest and <= Newest ? ""
-        : major == 0 ? "its PG_VERSION is no number"
+        : major == 0 ? "PG_VERSION does not contain a version number"
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"it is of PostgreSQL {major}; ha:postgresql knows {Oldest} to {Newest}{(major < Oldest ? ": upgrade it (pg_upgrade)" : "")}");
+            $"it is from PostgreSQL {major}, but ha:postgresql supports {Oldest} to {Newest}{(major < Oldest ? "; upgrade it with pg_upgrade" : "")}");
 
     /// <summary>True if this version's pg_rewind supports <c>--config-file</c>.</summary>
     public static bool CanRewindWithConfig(int major) => major >= RewindsWithConfig;

@@ -39,11 +39,11 @@ public abstract record ReplicationAnswer
     public static ReplicationAnswer OfError(string user, string state, string text) => state switch
     {
         "28P01" => new Refused(
-            text, $"set the password of '{user}' in replication_password on every node (ha secret set)"),
+            text, $"set replication_password to the password of '{user}' on every node (see 'ha secret set')"),
         "28000" => new Refused(
-            text, $"on that server, run: create role {user} login replication password '...'; and add to its pg_hba.conf: "
-                + $"host replication {user} NETWORK scram-sha-256"),
-        "42501" => new Refused(text, $"on that server, run: alter role {user} replication"),
+            text, $"on that server, add 'host replication {user} NETWORK scram-sha-256' to pg_hba.conf and reload it. If the role is missing, run "
+                + $"this SQL there: create role {user} login replication password '...'"),
+        "42501" => new Refused(text, $"on that server, run 'alter role {user} replication'"),
         _ => new Unreachable(text),
     };
 }
@@ -66,7 +66,7 @@ public static class ReplicationProbe
             await connection.Open(cancel);
             var identity = await connection.IdentifySystem(cancel);
             return !ulong.TryParse(identity.SystemId, out var id)
-                ? new ReplicationAnswer.Unreachable($"its identity is '{SafeText.Of(identity.SystemId)}'")
+                ? new ReplicationAnswer.Unreachable($"the server returned the invalid system identifier '{SafeText.Of(identity.SystemId)}'")
                 : (from is { } position ? await TryStreamFrom(connection, position, cancel) : null)
                     ?? new ReplicationAnswer.Accepted(id);
         }

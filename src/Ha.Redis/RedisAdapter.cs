@@ -101,7 +101,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         {
             return new ServerView(ServerPhase.Down)
             {
-                Problem = $"see the log that {server.Settings.ConfigFile} names",
+                Problem = $"see the logfile that is set in {server.Settings.ConfigFile}",
                 DiskWarning = disk,
                 Divergence = _isLoading && _follower.HasPrimary && files.DataFiles(server.Config).Count > 0
                     ? new Divergence("the server exited while it loaded its data") : null,
@@ -155,7 +155,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         var error = await server.Start(cancel);
         _isLoading = error.Length == 0;
         return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
-            : $"the server exited during startup. See the log that {server.Settings.ConfigFile} names";
+            : $"the server exited during startup. See the logfile that is set in {server.Settings.ConfigFile}";
     }
 
     /// <inheritdoc/>
@@ -277,7 +277,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         if (server.IsRunningScript && server.Silence > Policy.SilenceTimeout * (MonitorRules.BusyFactor / 2)
             && (await server.Execute(cancel, ["script", "kill"])).Length == 0)
         {
-            server.Log($"ended a script that had blocked the server for {server.Silence.TotalSeconds:0} s");
+            server.Log($"killed a script that had blocked the server for {server.Silence.TotalSeconds:0} s");
         }
     }
 

@@ -16,14 +16,14 @@ internal static class RedisFileChecks
             {
                 DatabaseFileChecks.Warn(
                     "HA2170", alone.Origin, $"'{primitive.Id}': while no replica is connected, writes exist only on the primary, and a host that "
-                    + "was frozen may accept writes when it resumes", "set when_alone = wait, or fence the hosts", diagnostics);
+                    + "was frozen may accept writes when it resumes", "set when_alone = wait, or configure fencing", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("accept_loss") is not { Value: "true" })
             {
                 DatabaseFileChecks.Warn(
                     "HA2171", primitive.Origin, $"'{primitive.Id}': only writes that WAIT 1 has confirmed are safe. A failover can lose "
-                    + "the last two seconds of other writes", "use WAIT where it matters, and set accept_loss = true", diagnostics);
+                    + "the last two seconds of other writes", "use WAIT after important writes, and set accept_loss = true to silence this warning", diagnostics);
             }
 
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);

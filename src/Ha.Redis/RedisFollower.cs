@@ -82,7 +82,7 @@ internal sealed class RedisFollower(RedisServer server)
         var isListed = record.SyncStandbys.Contains(self);
         await facts.Publish(JoinRequest, isListed ? null : status.RunId, cancel);
         server.MayHaveLostWrites = server.MayHaveLostWrites && (isListed || record.Primary == self);
-        Error = isListed ? "" : $"waiting for {record.Primary} to admit this replica";
+        Error = isListed ? "" : $"waiting for {record.Primary} to allow this replica to connect";
         if (isListed && HasPrimary && facts.Record == record && !MustKeepData(status))
         {
             await Follow(status, record, cancel);

@@ -53,7 +53,7 @@ public static class RedisHostInspection
             [
                 new HostFinding(
                     NoServer, account is null ? error : $"{settings.Program} does not exist",
-                    "install redis-server or valkey-server on this host, or set program and user"),
+                    "install redis-server or valkey-server on this host, or set the parameters program and user"),
             ];
         }
 
@@ -109,7 +109,7 @@ public static class RedisHostInspection
         HostFinding Wrong(string text, string fix) => new(WrongSetting, $"{settings.ConfigFile}: {text}", fix);
         if (config.All("bind").LastOrDefault() is { } bound && bound.All(word => s_loopback.Contains(word.TrimStart('-'))))
         {
-            yield return Wrong($"bind {string.Join(' ', bound)} keeps other nodes from connecting", "set: bind * -::*");
+            yield return Wrong($"bind {string.Join(' ', bound)} keeps other nodes from connecting", "set 'bind * -::*' in that file");
         }
 
         // With ACL users, only a login shows whether the password is right.
@@ -127,7 +127,7 @@ public static class RedisHostInspection
 
         if (config.Value("cluster-enabled", "no") == "yes")
         {
-            yield return Wrong("cluster-enabled lets Redis Cluster choose the primary", "remove it");
+            yield return Wrong("cluster-enabled lets Redis Cluster choose the primary", "remove cluster-enabled from that file");
         }
 
         if (RenamedCommands(config) is { Length: > 0 } renamed)
@@ -140,14 +140,14 @@ public static class RedisHostInspection
         {
             yield return Wrong(
                 "CONFIG REWRITE has saved the agent's settings, so a server that is started by hand could overwrite its replicas",
-                "remove the lines that begin with user ha-, replicaof, masteruser and min-replicas-to-write");
+                "remove the lines that begin with 'user ha-', 'replicaof', 'masteruser' and 'min-replicas-to-write'");
         }
 
         if (!config.IsAppendOnly)
         {
             yield return new HostFinding(
                 NotPersistent, $"{settings.ConfigFile}: appendonly is off, so a power failure on all hosts loses everything since the last snapshot",
-                "set appendonly yes. The agent converts an existing snapshot");
+                "set 'appendonly yes' in that file. The agent converts an existing snapshot");
         }
     }
 
@@ -169,7 +169,7 @@ public static class RedisHostInspection
     {
         string[] units = [$"{settings.Kind}-server.service", $"{settings.Kind}.service", $"{settings.Kind}-sentinel.service"];
         return units.Where(unit => File.Exists($"/etc/systemd/system/multi-user.target.wants/{unit}")).Select(unit =>
-            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster", $"systemctl disable --now {unit}"));
+            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster's control", $"run 'systemctl disable --now {unit}', which also stops a server that systemd started"));
     }
 
     private static async Task<HostFinding?> CheckLogin(
@@ -182,7 +182,7 @@ public static class RedisHostInspection
                 node.Address, settings.Port, settings.Password, RedisServer.QuickTimeout, TimeProvider.System, cancel,
                 settings.AclUser, tls);
             return await session.Send(RedisServer.QuickTimeout, cancel, "ping") is RespReply.Error refusal
-                ? new HostFinding(OtherPassword, $"the server on {node.Node} rejects the agent: {SafeText.Of(refusal.Reason)}", "set the same password on all nodes")
+                ? new HostFinding(OtherPassword, $"the server on {node.Node} rejects the agent's login: {SafeText.Of(refusal.Reason)}", "set the same password on all nodes")
                 : null;
         }
         catch (IOException e) when (e.Message.StartsWith(RedisSession.LoginRefused, StringComparison.Ordinal))

@@ -83,7 +83,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length > 0)
                 {
-                    return $"the list of synchronous replicas could not be committed: {error}";
+                    return $"the list of synchronous replicas could not be recorded in the CIB: {error}";
                 }
 
                 var others = commit.Record.SyncStandbys.Where(node => node != self).ToList();

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Ha.Resources.Agents;
@@ -76,8 +77,8 @@ internal sealed class RedisServer : DatabaseServer
     /// <summary>Returns an error message if the server binary or its configuration file does not exist, otherwise
     /// empty.</summary>
     public string CheckInstalled() => !File.Exists(Settings.Program)
-        ? $"{Settings.Program} does not exist: install redis-server or valkey-server, or set program"
-        : !File.Exists(Settings.ConfigFile) ? $"{Settings.ConfigFile} does not exist: set config" : "";
+        ? $"{Settings.Program} does not exist; install redis-server or valkey-server, or set the parameter program"
+        : !File.Exists(Settings.ConfigFile) ? $"{Settings.ConfigFile} does not exist; set the parameter config" : "";
 
     /// <summary>Starts the server as a disconnected replica that rejects writes. It daemonizes so that it survives a
     /// restart of the ha daemon.</summary>
@@ -120,7 +121,7 @@ internal sealed class RedisServer : DatabaseServer
             Settings.Program, arguments, new Dictionary<string, string>(), s_startTimeout, cancel);
         return end switch
         {
-            { SpawnError: not 0 } => $"{Settings.Program} could not be run: error {end.SpawnError}",
+            { SpawnError: not 0 } => $"cannot execute {Settings.Program}: {Marshal.GetPInvokeErrorMessage(end.SpawnError)}",
             { TimedOut: true } => $"{Settings.Program} did not start in {s_startTimeout.TotalSeconds:0} s",
             { ExitCode: 0 } => "",
             _ => SafeText.Of($"{Settings.Program} failed: {(end.Errors + end.Output).Trim().Split('\n')[^1]}"),

@@ -19,7 +19,7 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "Whether writes are refused or go on when no replica is connected",
+                ShortDescription = "Whether writes are refused (wait) or accepted (go-on) when no replica is connected",
             },
             new AgentParameter
             {
@@ -29,7 +29,7 @@ public sealed record RedisSettings
             new AgentParameter { Name = "program", ShortDescription = "The path of the server binary, if it is not the package's" },
             new AgentParameter { Name = "config", ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
             new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "The data directory, if it is not /var/lib/redis or /var/lib/valkey" },
-            new AgentParameter { Name = "user", ShortDescription = "The server's account, if it is not redis or valkey" },
+            new AgentParameter { Name = "user", ShortDescription = "The system account that runs the server, if it is not redis or valkey" },
             new AgentParameter { Name = "silence_timeout", Type = "second", Default = "5s", ShortDescription = "The time after which an unresponsive server counts as failed" },
             new AgentParameter { Name = "acl_user", Default = "default", ShortDescription = "The ACL user that the agent logs in as" },
             new AgentParameter
@@ -103,7 +103,7 @@ public sealed record RedisSettings
         var error = "";
         string? Value(string name) => parameters.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;
         void Refuse(string name, string expected) => error = error.Length > 0 ? error
-            : $"parameter {name} is '{SafeText.Of(Value(name) ?? "")}'; write {expected}";
+            : $"parameter {name} is '{SafeText.Of(Value(name) ?? "")}'; expected {expected}";
         string Path(string name, string otherwise)
         {
             if (Value(name) is { } path && (!path.StartsWith('/') || path.Any(char.IsControl)))
@@ -145,9 +145,9 @@ public sealed record RedisSettings
             Password = Value("password"),
             AclUser = Value("acl_user") ?? "default",
             UsesTls = BooleanText.IsTrue(Value("tls")),
-            MaxLag = Value("max_lag") is null ? null : TimeSpan.FromSeconds(Number("max_lag", "", 600, "seconds, 1s to 600s")),
+            MaxLag = Value("max_lag") is null ? null : TimeSpan.FromSeconds(Number("max_lag", "", 600, "a duration from 1s to 600s")),
             ContinuesWithoutReplicas = Value("when_alone") == "go-on",
-            SilenceTimeout = TimeSpan.FromSeconds(Number("silence_timeout", "5s", 600, "seconds, 1s to 600s")),
+            SilenceTimeout = TimeSpan.FromSeconds(Number("silence_timeout", "5s", 600, "a duration from 1s to 600s")),
         };
         return error.Length > 0 ? (null, error) : (settings, "");
     }

@@ -207,7 +207,7 @@ public static class MariadbWorkload
             }
             catch (OperationCanceledException e)
             {
-                throw new IOException("nobody there takes a write in time", e);
+                throw new IOException("no server accepted a write before the timeout", e);
             }
             finally
             {

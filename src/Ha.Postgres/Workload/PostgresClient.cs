@@ -96,7 +96,7 @@ internal sealed class PostgresClient(PrimaryConnector connector, WorkloadPlan pl
         {
             CloseSession();
             return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, default,
-                isSent ? "no answer in time" : "no connection in time");
+                isSent ? "timed out waiting for a reply" : "timed out connecting");
         }
         catch (PostgresException refused)
         {
@@ -113,7 +113,7 @@ internal sealed class PostgresClient(PrimaryConnector connector, WorkloadPlan pl
         {
             CloseSession();
             return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, default,
-                isSent ? "the connection broke" : "no connection");
+                isSent ? "the connection was lost" : "cannot connect");
         }
 
         async Task<T> Once()

@@ -111,7 +111,7 @@ public static class PostgresWorkload
             }
             catch (OperationCanceledException e)
             {
-                throw new NpgsqlException("nobody answers there", e);
+                throw new NpgsqlException("no primary responded before the timeout", e);
             }
         }
     }

@@ -105,7 +105,7 @@ internal sealed class RedisClient(
         }
 
         CloseSession();
-        return (AttemptOutcome.Unknown, 0, false, waited is RespReply.Error waitError ? waitError.Reason : "no replica had it in time");
+        return (AttemptOutcome.Unknown, 0, false, waited is RespReply.Error waitError ? waitError.Reason : "no replica acknowledged the write in time");
     }
 
     private async Task<(bool IsSent, RespReply[] Replies, string Error)> Query(
@@ -127,7 +127,7 @@ internal sealed class RedisClient(
         catch (Exception e) when (RedisServer.IsExpected(e) || e is OperationCanceledException)
         {
             CloseSession();
-            return (isSent, [], e is TimeoutException ? "no answer in time" : isSent ? "the connection broke" : "no connection");
+            return (isSent, [], e is TimeoutException ? "timed out waiting for a reply" : isSent ? "the connection was lost" : "cannot connect");
         }
     }
 

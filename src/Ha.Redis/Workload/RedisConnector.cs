@@ -41,7 +41,7 @@ internal sealed class RedisConnector(WorkloadPlan plan, TimeProvider time)
                     hosts[index].Host, hosts[index].Port, plan.Password, timeout, time, cancel, plan.User);
                 if (plan.Database != "0" && await session.Send(timeout, cancel, "select", plan.Database) is RespReply.Error no)
                 {
-                    throw new IOException($"there is no database {SafeText.Of(plan.Database)}: {SafeText.Of(no.Reason)}");
+                    throw new IOException($"cannot select database {SafeText.Of(plan.Database)}: {SafeText.Of(no.Reason)}");
                 }
 
                 isRight = hosts.Count == 1 || (await session.Send(timeout, cancel, "info", "replication")

@@ -55,7 +55,7 @@ public static class RedisWorkload
             s_timeout, CancellationToken.None, ["set", connector.KeyOf(0), "settled"], ["wait", "1", "2000"]);
         if (Array.ConvertAll(settled, Checked)[1] is not RespReply.Number { Value: > 0 })
         {
-            throw new IOException("no replica has what is written");
+            throw new IOException("no replica acknowledged the write");
         }
 
         var rows = new List<(int, int, int)>();
@@ -96,7 +96,7 @@ public static class RedisWorkload
             {
                 if (time.GetElapsedTime(began) >= limit)
                 {
-                    throw e is OperationCanceledException ? new IOException("nobody answers there", e) : new IOException(e.Message, e);
+                    throw e is OperationCanceledException ? new IOException("no primary responded before the timeout", e) : new IOException(e.Message, e);
                 }
 
                 await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None);

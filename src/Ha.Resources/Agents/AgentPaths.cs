@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
@@ -24,7 +25,7 @@ internal static partial class AgentPaths
         {
             if (!SafeName().IsMatch(name))
             {
-                return ("", $"'{SafeText.Of(name)}' cannot be the name of an agent", 2);
+                return ("", $"'{SafeText.Of(name)}' is not a valid agent name", 2);
             }
 
             path = System.IO.Path.Combine(path, name);
@@ -38,22 +39,22 @@ internal static partial class AgentPaths
     {
         if (Directory.Exists(path))
         {
-            return ("", $"{path} is a folder, and no agent", 5);
+            return ("", $"{path} is a directory, not an agent", 5);
         }
 
         if (!File.Exists(path))
         {
-            return ("", $"{path} does not exist: is the agent's package installed?", 5);
+            return ("", $"{path} does not exist; install the package that provides this agent", 5);
         }
 
         var mode = File.GetUnixFileMode(path);
         if ((mode & OthersMayWrite) != 0)
         {
-            return ("", $"{path} may be written by others than its owner: chmod go-w {path}", 4);
+            return ("", $"{path} is writable by users other than its owner; run 'chmod go-w {path}'", 4);
         }
 
         return (mode & UnixFileMode.UserExecute) == 0
-            ? ("", $"{path} is not executable: chmod +x {path}", 4)
+            ? ("", $"{path} is not executable; run 'chmod +x {path}'", 4)
             : (path, "", 0);
     }
 
@@ -63,12 +64,12 @@ internal static partial class AgentPaths
     public static AgentResult NotSpawned(string path, int error) => error switch
     {
         NotFound => AgentResult.NotRun(
-            5, $"{path} cannot be run: the interpreter that its first line names does not exist"),
+            5, $"cannot execute {path}: the interpreter in its #! line does not exist"),
         NotPermitted => AgentResult.NotRun(
-            4, $"{path} may not be run: is its folder, or the one of its interpreter, mounted with noexec?"),
+            4, $"cannot execute {path}: permission denied; check whether it or its interpreter is on a file system mounted with noexec"),
         NoFormat => AgentResult.NotRun(
-            4, $"{path} cannot be run: its first line names no interpreter, such as #!/bin/sh"),
-        _ => AgentResult.NotRun(OcfExit.Failed, $"{path} could not be run: error {error}"),
+            4, $"cannot execute {path}: its first line does not name an interpreter, such as #!/bin/sh"),
+        _ => AgentResult.NotRun(OcfExit.Failed, $"cannot execute {path}: {Marshal.GetPInvokeErrorMessage(error)}"),
     };
 
     [GeneratedRegex("^[A-Za-z0-9][A-Za-z0-9_.-]*$")]

@@ -56,7 +56,7 @@ internal sealed partial class AgentStderr(AgentRequest request, Action<LogLevel,
 
         if (++_lines <= MaxLines)
         {
-            log?.Invoke(LevelOf(level), $"{request.Action} of {request.ResourceId} says: {text}");
+            log?.Invoke(LevelOf(level), $"{request.Action} of {request.ResourceId}, stderr: {text}");
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed partial class AgentStderr(AgentRequest request, Action<LogLevel,
         if (_lines > MaxLines)
         {
             log?.Invoke(
-                LogLevel.InfoLevel, $"{request.Action} of {request.ResourceId} says {_lines - MaxLines} lines more");
+                LogLevel.InfoLevel, $"{request.Action} of {request.ResourceId}: {_lines - MaxLines} more lines of stderr were not logged");
         }
     }
 

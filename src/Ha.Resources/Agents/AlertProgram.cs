@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Ha.InformationBase.Model;
 using Ha.Resources.Linux.Processes;
 
@@ -20,9 +21,9 @@ public static class AlertProgram
         var end = await ChildProcess.Run(program, [program], environment, "", timeout, cancel);
         return end switch
         {
-            { SpawnError: not 0 } => ($"{program} cannot be run (error {end.SpawnError}); ls -l {program}", false),
-            { TimedOut: true } => ($"{program} took longer than {timeout.TotalSeconds:0.###} s and was ended", false),
-            { ExitCode: not 0 } => ($"{program} ended with {end.ExitCode}: {end.Errors.Trim()}", end.ExitCode == TryAgain),
+            { SpawnError: not 0 } => ($"cannot execute {program}: {Marshal.GetPInvokeErrorMessage(end.SpawnError)}", false),
+            { TimedOut: true } => ($"{program} timed out after {timeout.TotalSeconds:0.###} s and was killed", false),
+            { ExitCode: not 0 } => ($"{program} exited with status {end.ExitCode}: {end.Errors.Trim()}", end.ExitCode == TryAgain),
             _ => ("", false),
         };
     }

@@ -89,7 +89,7 @@ public class StartRecord
             {
                 Status = OperationStatus.Error,
                 ExitCode = 1,
-                ExitReason = SafeText.Of($"it may run here, and cannot be looked at: {result.ExitReason}"),
+                ExitReason = SafeText.Of($"the resource may still be running on this node, but cannot be probed: {result.ExitReason}"),
             },
             ("stop", _, false) => result with { Status = OperationStatus.Done, ExitCode = 0 },
             _ => result,

@@ -5,16 +5,16 @@ namespace Ha.Resources.Database;
 internal static class DataPlans
 {
     /// <summary>Describes a directory without user data.</summary>
-    public static string Empty(string directory) => $"{directory} has no data. This node will copy the primary";
+    public static string Empty(string directory) => $"{directory} has no data. This node will copy the data from the primary";
 
     /// <summary>Describes a directory with data of its own.</summary>
     /// <param name="contents">What the directory has, such as "the databases shop, blog".</param>
     public static string Filled(string directory, string contents) =>
-        $"{directory} has {contents}. If the other nodes are empty or have replicas of the same database, the cluster serves the "
-        + "most advanced copy. Otherwise the data stays untouched until you choose with ha db adopt or ha db reclone";
+        $"{directory} has {contents}. If the other nodes are empty or have replicas of the same database, the cluster promotes the most up-to-date "
+        + $"copy. Otherwise the data stays untouched until you keep it with 'ha db adopt' or replace it with 'ha db reclone'";
 
     /// <summary>Describes a directory with the data of a replica.</summary>
     public static string Replica(string directory, string source) =>
-        $"{directory} has a replica of {source}. If that is the node that becomes the primary, this one continues to replicate "
-        + "with its data. Otherwise the data stays untouched until you run ha db reclone";
+        $"{directory} has a replica of {source}. If that node becomes the primary, this node keeps its data and continues to replicate. Otherwise "
+        + $"the data stays untouched until you run 'ha db reclone'";
 }

@@ -88,7 +88,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
                 OperationName.Monitor => await instance.Monitor(cancel),
                 "validate-all" => await instance.Adapter.CheckInstalled(cancel) is { Length: > 0 } absent
                     ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
-                _ => (OcfExit.Unimplemented, $"ha:{type} has no action {SafeText.Of(request.Action)}"),
+                _ => (OcfExit.Unimplemented, $"ha:{type} does not support the action {SafeText.Of(request.Action)}"),
             };
         }
         catch (Exception e) when (instance.IsExpected(e))

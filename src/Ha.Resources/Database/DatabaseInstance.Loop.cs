@@ -156,7 +156,7 @@ internal sealed partial class DatabaseInstance
                 var record = new SyncRecord(1, own.SystemId, own.Node, [], Needed: 0, own.Position);
                 if ((await _facts.CommitRecord(null, record, cancel)).Length == 0)
                 {
-                    await Announce("was adopted as the primary without a restart", cancel);
+                    await Announce("the running server was adopted as the primary without a restart", cancel);
                 }
 
                 break;
@@ -211,7 +211,7 @@ internal sealed partial class DatabaseInstance
         await MarkChecked(cancel);
         if (KeptPaths().Except(earlier).FirstOrDefault() is { } kept)
         {
-            await Announce($"was re-cloned, and its previous data is in {kept}", cancel);
+            await Announce($"re-cloned from the primary; the previous data is in {kept}", cancel);
             await RemoveKept(RepairRules.Expired(NamesOf(earlier), needsRoom: false), cancel);
         }
 
@@ -231,7 +231,7 @@ internal sealed partial class DatabaseInstance
             if (problems != _restored)
             {
                 await Announce(
-                    error.Length == 0 ? $"restored a setting: {drift.Problem}" : $"cannot restore {drift.Name}: {error}", cancel);
+                    error.Length == 0 ? $"reverted a changed setting: {drift.Problem}" : $"cannot revert the change to {drift.Name}: {error}", cancel);
             }
         }
 
@@ -341,7 +341,7 @@ internal sealed partial class DatabaseInstance
             return true;
         });
         (_listedAt, _room) = (null, null);
-        await Announce($"deleted the replaced data {string.Join(", ", names)}", cancel);
+        await Announce($"deleted old data that a re-clone had moved aside: {string.Join(", ", names)}", cancel);
     }
 
     private Task<string> Announce(string text, CancellationToken cancel)

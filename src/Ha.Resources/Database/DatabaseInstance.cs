@@ -316,7 +316,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         var refused = await committing;
         if (refused.Length > 0 || error.Length > 0)
         {
-            return refused.Length > 0 ? $"the promotion could not be committed: {refused}" : error;
+            return refused.Length > 0 ? $"the promotion could not be recorded in the CIB: {refused}" : error;
         }
 
         // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to

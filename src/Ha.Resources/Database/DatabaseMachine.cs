@@ -116,7 +116,7 @@ public static class DatabaseMachine
                 PromotionAnswer.No no => new DatabaseDecision(DatabaseAction.Wait) { Notes = [no.Text] },
                 _ => new DatabaseDecision(DatabaseAction.Wait)
                 {
-                    Notes = [$"another node has newer data than this primary. Choose one: {cluster.AdoptCommand}"],
+                    Notes = [$"another node has newer data than this primary. To choose which node's data to use, run '{cluster.AdoptCommand}'"],
                 },
             };
     }
@@ -182,7 +182,7 @@ public static class DatabaseMachine
             if (isKnown || server.Divergence is not null)
             {
                 return Hold(
-                    "the data may have acknowledged transactions that the primary lacks, because the primary was promoted without them",
+                    "this node may have acknowledged transactions that the new primary lacks, because the promotion did not check this node's data",
                     cluster);
             }
         }
@@ -198,7 +198,7 @@ public static class DatabaseMachine
 
     /// <summary>Returns the decision to leave the data to the administrator.</summary>
     internal static DatabaseDecision Hold(string reason, ClusterView cluster) => new(
-        DatabaseAction.Hold, $"{reason}. To move the data aside and copy the primary, run: {cluster.RecloneCommand}");
+        DatabaseAction.Hold, $"{reason}. To move the data aside and copy the primary, run '{cluster.RecloneCommand}'");
 
     /// <summary>True if the node has data of another database than the record's.</summary>
     internal static bool IsForeign(SyncRecord record, ServerView server) =>

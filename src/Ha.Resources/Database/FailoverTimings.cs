@@ -35,8 +35,7 @@ internal sealed class FailoverTimings(
 
     private async Task PublishAfterFirstCommit(long promoted)
     {
-        var text = $"took over: choose {Ms(_began, _chosen)}, commit the record {Ms(_chosen, _committed)}, "
-            + $"promote {Ms(_committed, promoted)}";
+        var text = $"promoted: data check {Ms(_began, _chosen)}, CIB update {Ms(_chosen, _committed)}, server promotion {Ms(_committed, promoted)}";
         var before = await completed();
         var now = before;
         while (now is not null && now == before && time.GetElapsedTime(promoted) < s_commitTimeout)
@@ -51,7 +50,7 @@ internal sealed class FailoverTimings(
             return;
         }
 
-        var end = now > before ? $"first commit {Ms(promoted, time.GetTimestamp())} later" : "no client wrote yet";
+        var end = now > before ? $"first commit {Ms(promoted, time.GetTimestamp())} later" : "no client writes yet";
         await facts.PublishEvent($"{text}, {end}", CancellationToken.None);
     }
 

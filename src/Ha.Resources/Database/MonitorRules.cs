@@ -46,7 +46,7 @@ public static class MonitorRules
     public static (int Code, string Reason) OfDemotion(StopOutcome outcome) => outcome switch
     {
         StopOutcome.Stuck => (Failed, "a process of the server survived SIGKILL"),
-        StopOutcome.TimedOut => (Failed, "the server did not finish its work in time and was killed. Raise the timeout of demote"),
+        StopOutcome.TimedOut => (Failed, "the server did not finish its running transactions in time and was killed. Increase the timeout of the demote operation"),
         _ => (Ok, ""),
     };
 
@@ -55,7 +55,7 @@ public static class MonitorRules
     public static (int Code, string Reason, string Warning) OfStop(StopOutcome outcome) => outcome switch
     {
         StopOutcome.Stuck => (Failed, "a process of the server survived SIGKILL", ""),
-        StopOutcome.TimedOut => (Ok, "", "the server did not shut down in time and was killed. Raise the timeout of stop"),
+        StopOutcome.TimedOut => (Ok, "", "the server did not shut down in time and was killed. Increase the timeout of the stop operation"),
         _ => (Ok, "", ""),
     };
 }

@@ -69,7 +69,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{cluster.Self} is excluded from promotion",
-                $"Remove its attributes {DatabaseNames.NoPromote} and {DatabaseNames.NoSync}");
+                $"To allow it, remove the node attributes {DatabaseNames.NoPromote} and {DatabaseNames.NoSync}");
         }
 
         if (cluster.Record is not { } record)
@@ -81,7 +81,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database")}",
-                $"Start a node that has the cluster's data. To continue with other data, run: {cluster.AdoptCommand}");
+                $"Start a node that has the cluster's data. To continue with other data, run '{cluster.AdoptCommand}'");
         }
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
@@ -126,7 +126,7 @@ public static class PromotionChecks
     private static PromotionAnswer DecideLastPrimary(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var (cluster, own, policy) = (view.Cluster, view.Own, view.Policy);
-        var orAccept = $"To continue with the most advanced copy, run: {cluster.AcceptLossCommand}";
+        var orAccept = $"To continue with the most up-to-date copy, run '{cluster.AcceptLossCommand}'";
         if (own.Trust == DataTrust.Restarted && !policy.IsVolatile && MoreAdvanced(view, record) is { } ahead
             && ahead.Position.Timeline == own.Position.Timeline)
         {
@@ -175,7 +175,7 @@ public static class PromotionChecks
     private static PromotionAnswer DecideStandby(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var (cluster, own) = (view.Cluster, view.Own);
-        var orAccept = $"To accept the possible loss, run: {cluster.AcceptLossCommand}";
+        var orAccept = $"To accept the possible data loss, run '{cluster.AcceptLossCommand}'";
         if (own.Trust != DataTrust.Complete)
         {
             return new PromotionAnswer.No(
@@ -212,7 +212,7 @@ public static class PromotionChecks
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
             : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the data yet", $"Start {record.Primary}. {orAccept}")
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
-            : new PromotionAnswer.Yes($"it is the most advanced of {voters.Count} synchronous standbys that responded");
+            : new PromotionAnswer.Yes($"it is the most up-to-date of the {voters.Count} synchronous standbys that responded");
     }
 
     private static PromotionAnswer DecideAsynchronous(PromotionView view, SyncRecord record, string orAccept)
@@ -242,7 +242,7 @@ public static class PromotionChecks
         var (cluster, own) = (view.Cluster, view.Own);
         if (!view.IsPollOver && cluster.Members.Any(node => !HasReported(cluster, node)))
         {
-            return new PromotionAnswer.No("not all members have reported their positions yet", "Wait");
+            return new PromotionAnswer.No("not all nodes have reported their replication positions yet", "Wait for them");
         }
 
         var ahead = peers.Where(report => report.Position > own.Position);
@@ -263,7 +263,7 @@ public static class PromotionChecks
                 ? new PromotionAnswer.No($"{own.Node} is empty, and {Names(foreign)} has data", "Wait for that node to be promoted")
                 : new PromotionAnswer.No(
                     $"{own.Node} and {Names(foreign)} have different databases",
-                    $"Choose the one that the cluster will serve: {cluster.AdoptCommand}");
+                    $"To choose the one that the cluster will serve, run '{cluster.AdoptCommand}'");
         }
 
         var missing = cluster.Nodes.Where(node => !HasReported(cluster, node)).ToList();
@@ -271,7 +271,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"no server has been promoted yet, and {Names(missing)} has not reported whether it has data",
-                $"Start the resource on all nodes, or choose the node that has the data: {cluster.AdoptCommand}");
+                $"Start the resource on all nodes, or choose the node that has the data with '{cluster.AdoptCommand}'");
         }
 
         return Best(filled) is { } best && best.Position > own.Position

@@ -154,7 +154,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
             }))
             {
                 case PromotionAnswer.Yes yes:
-                    _server.Log($"may be promoted: {yes.Reason}");
+                    _server.Log($"this node can be promoted: {yes.Reason}");
                     return ((own, yes), "");
                 case PromotionAnswer.AfterCatchUp after:
                     _server.Log($"catching up with {after.Node} to {after.Position}");
@@ -166,7 +166,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
 
                     if (_server.Facts.AcceptedLoss is null)
                     {
-                        return (null, $"{error}. To continue without that data, run: {view().AcceptLossCommand}");
+                        return (null, $"{error}. To continue without that data, run '{view().AcceptLossCommand}'");
                     }
 
                     unreachable.Add(after.Node);

@@ -62,7 +62,7 @@ public static class ReadinessRules
             && (server.NeedsFirstCopy || server.Divergence is not null || state.IsRecloning
                 || decision.Action == DatabaseAction.Hold || DatabaseMachine.IsForeign(cluster.Record, server)))
         {
-            obstacle = $"{cluster.Self} cannot be promoted with its data. If no node can be, choose the best data or a restored backup: {cluster.AdoptCommand}";
+            obstacle = $"{cluster.Self} cannot be promoted with its current data. If no node can be promoted, choose the node with the best data or a restored backup, and run '{cluster.AdoptCommand}'";
         }
 
         var problem = decision.Problem.Length > 0 ? decision.Problem : ReplicaProblem(policy, cluster, server, backlog);
@@ -91,7 +91,7 @@ public static class ReadinessRules
         return record.Needed == 0 ? "commits do not wait for a replica, so a failover can lose transactions"
             : !scores.Exists(score => score > 0) ? "no replica is ready to be promoted"
             : scores.Count + record.Needed <= record.SyncStandbys.Count
-                ? "a failover is not possible yet, because an acknowledged transaction may be on no available replica" : "";
+                ? "a failover is not possible yet, because the available replicas may lack acknowledged transactions" : "";
     }
 
     /// <summary>True if this node is the recorded primary and a standby could replace it immediately. Unless the

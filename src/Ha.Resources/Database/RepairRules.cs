@@ -85,8 +85,8 @@ public static class RepairRules
         {
             return new DatabaseDecision(
                 DatabaseAction.Hold,
-                "a re-clone is needed, but the disk is full or too small to keep the old data beside a new copy. Free some space, "
-                + $"or delete data that earlier re-clones replaced: ha db purge {cluster.Resource} {cluster.Self}");
+                $"a re-clone is needed, but the disk is full or too small to keep the old data beside a new copy. Free some space, or delete the "
+                + $"old data of earlier re-clones with 'ha db purge {cluster.Resource} {cluster.Self}'");
         }
 
         var clone = new DatabaseDecision(DatabaseAction.Clone, $"copying the data of {cluster.Record!.Primary}")

@@ -122,13 +122,13 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
             if (Libc.geteuid() != 0 || !FileStatus.IsRootControlled(Path.GetDirectoryName(path)!))
             {
                 throw new IOException(
-                    $"{path} does not exist, and {Name} may not create it. Run: install -d -o {Name} -m 700 {path}");
+                    $"{path} does not exist, and {Name} may not create it. Run 'install -d -o {Name} -m 700 {path}'");
             }
 
             Directory.CreateDirectory(path, mode);
             if (Libc.lchown(path, UserId, GroupId) != 0)
             {
-                throw new IOException($"cannot change the owner of {path} to {Name}: error {Marshal.GetLastPInvokeError()}");
+                throw new IOException($"cannot change the owner of {path} to {Name}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
             }
         }
     }
@@ -147,7 +147,7 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
                     || Libc.syscall(s_calls.SetGroupIds, Unchanged, group, Unchanged) != 0
                     || Libc.syscall(s_calls.SetUserIds, Unchanged, user, Unchanged) != 0)
                 {
-                    throw new IOException($"this thread cannot act as account {user}: error {Marshal.GetLastPInvokeError()}");
+                    throw new IOException($"cannot switch to user ID {user}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
                 }
             }
         }

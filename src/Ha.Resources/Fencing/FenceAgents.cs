@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -28,7 +29,7 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
         {
             // The watchdog device represents each node's own watchdog, so there is no agent to run.
             return request.Action is "off" or "reboot" or "on"
-                ? new FenceResult(false, "a node's watchdog is nobody else's to use", "", TimeSpan.Zero)
+                ? new FenceResult(false, "a watchdog can reset only its own node, and cannot be triggered from another node", "", TimeSpan.Zero)
                 : new FenceResult(true, "", "", TimeSpan.Zero);
         }
 
@@ -83,14 +84,14 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
             : ErrorOf(end.Errors) is { Length: > 0 } line ? line : LastLine(end.Output));
         return end switch
         {
-            { SpawnError: not 0 } => new FenceResult(false, $"{path} could not be run: error {end.SpawnError}", "", end.Took),
+            { SpawnError: not 0 } => new FenceResult(false, $"cannot execute {path}: {Marshal.GetPInvokeErrorMessage(end.SpawnError)}", "", end.Took),
             { TimedOut: true } => new FenceResult(
                 false, $"timed out after {request.Timeout.TotalSeconds:0.###} s", end.Output, end.Took),
-            { Signal: not 0 } => new FenceResult(false, $"the agent was ended by signal {end.Signal}", end.Output, end.Took),
+            { Signal: not 0 } => new FenceResult(false, $"the fence agent was killed by signal {end.Signal}", end.Output, end.Took),
             { ExitCode: 0 } => new FenceResult(true, message, end.Output, end.Took),
             { ExitCode: 2 } when request.Action is "status" or "monitor" => new FenceResult(true, "off", end.Output, end.Took),
             _ => new FenceResult(
-                false, message.Length > 0 ? message : $"the agent ended with exit code {end.ExitCode}", end.Output, end.Took),
+                false, message.Length > 0 ? message : $"the fence agent exited with status {end.ExitCode}", end.Output, end.Took),
         };
     }
 
@@ -142,7 +143,7 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
                     OperationStatus.Done, result.Succeeded ? 0 : 1, result.Succeeded ? "" : result.Text, result.Took);
             default:
                 return new AgentResult(
-                    OperationStatus.NotSupported, 3, $"a fencing device has no action {SafeText.Of(request.Action)}", TimeSpan.Zero);
+                    OperationStatus.NotSupported, 3, $"fence devices do not support the action {SafeText.Of(request.Action)}", TimeSpan.Zero);
         }
     }
 

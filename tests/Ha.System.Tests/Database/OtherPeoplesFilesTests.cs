@@ -50,7 +50,7 @@ public sealed class OtherPeoplesFilesTests
         // The version is a number, and no way to another folder.
         await File.WriteAllTextAsync($"{farm.DataOf("n1")}/PG_VERSION", $"../../..{farm.Folder}/chosen/..\n");
         var found = await PostgresHostInspection.Inspect(Parameters(farm), [], default);
-        Assert.Contains(found, one => one.Text.Contains("PG_VERSION is no number", StringComparison.Ordinal));
+        Assert.Contains(found, one => one.Text.Contains("PG_VERSION does not contain a version number", StringComparison.Ordinal));
         Assert.Equal("postgres\n", await File.ReadAllTextAsync(said));
     }
 

@@ -25,7 +25,7 @@ public sealed class PostgresExistingDataTests
         // The list of standbys is restored, and a setting that needs a restart is shown until the restart.
         await farm.Ask("n1", "alter system set synchronous_standby_names = ''");
         await farm.Ask("n1", "select pg_reload_conf()");
-        await farm.Until("the list", () => Task.FromResult(farm.Log.Contains("restored a setting", StringComparison.Ordinal)));
+        await farm.Until("the list", () => Task.FromResult(farm.Log.Contains("reverted a changed setting", StringComparison.Ordinal)));
         await farm.Until("the list", async () => await farm.Ask("n1", "show synchronous_standby_names") == "ANY 1 (\"n2\")");
         await farm.Until("a pending restart", () => Task.FromResult(farm.Cluster.Attribute("n2", "postgresql-restart-db") is not null));
         farm.Cluster.SetAttribute("n2", "postgresql-request-db", "restart");

@@ -54,14 +54,14 @@ public sealed class PostgresHostInspectionTests
             var pid = Path.Combine(data, "postmaster.pid");
             await File.WriteAllTextAsync(pid, string.Create(CultureInfo.InvariantCulture, $"{Environment.ProcessId}\n{data}\n"));
             Assert.Contains("HA2143", await Look(data), StringComparison.Ordinal);
-            Assert.Contains("no server of this data", await Look(data), StringComparison.Ordinal);
+            Assert.Contains("not the server of this data directory", await Look(data), StringComparison.Ordinal);
             await File.WriteAllTextAsync(pid, "4194303\n");
-            Assert.Contains("which is gone", await Look(data), StringComparison.Ordinal);
+            Assert.Contains("process 4194303 is not running", await Look(data), StringComparison.Ordinal);
             File.Delete(pid);
 
             await File.WriteAllTextAsync(Path.Combine(data, "PG_VERSION"), "13\n");
             Assert.Contains("HA2140", await Look(data), StringComparison.Ordinal);
-            Assert.Contains("is of version 13, and /usr/lib/postgresql/15/bin/postgres is of version 15", await Look(data, ServerFarm.Programs), StringComparison.Ordinal);
+            Assert.Contains("is from PostgreSQL 13, but /usr/lib/postgresql/15/bin/postgres is version 15", await Look(data, ServerFarm.Programs), StringComparison.Ordinal);
             await File.WriteAllTextAsync(Path.Combine(data, "PG_VERSION"), "15\n");
 
             File.SetUnixFileMode(data, (UnixFileMode)0b111_101_101);
@@ -72,7 +72,7 @@ public sealed class PostgresHostInspectionTests
                 await change.WaitForExitAsync();
             }
 
-            Assert.Contains("is not postgres's", await Look(data), StringComparison.Ordinal);
+            Assert.Contains("is not owned by postgres", await Look(data), StringComparison.Ordinal);
         }
         finally
         {

@@ -97,7 +97,7 @@ public sealed class MariadbExistingDataTests
         farm.Signal("n2", "KILL");
         await farm.Done("n2", "stop");
         await farm.Done("n2", "start");
-        await farm.Reports("n2", "Start n1. To accept the possible loss, run: ha db accept-loss db");
+        await farm.Reports("n2", "Start n1. To accept the possible data loss, run 'ha db accept-loss db'");
 
         farm.Cluster.SetOption("mariadb-accept-loss", $"{farm.Record!.Serial}");
         await farm.Done("n2", "promote");
@@ -167,7 +167,7 @@ public sealed class MariadbExistingDataTests
         Assert.InRange(int.Parse(farm.Cluster.Attribute("n2", "master-db")!), 1, 400);
 
         await farm.Rule("n1", "create user admin; grant all on *.* to admin");
-        await farm.Reports("n1", "'admin'@'%' can write to a replica");
+        await farm.Reports("n1", "'admin'@'%' can write to a read-only replica");
         await farm.Done("n1", "demote");
         await Assert.ThrowsAsync<MySqlConnector.MySqlException>(() => farm.Ask("n1", "insert into d.t values (9)", user: "admin"));
         await farm.Done("n2", "promote");
@@ -205,7 +205,7 @@ public sealed class MariadbExistingDataTests
         await farm.Done("n2", "start");
         File.AppendAllText(farm.DataOf("n2") + ".cnf", "ssl_key = missing.pem\nssl_cert = missing.pem\n");
         await farm.Done("n1", "promote");
-        await farm.Reports("n1", "binlog_ignore_db keeps some changes");
+        await farm.Reports("n1", "binlog_ignore_db excludes some changes");
         await farm.StartByHand("other", "--server-id=99 --rpl-semi-sync-slave-enabled=1 --log-error=other.err");
         try
         {

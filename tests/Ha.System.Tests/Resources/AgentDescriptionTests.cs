@@ -105,11 +105,11 @@ public sealed class AgentDescriptionTests : IDisposable
 
     [Theory]
     [InlineData("cat <<'X'\n@good\nX\n", "known 7")]
-    [InlineData("cat <<'X'\n@good\nX\nexit 1\n", "PATH ended with exit code 1 when it was asked what it is")]
-    [InlineData("exit 0\n", "what PATH says of itself cannot be read: line 0: Root element is missing.")]
-    [InlineData("head -c 10000000 /dev/urandom\n", "PATH describes itself in more than 1048576 bytes")]
-    [InlineData("head -c 100000 /dev/zero\n", "what PATH says of itself cannot be read")]
-    [InlineData("trap '' TERM; sleep 600\n", "PATH did not describe itself within 1 s and was killed")]
+    [InlineData("cat <<'X'\n@good\nX\nexit 1\n", "the metadata action of PATH exited with status 1")]
+    [InlineData("exit 0\n", "the metadata of PATH is invalid: line 0: Root element is missing.")]
+    [InlineData("head -c 10000000 /dev/urandom\n", "the metadata of PATH is larger than 1048576 bytes")]
+    [InlineData("head -c 100000 /dev/zero\n", "the metadata of PATH is invalid")]
+    [InlineData("trap '' TERM; sleep 600\n", "PATH did not return its metadata within 1 s and was killed")]
     public async Task An_agent_that_misbehaves_is_described_by_what_it_did(string text, string expected)
     {
         _folder.Ocf("a", text.Replace("@good", Good, StringComparison.Ordinal));

@@ -38,7 +38,8 @@ public sealed class AgentInspectionTests : IDisposable
         Assert.False(inspected.HasErrors);
         var warning = Assert.Single(inspected.Diagnostics, item => item.Code == "HA2129");
         Assert.Equal(
-            "'web': systemd starts web.service at boot, whatever the cluster wants: systemctl disable web.service",
+            "'web': systemd starts web.service at boot, outside the cluster's control. Run 'systemctl disable --now web.service' on every node. "
+            + "This also stops the service until the cluster starts it, so omit --now where the cluster already runs it",
             warning.Message);
     }
 
@@ -59,7 +60,7 @@ public sealed class AgentInspectionTests : IDisposable
         Assert.Collection(
             inspected.Diagnostics.Where(item => item.Code == "HA2129"),
             item => Assert.EndsWith(": systemd:db@main", item.Message, StringComparison.Ordinal),
-            item => Assert.EndsWith(": systemctl disable --now db.socket", item.Message, StringComparison.Ordinal));
+            item => Assert.EndsWith(". Run 'systemctl disable --now db.socket' on every node", item.Message, StringComparison.Ordinal));
     }
 
     [Theory]
@@ -76,7 +77,7 @@ public sealed class AgentInspectionTests : IDisposable
     [InlineData("resources.r { agent = \"ocf:test:none\" }",
         "usable: warning HA2120 'r': its agent ocf:test:none is not on this host (install it on every node that may run the resource)")]
     [InlineData("resources.r { agent = \"ocf:test:mute\" }",
-        "usable: warning HA2127 'r': its parameters cannot be checked: PATH ended with exit code 1 when it was asked what it is")]
+        "usable: warning HA2127 'r': its parameters cannot be checked: the metadata action of PATH exited with status 1")]
     [InlineData("nodes.n1 { id = 1 }, fencing.f { agent = fence_a, targets = [n1], params { ip = x } }", "usable")]
     public async Task The_agents_of_this_host_have_a_say(string text, string expected)
     {

@@ -22,9 +22,9 @@ public sealed class BuiltInCallsTests : IDisposable
             Grace = TimeSpan.FromMilliseconds(100),
         };
         Assert.Equal(
-            "Timeout monitor took longer than 0.1 s: it hangs; does a disk or a mount not answer?", await Run("a", "monitor"));
+            "Timeout monitor timed out after 0.1 s: the agent is hung; check for an unresponsive disk or mount", await Run("a", "monitor"));
         Assert.Equal(
-            "Timeout stop took longer than 0.1 s: an earlier operation still hangs; does a disk or a mount not answer?",
+            "Timeout stop timed out after 0.1 s: an earlier operation is still hung; check for an unresponsive disk or mount",
             await Run("a", "stop"));
         Assert.Equal("Done", await Run("b", "stop", TimeSpan.FromMinutes(1)));
         Assert.Equal(["monitor a", "stop b"], agent.Begun);

@@ -43,7 +43,7 @@ public sealed class LsbAgentTests : IDisposable
         Assert.Equal(OperationStatus.Timeout, (await Run("start", TimeSpan.FromMilliseconds(200))).Status);
         Assert.Equal(3, (await Run("promote")).ExitCode);
         _folder.Write("web", "#!/bin/sh\nkill -KILL $$\n");
-        Assert.Equal("the script was ended by signal 9", (await Run("start")).ExitReason);
+        Assert.Equal("the init script was killed by signal 9", (await Run("start")).ExitReason);
         _folder.Write("web", "#!/none\n");
         Assert.Equal(OperationStatus.NotInstalled, (await Run("start")).Status);
     }

@@ -26,7 +26,7 @@ public sealed class NeededUnitTests
         var keeping = new NeededUnit(Engine, systemd.Folder)
             .Supervise(
                 () => Interlocked.Increment(ref asked) > 3, s_interval, text => said.TrySetResult(text), end.Task);
-        Assert.Equal("corosync.service was down: it is started again", await said.Task.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Equal("corosync.service was not running. Starting it again.", await said.Task.WaitAsync(TimeSpan.FromMinutes(1)));
         Assert.InRange(asked, 4, int.MaxValue);
         Assert.Equal("active", systemd.Units[Engine].Active);
         end.SetResult();
@@ -37,7 +37,7 @@ public sealed class NeededUnitTests
     [Theory]
     [InlineData("active", "")]
     [InlineData("activating", "")]
-    [InlineData("failed", "corosync.service is down, and systemd does not start it: ")]
+    [InlineData("failed", "corosync.service is not running, and systemd refused to start it: ")]
     public async Task Only_what_is_down_is_started_and_a_refusal_is_told(string state, string expected)
     {
         await using var systemd = new StandInSystemd

@@ -87,12 +87,12 @@ public sealed class OcfAgentTests : IDisposable
         var run = Run(
             "a", "start", parameters: [new("password", "hunter2"), new("cert", "looked-up")], secrets: ["looked-up"],
             log: (level, text) => said.Writer.TryWrite($"{level} {text}"));
-        Assert.Equal("InfoLevel start of res:0 says: INFO: starting with ***** and *****", await said.Reader.ReadAsync());
+        Assert.Equal("InfoLevel start of res:0, stderr: INFO: starting with ***** and *****", await said.Reader.ReadAsync());
         Assert.Equal(
-            "WarningLevel start of res:0 says: ERROR: cannot find my configuration file /etc/x", await said.Reader.ReadAsync());
+            "WarningLevel start of res:0, stderr: ERROR: cannot find my configuration file /etc/x", await said.Reader.ReadAsync());
         await File.WriteAllTextAsync(pipe, "go");
         await run;
-        Assert.Equal("InfoLevel start of res:0 says: a\\x1b[31mred", await said.Reader.ReadAsync());
+        Assert.Equal("InfoLevel start of res:0, stderr: a\\x1b[31mred", await said.Reader.ReadAsync());
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class OcfAgentTests : IDisposable
         var said = new ConcurrentQueue<string>();
         await Run("a", "start", log: (_, text) => said.Enqueue(text));
         Assert.Equal(201, said.Count);
-        Assert.Equal("start of res:0 says 4801 lines more", said.Last());
+        Assert.Equal("start of res:0: 4801 more lines of stderr were not logged", said.Last());
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class OcfAgentTests : IDisposable
         var reading = Task.Run(() => File.ReadAllText(pipe));
         var result = await Run("a", "start", timeout: TimeSpan.FromMilliseconds(300));
         Assert.Equal(
-            (OperationStatus.Timeout, 1, "start took longer than 0.3 s and was killed"),
+            (OperationStatus.Timeout, 1, "start timed out after 0.3 s and was killed"),
             (result.Status, result.ExitCode, result.ExitReason));
         Assert.Equal("", await reading.WaitAsync(Eventually.Limit));
         Assert.InRange(result.Took, TimeSpan.FromMilliseconds(300), Eventually.Limit);
@@ -207,7 +207,7 @@ public sealed class OcfAgentTests : IDisposable
     {
         _folder.Ocf("a", "kill -SEGV $$\n");
         var result = await Run("a", "monitor");
-        Assert.Equal((OperationStatus.Error, 1, "the agent was ended by signal 11"),
+        Assert.Equal((OperationStatus.Error, 1, "the agent was killed by signal 11"),
             (result.Status, result.ExitCode, result.ExitReason));
     }
 
@@ -219,14 +219,14 @@ public sealed class OcfAgentTests : IDisposable
         _folder.Write("resource.d/test/nointerp", "#!/does/not/exist\n");
         Directory.CreateDirectory(_folder.File("resource.d/test/folder"));
         Assert.Equal(
-            "NotInstalled 5 does not exist: is the agent's package installed?", await Short("none"));
+            "NotInstalled 5 does not exist; install the package that provides this agent", await Short("none"));
         Assert.Equal(
-            "NotInstalled 5 cannot be run: the interpreter that its first line names does not exist",
+            $"NotInstalled 5 cannot execute {_folder.Path}/resource.d/test/nointerp: the interpreter in its #! line does not exist",
             await Short("nointerp"));
-        Assert.Equal("NotInstalled 5 is a folder, and no agent", await Short("folder"));
+        Assert.Equal("NotInstalled 5 is a directory, not an agent", await Short("folder"));
         Assert.StartsWith("Error 4 is not executable", await Short("plain"), StringComparison.Ordinal);
-        Assert.StartsWith("Error 4 may be written by others than its owner", await Short("open"), StringComparison.Ordinal);
-        Assert.Equal("Error 2 '../x' cannot be the name of an agent", await Short("../x"));
+        Assert.StartsWith("Error 4 is writable by users other than its owner", await Short("open"), StringComparison.Ordinal);
+        Assert.Equal("Error 2 '../x' is not a valid agent name", await Short("../x"));
     }
 
     [Theory]

@@ -16,11 +16,11 @@ public sealed class StartRecordTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("mode 644", "is not executable: chmod +x ")]
-    [InlineData("missing", "does not exist: is the agent's package installed?")]
-    [InlineData("no interpreter", "the interpreter that its first line names does not exist")]
-    [InlineData("no first line", "its first line names no interpreter")]
-    [InlineData("a folder", "is a folder, and no agent")]
+    [InlineData("mode 644", "is not executable; run 'chmod +x ")]
+    [InlineData("missing", "does not exist; install the package that provides this agent")]
+    [InlineData("no interpreter", "the interpreter in its #! line does not exist")]
+    [InlineData("no first line", "its first line does not name an interpreter")]
+    [InlineData("a folder", "is a directory, not an agent")]
     [InlineData("writable by all", "chmod go-w ")]
     public async Task What_never_started_here_is_not_installed_and_needs_no_stop(string how, string reason)
     {

@@ -68,10 +68,10 @@ public sealed class SystemdAgentTests
     }
 
     [Theory]
-    [InlineData("not-found", "NotInstalled 5 systemd has no unit nginx.service here: is its package installed?")]
-    [InlineData("masked", "NotInstalled 5 nginx.service is masked here: systemctl unmask nginx.service")]
+    [InlineData("not-found", "NotInstalled 5 unit nginx.service does not exist on this node; install the package that provides it")]
+    [InlineData("masked", "NotInstalled 5 nginx.service is masked on this node; run 'systemctl unmask nginx.service'")]
     [InlineData("bad-setting",
-        "NotInstalled 5 systemd cannot load nginx.service: systemctl status nginx.service says why")]
+        "NotInstalled 5 systemd cannot load nginx.service; see 'systemctl status nginx.service'")]
     public async Task What_cannot_be_started_here_is_not_installed_and_is_stopped(string load, string expected)
     {
         await using var systemd = new StandInSystemd();
@@ -94,13 +94,13 @@ public sealed class SystemdAgentTests
             systemd.End(unit, job, "done");
         };
         using var agent = new SystemdAgent(systemd.Folder);
-        Assert.Equal("Done 1 nginx.service is failed, result exit-code", await Run(agent, "start"));
-        Assert.Equal("Done 7 nginx.service is failed, result exit-code", await Run(agent, "monitor"));
+        Assert.Equal("Done 1 nginx.service failed (exit-code); see 'journalctl -u nginx.service'", await Run(agent, "start"));
+        Assert.Equal("Done 7 nginx.service failed (exit-code); see 'journalctl -u nginx.service'", await Run(agent, "monitor"));
     }
 
     [Theory]
     [InlineData("activating", "start", "active", "running", "Done 0")]
-    [InlineData("activating", "auto-restart", "failed", "failed", "Done 7 nginx.service is failed")]
+    [InlineData("activating", "auto-restart", "failed", "failed", "Done 7 nginx.service failed; see 'journalctl -u nginx.service'")]
     [InlineData("reloading", "reload", "active", "running", "Done 0")]
     [InlineData("deactivating", "stop-sigterm", "inactive", "dead", "Done 7")]
     public async Task A_monitor_waits_for_a_unit_that_is_on_its_way(
@@ -125,7 +125,7 @@ public sealed class SystemdAgentTests
         systemd.OnJob = (_, unit, _) => systemd.Change(unit, "deactivating", "stop-sigterm", mainProcess: 4711);
         using var agent = new SystemdAgent(systemd.Folder);
         Assert.Equal(
-            "Timeout 1 stop took longer than 3 s: nginx.service is deactivating (stop-sigterm), main process 4711",
+            "Timeout 1 stop timed out after 3 s: nginx.service is deactivating (stop-sigterm), main process 4711",
             await Run(agent, "stop", TimeSpan.FromSeconds(3)));
     }
 
@@ -274,7 +274,7 @@ public sealed class SystemdAgentTests
     {
         var folder = Directory.CreateTempSubdirectory("ha-sd-");
         using var agent = new SystemdAgent(folder.FullName);
-        Assert.StartsWith("NotInstalled 5 systemd does not run here", await Run(agent, "monitor"), StringComparison.Ordinal);
+        Assert.StartsWith("NotInstalled 5 systemd is not running on this host", await Run(agent, "monitor"), StringComparison.Ordinal);
         folder.Delete();
     }
 

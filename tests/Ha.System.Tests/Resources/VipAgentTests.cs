@@ -143,7 +143,7 @@ public sealed class VipAgentTests
         // Another node's: that one is not here, and must not come here.
         var other = await Run(agent, "start", "ip=10.66.0.4");
         Assert.Equal(6, other.ExitCode);
-        Assert.Contains("a node of this cluster speaks from", other.ExitReason, StringComparison.Ordinal);
+        Assert.Contains("the cluster communication address of a node", other.ExitReason, StringComparison.Ordinal);
         Assert.Equal("", await Ip("addr show to 10.66.0.4"));
 
         // The host's own: its only one on an interface, or one that the cluster speaks from.
@@ -153,7 +153,7 @@ public sealed class VipAgentTests
             var parameters = own == "10.66.0.3" ? $"ip={own} cidr_netmask=32 nic=v0" : $"ip={own}";
             var start = await Run(agent, "start", parameters);
             Assert.Equal(6, start.ExitCode);
-            Assert.Contains("own address, on v0", start.ExitReason, StringComparison.Ordinal);
+            Assert.Contains("own address on v0", start.ExitReason, StringComparison.Ordinal);
             Assert.Equal((6, 0), (await Code(agent, "monitor", parameters), await Code(agent, "stop", parameters)));
             Assert.Contains("valid_lft forever", await Ip($"addr show to {own}"), StringComparison.Ordinal);
         }
@@ -202,7 +202,7 @@ public sealed class VipAgentTests
 
         // On another interface than the one that is named it is a failure, not a success; and a stop finds it.
         var wrong = await Run(agent, "monitor", "ip=192.0.2.2 nic=v1");
-        Assert.Equal((1, "it is on v0, and parameter nic names v1"), (wrong.ExitCode, wrong.ExitReason));
+        Assert.Equal((1, "the address is on v0, but parameter nic is v1"), (wrong.ExitCode, wrong.ExitReason));
         Assert.Equal(0, await Code(agent, "stop", "ip=192.0.2.2 nic=v1"));
         Assert.Equal("", await Ip("addr show to 192.0.2.2"));
     }

@@ -92,10 +92,10 @@ public sealed class MariadbDecisionTests
 
     [Theory]
     [InlineData("", "")]
-    [InlineData("datadir=d", "parameter datadir is 'd'; write an absolute path")]
-    [InlineData("port=0", "parameter port is '0'; write 1 to 65535")]
-    [InlineData("rejoin=rewind", "parameter rejoin is 'rewind'; write clone or none")]
-    [InlineData("silence_timeout=0s", "parameter silence_timeout is '0s'; write seconds, 1s to 600s")]
+    [InlineData("datadir=d", "parameter datadir is 'd'; expected an absolute path")]
+    [InlineData("port=0", "parameter port is '0'; expected 1 to 65535")]
+    [InlineData("rejoin=rewind", "parameter rejoin is 'rewind'; expected clone or none")]
+    [InlineData("silence_timeout=0s", "parameter silence_timeout is '0s'; expected a duration from 1s to 600s")]
     public void Parameters_are_read_or_refused(string parameters, string error)
     {
         var (settings, said) = MariadbSettings.Read(ValueMap<string>.Of(parameters

@@ -11,9 +11,9 @@ public sealed class RedisDecisionTests
 {
     [Theory]
     // The candidate, the record, the other reports (? marks a restarted server), the nodes that are off, the answer.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "yes it is the most advanced")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "yes it is the most up-to-date")]
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "", "", "no an acknowledged transaction may exist only on n1, n3")]
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7", "", "yes it is the most advanced of 2")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7", "", "yes it is the most up-to-date of the 2")]
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:110 7", "", "after n3")]
     [InlineData("n2 2:900 7", "5 7 n1 1 2:0/0 n2,n3", "n3 3:10 7", "", "after n3")]
     // A restarted server may have lost what it acknowledged. Earlier releases report it with the identifier 0.
@@ -27,7 +27,7 @@ public sealed class RedisDecisionTests
     // The old primary still accepts writes.
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:120 7!", "", "no an acknowledged")]
     // A listed replica without a copy has acknowledged nothing, and is not promoted.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 7", "", "yes it is the most advanced")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 7", "", "yes it is the most up-to-date")]
     [InlineData("n3 0:0 7", "5 7 n1 1 2:0/0 n2,n3", "n2 2:100 7", "", "after n2")]
     [InlineData("n3 0:0 7", "5 7 n1 1 2:0/0 n3", "", "", "no n3 has no copy")]
     [InlineData("n4 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "no n4 is not one of the synchronous standbys")]

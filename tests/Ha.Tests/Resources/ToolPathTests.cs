@@ -12,7 +12,7 @@ public sealed class ToolPathTests
     public void Are_told_where_they_are_missing(string text, string expected)
     {
         Assert.Equal(expected.Length > 0 ? 1 : 0, ToolPaths.MissingIn(text, _ => false).Count);
-        Assert.All(ToolPaths.MissingIn(text, _ => false), said => Assert.Contains($"calls {expected}, which is not here", said, StringComparison.Ordinal));
+        Assert.All(ToolPaths.MissingIn(text, _ => false), said => Assert.Contains($"calls {expected}, which does not exist on this host", said, StringComparison.Ordinal));
         Assert.Empty(ToolPaths.MissingIn(text, _ => true));
     }
 }

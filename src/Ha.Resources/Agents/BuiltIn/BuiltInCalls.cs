@@ -33,7 +33,7 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
         if (!agents.TryGetValue(request.Agent.Type, out var agent))
         {
             return AgentResult.NotRun(
-                5, $"there is no built-in agent {SafeText.Of(request.Agent.Type)}; there are: "
+                5, $"unknown built-in agent {SafeText.Of(request.Agent.Type)}; available agents: "
                 + string.Join(", ", agents.Keys.Order(StringComparer.Ordinal)));
         }
 
@@ -41,7 +41,7 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
         {
             if (!await CompletesWithin(earlier, request.Timeout))
             {
-                return TimedOut(request, "an earlier operation still hangs");
+                return TimedOut(request, "an earlier operation is still hung");
             }
 
             _hanging.TryRemove(request.ResourceId, out _);
@@ -52,7 +52,7 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
         if (!await CompletesWithin(work, request.Timeout + Grace))
         {
             _hanging[request.ResourceId] = work;
-            return TimedOut(request, "it hangs");
+            return TimedOut(request, "the agent is hung");
         }
 
         return await work;
@@ -66,6 +66,6 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
 
     private static AgentResult TimedOut(AgentRequest request, string why) => new(
         OperationStatus.Timeout, 1,
-        $"{request.Action} took longer than {request.Timeout.TotalSeconds:0.#} s: {why}; does a disk or a mount not answer?",
+        $"{request.Action} timed out after {request.Timeout.TotalSeconds:0.#} s: {why}; check for an unresponsive disk or mount",
         request.Timeout);
 }

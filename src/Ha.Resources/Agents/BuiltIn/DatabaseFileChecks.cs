@@ -19,8 +19,8 @@ public static class DatabaseFileChecks
         if (!configuration.IsFencingEnabled || !hasDevice)
         {
             Warn(
-                "HA2133", primitive.Origin, $"'{primitive.Id}': without fencing a primary that was only silent may go on to "
-                + "answer reads, and to hold the address", "name a fencing device for each node", diagnostics);
+                "HA2133", primitive.Origin, $"'{primitive.Id}': without fencing, an unreachable primary may keep serving stale reads and keep the "
+                    + $"virtual IP after a failover", "enable fencing and configure a fence device for each node", diagnostics);
         }
 
         var clone = configuration.Resources.OfType<Clone>()
@@ -29,8 +29,8 @@ public static class DatabaseFileChecks
             pair.Name == "promotable" && BooleanText.IsTrue(pair.Value)))
         {
             Warn(
-                "HA2134", primitive.Origin, $"'{primitive.Id}': {primitive.Agent} runs as a promotable clone",
-                "put it into clones, with meta { promotable = true }", diagnostics);
+                "HA2134", primitive.Origin, $"'{primitive.Id}': {primitive.Agent} must run as a promotable clone",
+                "define it in the clones section, with meta { promotable = true }", diagnostics);
         }
     }
 

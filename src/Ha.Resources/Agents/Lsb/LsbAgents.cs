@@ -39,7 +39,7 @@ public sealed class LsbAgents(
         if (action.Length == 0)
         {
             return new AgentResult(
-                OperationStatus.Done, 3, $"an init script has no action {SafeText.Of(request.Action)}", TimeSpan.Zero);
+                OperationStatus.Done, 3, $"init scripts do not support the action {SafeText.Of(request.Action)}", TimeSpan.Zero);
         }
 
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
@@ -65,7 +65,7 @@ public sealed class LsbAgents(
             { TimedOut: true } => new AgentResult(
                 OperationStatus.Timeout, 1, ResourceCgroups.TimeoutReason(action, request.Timeout, end), end.Took),
             { Signal: not 0 } => new AgentResult(
-                OperationStatus.Error, 1, $"the script was ended by signal {end.Signal}", end.Took),
+                OperationStatus.Error, 1, $"the init script was killed by signal {end.Signal}", end.Took),
             _ => new AgentResult(
                 OperationStatus.Done, CodeOf(action, end.ExitCode), stderr.ReasonOf(CodeOf(action, end.ExitCode)),
                 end.Took),

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux.Processes;
@@ -35,7 +36,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, str
             "lsb" => OfScript(agent),
             "service" when OfScript(agent) is AgentDescription.Known script => script,
             "systemd" or "service" => await OfUnit(agent, timeout, cancel),
-            _ => new AgentDescription.Absent($"there is no agent {SafeText.Of(agent.ToString())}"),
+            _ => new AgentDescription.Absent($"unknown agent {SafeText.Of(agent.ToString())}"),
         };
 
     private async Task<AgentDescription> OfOcf(AgentName agent, TimeSpan timeout, CancellationToken cancel)
@@ -102,16 +103,16 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, str
             path, arguments, environment, input, timeout, cancel, AgentMetadataXml.MaxCharacters);
         return end switch
         {
-            { SpawnError: not 0 } => new AgentDescription.Unreadable($"{path} could not be run: error {end.SpawnError}"),
+            { SpawnError: not 0 } => new AgentDescription.Unreadable($"cannot execute {path}: {Marshal.GetPInvokeErrorMessage(end.SpawnError)}"),
             { TimedOut: true } => new AgentDescription.Unreadable(
-                $"{path} did not describe itself within {timeout.TotalSeconds:0.###} s and was killed"),
+                $"{path} did not return its metadata within {timeout.TotalSeconds:0.###} s and was killed"),
             { ExitCode: not 0 } => new AgentDescription.Unreadable(
-                $"{path} ended with exit code {end.ExitCode} when it was asked what it is"),
+                $"the metadata action of {path} exited with status {end.ExitCode}"),
             { IsTruncated: true } => new AgentDescription.Unreadable(
-                $"{path} describes itself in more than {AgentMetadataXml.MaxCharacters} bytes"),
+                $"the metadata of {path} is larger than {AgentMetadataXml.MaxCharacters} bytes"),
             _ => AgentMetadataXml.TryRead(agent, end.Output, out var metadata, out var error)
                 ? new AgentDescription.Known(metadata!)
-                : new AgentDescription.Unreadable($"what {path} says of itself cannot be read: {error}"),
+                : new AgentDescription.Unreadable($"the metadata of {path} is invalid: {error}"),
         };
     }
 

@@ -66,18 +66,18 @@ public static class AgentMetadataXml
 
             if (parents.Count >= MaxDepth)
             {
-                return $"elements are nested more than {MaxDepth} deep";
+                return $"XML elements are nested more than {MaxDepth} levels deep";
             }
 
             if (parents.Count == 0 && reader.LocalName != Root)
             {
-                return $"its first element is {SafeText.Of(reader.LocalName)}, not {Root}";
+                return $"the root element is {SafeText.Of(reader.LocalName)}, not {Root}";
             }
 
             draft.Take(reader, parents.TryPeek(out var parent) ? parent : "");
             if (draft.Count > MaxItems)
             {
-                return $"it has more than {MaxItems} parameters, words and actions";
+                return $"it has more than {MaxItems} parameters, allowed values and actions";
             }
 
             if (!reader.IsEmptyElement)

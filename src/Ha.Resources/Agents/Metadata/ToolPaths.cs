@@ -30,7 +30,7 @@ internal static partial class ToolPaths
     [
         .. HardCodedPath().Matches(text).Select(match => match.Groups[1].Value).Distinct(StringComparer.Ordinal)
             .Where(path => !isThere(path))
-            .Select(path => $"its agent calls {path}, which is not here; link it: ln -s /run/ha/tools/{Path.GetFileName(path)} {path}"),
+            .Select(path => $"the agent calls {path}, which does not exist on this host. To provide it, run 'ln -s /run/ha/tools/{Path.GetFileName(path)} {path}'"),
     ];
 
     [GeneratedRegex(

@@ -18,7 +18,7 @@ public static class AgentDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"agents have no folder for their run-time files: {e.Message}";
+            return $"Cannot create the runtime directory for resource agents: {e.Message}";
         }
     }
 }

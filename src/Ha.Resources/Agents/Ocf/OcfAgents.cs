@@ -93,12 +93,12 @@ public sealed partial class OcfAgents(
         {
             if (!ParameterName().IsMatch(name))
             {
-                return $"'{SafeText.Of(name)}' cannot be the name of a parameter";
+                return $"'{SafeText.Of(name)}' is not a valid parameter name";
             }
 
             if (value.Contains('\0', StringComparison.Ordinal))
             {
-                return $"parameter {name} has a zero character in it";
+                return $"parameter {name} contains a NUL character";
             }
 
             environment[name == "OCF_CHECK_LEVEL" ? name : $"OCF_RESKEY_{name}"] = value;
@@ -122,7 +122,7 @@ public sealed partial class OcfAgents(
         }
 
         return end.Signal != 0
-            ? new AgentResult(OperationStatus.Error, 1, $"the agent was ended by signal {end.Signal}", end.Took)
+            ? new AgentResult(OperationStatus.Error, 1, $"the agent was killed by signal {end.Signal}", end.Took)
             : new AgentResult(OperationStatus.Done, end.ExitCode, stderr.ReasonOf(end.ExitCode), end.Took);
     }
 

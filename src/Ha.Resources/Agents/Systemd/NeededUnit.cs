@@ -48,7 +48,7 @@ public sealed class NeededUnit(string unit, string runDirectory = SystemdBus.Def
 
         return await bus.Submit(connection, "StartUnit", unit, "replace", limit.Token)
             is UnitReply<string>.Refused refused
-                ? $"{unit} is down, and systemd does not start it: {refused.Text}"
-                : $"{unit} was down: it is started again";
+                ? $"{unit} is not running, and systemd refused to start it: {refused.Text}"
+                : $"{unit} was not running. Starting it again.";
     }
 }

@@ -41,12 +41,12 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
         if (UnitNames.Normalize(request.Agent.Type) is not { } unit)
         {
             return new AgentResult(
-                OperationStatus.Error, 6, $"'{SafeText.Of(request.Agent.Type)}' cannot be the name of a unit", TimeSpan.Zero);
+                OperationStatus.Error, 6, $"'{SafeText.Of(request.Agent.Type)}' is not a valid systemd unit name", TimeSpan.Zero);
         }
 
         if (!_bus.IsAvailable)
         {
-            return AgentResult.NotRun(OcfExit.NotInstalled, $"systemd does not run here: {runDirectory}/systemd is not there");
+            return AgentResult.NotRun(OcfExit.NotInstalled, $"systemd is not running on this host ({runDirectory}/systemd does not exist)");
         }
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -74,7 +74,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
                 new AgentResult(OperationStatus.Done, late.ExitCode, late.Reason, took),
             null => new AgentResult(
                 OperationStatus.Timeout, 1,
-                SafeText.Of($"{request.Action} took longer than {request.Timeout.TotalSeconds:0.###} s: {run.Situation}"),
+                SafeText.Of($"{request.Action} timed out after {request.Timeout.TotalSeconds:0.###} s: {run.Situation}"),
                 took),
             { ExitCode: OcfExit.NotInstalled } => new AgentResult(
                 OperationStatus.NotInstalled, OcfExit.NotInstalled, answer.Reason, took),

@@ -59,7 +59,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
         }
         catch (OperationCanceledException)
         {
-            return (null, "no connection to systemd in time");
+            return (null, "timed out connecting to systemd");
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
             case UnitReply<Dictionary<string, DbusValue>>.Lost lost:
                 return new UnitReply<string>.Lost(lost.Reason);
             default:
-                return new UnitReply<string>.Lost("systemd did not answer");
+                return new UnitReply<string>.Lost("systemd did not respond");
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
             case UnitReply<Dictionary<string, DbusValue>>.Lost lost:
                 return new UnitReply<UnitState>.Lost(lost.Reason);
             default:
-                return new UnitReply<UnitState>.Lost("systemd did not answer");
+                return new UnitReply<UnitState>.Lost("systemd did not respond");
         }
     }
 
@@ -186,7 +186,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
         }
         catch (OperationCanceledException)
         {
-            return new UnitReply<string>.Lost("systemd reads its files for others");
+            return new UnitReply<string>.Lost("timed out waiting for another systemd daemon-reload to finish");
         }
 
         try
@@ -234,7 +234,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
             DbusReply.Answered => new UnitReply<string>.Answered(""),
             DbusReply.Refused refused => new UnitReply<string>.Refused(refused.Name, refused.Text),
             DbusReply.Lost lost => new UnitReply<string>.Lost(lost.Reason),
-            _ => new UnitReply<string>.Lost("systemd did not answer"),
+            _ => new UnitReply<string>.Lost("systemd did not respond"),
         };
 
     private async Task<(DbusConnection? Connection, string Error)> OpenInTime()
@@ -311,7 +311,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
             case DbusReply.Lost lost:
                 return new UnitReply<Dictionary<string, DbusValue>>.Lost(lost.Reason);
             default:
-                return new UnitReply<Dictionary<string, DbusValue>>.Refused("", "systemd's answer makes no sense");
+                return new UnitReply<Dictionary<string, DbusValue>>.Refused("", "systemd sent an invalid reply");
         }
     }
 
@@ -359,6 +359,6 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
         DbusReply.Answered answered when answered.TextAt(0) is { } path => new UnitReply<string>.Answered(path),
         DbusReply.Refused refused => new UnitReply<string>.Refused(refused.Name, refused.Text),
         DbusReply.Lost lost => new UnitReply<string>.Lost(lost.Reason),
-        _ => new UnitReply<string>.Refused("", "systemd's answer makes no sense"),
+        _ => new UnitReply<string>.Refused("", "systemd sent an invalid reply"),
     };
 }

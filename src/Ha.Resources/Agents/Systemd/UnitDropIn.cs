@@ -36,7 +36,7 @@ internal static class UnitDropIn
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"systemd may stop {unit} before the cluster does: {SafeText.Of(e.Message)}";
+            return $"cannot write the systemd drop-in for {unit}, so systemd may restart or stop it outside the cluster's control: {SafeText.Of(e.Message)}";
         }
     }
 

@@ -39,7 +39,7 @@ internal static class UnitLookup
             UnitReply<string>.Answered answered => new UnitReply<(string, string)>.Answered((name, answered.Value)),
             UnitReply<string>.Refused refused => new UnitReply<(string, string)>.Refused(refused.Name, refused.Text),
             UnitReply<string>.Lost lost => new UnitReply<(string, string)>.Lost(lost.Reason),
-            _ => new UnitReply<(string, string)>.Lost("systemd did not answer"),
+            _ => new UnitReply<(string, string)>.Lost("systemd did not respond"),
         };
     }
 

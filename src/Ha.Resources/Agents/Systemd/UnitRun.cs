@@ -17,7 +17,7 @@ internal sealed class UnitRun(
     // The configured name at first, and the unit's primary name once that has been resolved.
     private string _unit = named;
     private string _note = "";
-    private string _error = "systemd did not answer";
+    private string _error = "systemd did not respond";
     private UnitState? _last;
     private bool _ignoresOrdering;
     private int _jobs;
@@ -104,7 +104,7 @@ internal sealed class UnitRun(
             if (method == "StopUnit" ? isUp : !isUp && state.FileState == "enabled")
             {
                 _ = await bus.Submit(connection, method, trigger, "ignore-dependencies", limit);
-                _note = method == "StopUnit" ? $"stopped {trigger}, too: it starts {_unit}" : _note;
+                _note = method == "StopUnit" ? $"also stopped {trigger}, because it would start {_unit} again" : _note;
             }
         }
     }
@@ -145,7 +145,7 @@ internal sealed class UnitRun(
                 case UnitStep.Answer answer:
                     return answer;
                 case UnitStep.Submit when ++_jobs > maxJobs:
-                    return new UnitStep.Answer(1, $"{Situation}, after {maxJobs} jobs");
+                    return new UnitStep.Answer(1, $"{Situation}; gave up after {maxJobs} systemd jobs");
                 case UnitStep.Submit submit:
                     var (asked, answerNow) = await Submit(connection, submit.Method, path);
                     if (asked is null)
@@ -215,7 +215,7 @@ internal sealed class UnitRun(
         switch (await bus.ReloadFor(connection, _unit, path, file, limit))
         {
             case UnitReply<string>.Refused refused:
-                _note = $"systemd does not read the cluster's addition to {_unit}: {refused.Text}";
+                _note = $"systemd refused to load the cluster's drop-in for {_unit}: {refused.Text}";
                 break;
             case UnitReply<string>.Lost lost:
                 _error = lost.Reason;
@@ -269,7 +269,7 @@ internal sealed class UnitRun(
             case "NoSuchUnit" or "LoadFailed" or "InvalidName":
                 return action == OperationName.Stop ? new UnitStep.Answer(0, "") : new UnitStep.Answer(5, text);
             case "UnitMasked":
-                return new UnitStep.Answer(5, $"{text} (systemctl unmask {_unit})");
+                return new UnitStep.Answer(5, $"{text} (run 'systemctl unmask {_unit}')");
             case "AccessDenied" or "InteractiveAuthorizationRequired":
                 return new UnitStep.Answer(4, text);
             default:

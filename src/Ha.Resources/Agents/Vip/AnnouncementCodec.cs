@@ -78,8 +78,8 @@ internal static class AnnouncementCodec
         {
             (ArpType, >= ArpBytes) => ReadArp(body, ref announcement),
             (Ipv6Type, >= Ipv6HeaderBytes + AdvertisementBytes) => ReadAdvertisement(body, ref announcement),
-            (ArpType or Ipv6Type, _) => "it is too short",
-            _ => "it is neither ARP nor IPv6",
+            (ArpType or Ipv6Type, _) => "the frame is too short",
+            _ => "the frame is neither ARP nor IPv6",
         };
         return error.Length == 0;
     }
@@ -112,12 +112,12 @@ internal static class AnnouncementCodec
         if (BinaryPrimitives.ReadUInt16BigEndian(arp) != 1 || BinaryPrimitives.ReadUInt16BigEndian(arp[2..]) != 0x0800
             || arp[4] != 6 || arp[5] != 4)
         {
-            return "it is no ARP for Ethernet and IPv4";
+            return "the frame is not ARP for Ethernet and IPv4";
         }
 
         if (!arp.Slice(14, 4).SequenceEqual(arp.Slice(24, 4)))
         {
-            return "sender and target differ: it asks, and announces nothing";
+            return "not a gratuitous ARP, because the sender and target addresses differ";
         }
 
         announcement = (new IPAddress(arp.Slice(14, 4)), new PhysicalAddress(arp.Slice(8, 6).ToArray()));
@@ -131,13 +131,13 @@ internal static class AnnouncementCodec
             || BinaryPrimitives.ReadUInt16BigEndian(packet[4..]) != AdvertisementBytes
             || message[24] != 2 || message[25] != 1)
         {
-            return "it is no neighbour advertisement with a link-layer address";
+            return "the packet is not a neighbor advertisement with a link-layer address";
         }
 
         // The checksum over a valid message, including its checksum field, is zero.
         if (Checksum(packet[8..40], message) != 0)
         {
-            return "its checksum is wrong";
+            return "the checksum is wrong";
         }
 
         announcement = (new IPAddress(message.Slice(8, 16)), new PhysicalAddress(message.Slice(26, 6).ToArray()));

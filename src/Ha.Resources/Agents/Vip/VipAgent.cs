@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
@@ -27,9 +28,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         ShortDescription = "A virtual IP address",
         Parameters =
         [
-            new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, ShortDescription = "The address, IPv4 or IPv6" },
-            new AgentParameter { Name = "cidr_netmask", Type = "integer", ShortDescription = "Length of its network, where it is not the interface's" },
-            new AgentParameter { Name = "nic", ShortDescription = "The interface, where it is not the one in the address's network" },
+            new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, ShortDescription = "The IPv4 or IPv6 address" },
+            new AgentParameter { Name = "cidr_netmask", Type = "integer", ShortDescription = "The prefix length, such as 24. Defaults to that of the interface's subnet" },
+            new AgentParameter { Name = "nic", ShortDescription = "The network interface. Defaults to the one whose subnet contains the address" },
         ],
         Actions =
         [
@@ -64,7 +65,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 #pragma warning restore RS0030
         var (code, reason) = request.Agent.Type == "vip"
             ? Dispatch(request)
-            : (5, $"there is no built-in agent {SafeText.Of(request.Agent.Type)}; there is: vip");
+            : (5, $"unknown built-in agent {SafeText.Of(request.Agent.Type)}; available agents: vip");
         var status = code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done;
         return Task.FromResult(new AgentResult(status, code, reason, Stopwatch.GetElapsedTime(start)));
     }
@@ -87,7 +88,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     {
         if (!IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address))
         {
-            return (6, $"parameter ip is '{SafeText.Of(request.Parameters.GetValueOrDefault("ip") ?? "")}', which is no address");
+            return (6, $"parameter ip is '{SafeText.Of(request.Parameters.GetValueOrDefault("ip") ?? "")}', which is not an IP address");
         }
 
         var maxPrefix = address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
@@ -97,7 +98,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             && (!int.TryParse(prefixText, NumberStyles.None, CultureInfo.InvariantCulture, out prefix) || prefix < 1
                 || prefix > maxPrefix))
         {
-            return (6, $"parameter cidr_netmask is '{SafeText.Of(prefixText)}'; write 1 to {maxPrefix}");
+            return (6, $"parameter cidr_netmask is '{SafeText.Of(prefixText)}'; expected 1 to {maxPrefix}");
         }
 
         if (request.Action is "validate-all")
@@ -107,7 +108,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         if (request.Action is not (OperationName.Start or OperationName.Stop or OperationName.Monitor))
         {
-            return (3, $"ha:vip has no action {SafeText.Of(request.Action)}");
+            return (3, $"ha:vip does not support the action {SafeText.Of(request.Action)}");
         }
 
         var nic = request.Parameters.GetValueOrDefault("nic");
@@ -117,7 +118,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         var all = Netlink.List(out var error);
         if (error != 0)
         {
-            return (1, $"the kernel does not say which addresses this host has: error {error}");
+            return (1, $"cannot list the IP addresses of this host: {Marshal.GetPInvokeErrorMessage(error)}");
         }
 
         var forms = VipChecks.MatchingEntries(place, all);
@@ -127,7 +128,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             // The address belongs to the host and not to the cluster, so a stop succeeds without removing it.
             Release(request.ResourceId);
             return (request.Action == OperationName.Stop ? 0 : 6,
-                $"{own.Address} is this host's own address, on {NameOf(own.Device)}: write one into parameter ip that no host has");
+                $"{own.Address} is this host's own address on {NameOf(own.Device)}; set parameter ip to an unused address");
         }
 
         return request.Action switch
@@ -142,13 +143,13 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     {
         if (place is { Address.IsIPv6LinkLocal: true, Device: 0 } && nic is null)
         {
-            return (6, $"{place.Address} is a link-local address, which every interface has room for; name one with parameter nic");
+            return (6, $"{place.Address} is a link-local address, so it needs an interface; set parameter nic");
         }
 
         if (place.RingAddresses().Contains(place.Address))
         {
             // Taking over another node's cluster address would cut that node off from the cluster.
-            return (6, $"{place.Address} is the address that a node of this cluster speaks from: write one into parameter ip that no host has");
+            return (6, $"{place.Address} is the cluster communication address of a node; set parameter ip to an unused address");
         }
 
         var (device, connected, error) = DeviceFor(place, nic);
@@ -163,7 +164,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         if (result != 0)
         {
             held.Dispose();
-            return (1, $"the kernel does not take {place.Address}/{prefix ?? connected} on {device.Name}: error {result}");
+            return (1, $"cannot add {place.Address}/{prefix ?? connected} to {device.Name}: {Marshal.GetPInvokeErrorMessage(result)}");
         }
 
         Hold(request.ResourceId, held);
@@ -192,11 +193,11 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             forms = VipChecks.MatchingEntries(place, Netlink.List(out var error));
             if (error != 0)
             {
-                return (1, $"the kernel does not say whether {place.Address} is gone: error {error}");
+                return (1, $"cannot verify that {place.Address} was removed: {Marshal.GetPInvokeErrorMessage(error)}");
             }
         }
 
-        return forms.Count == 0 ? (0, "") : (1, $"the kernel does not let {place.Address} go: error {result}");
+        return forms.Count == 0 ? (0, "") : (1, $"cannot remove {place.Address}: {(result == 0 ? "the address is still present" : Marshal.GetPInvokeErrorMessage(result))}");
     }
 
     private (int Code, string Reason) Monitor(
@@ -210,7 +211,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         var found = forms.FirstOrDefault(form => place.Device == 0 || form.Device == place.Device);
         if (found is null || (place.Device == 0 && request.Parameters.ContainsKey("nic")))
         {
-            return (1, $"it is on {NameOf(forms[0].Device)}, and parameter nic names {SafeText.Of(request.Parameters["nic"])}");
+            return (1, $"the address is on {NameOf(forms[0].Device)}, but parameter nic is {SafeText.Of(request.Parameters["nic"])}");
         }
 
         // After a daemon restart the address is still assigned, so adopt it and resume renewing its lease.
@@ -228,7 +229,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         return NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => one.Name == device)
             is null or { OperationalStatus: OperationalStatus.Down }
-            ? (1, $"{device} is down")
+            ? (1, $"interface {device} is down")
             : (0, "");
     }
 
@@ -270,8 +271,8 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         return (null, 0, name is null
-            ? $"no interface is in the network of {place.Address}; name one with parameter nic"
-            : $"there is no interface {SafeText.Of(name)}");
+            ? $"no interface is in the subnet of {place.Address}; set parameter nic"
+            : $"interface {SafeText.Of(name)} does not exist");
     }
 
     private static long ScopeOf(IPAddress address) =>

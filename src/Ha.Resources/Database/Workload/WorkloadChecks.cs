@@ -24,7 +24,7 @@ public static class WorkloadChecks
                 .GroupBy(row => (row.Writer, row.Number))
                 .Where(group => group.Count() > 1)
                 .OrderBy(group => group.Key)
-                .Select(group => $"{Name(group.Key.Writer, group.Key.Number)} is there {group.Count()} times")),
+                .Select(group => $"{Name(group.Key.Writer, group.Key.Number)} exists {group.Count()} times")),
             Foreign = Foreign(attempts, history.Rows),
             LateTimelines = LateTimelines(acknowledged),
             BackwardReads = backward,
@@ -56,7 +56,7 @@ public static class WorkloadChecks
             .Select(pair => Name(pair.Attempt.Writer, pair.Attempt.Number)
                 + $" was acknowledged at {Seconds(pair.Attempt.EndedAt)} on timeline {pair.Attempt.Timeline} and "
                 + (pair.Timelines.Count == 0
-                    ? "is not there"
+                    ? "is missing"
                     : $"was written again on timeline {pair.Timelines[0]}")));
     }
 
@@ -66,7 +66,7 @@ public static class WorkloadChecks
         return Named(rows
             .Where(row => !asked.Contains((row.Writer, row.Number)))
             .OrderBy(row => row.Writer).ThenBy(row => row.Number)
-            .Select(row => $"{Name(row.Writer, row.Number)} is there, and nobody wrote it"));
+            .Select(row => $"{Name(row.Writer, row.Number)} exists, but the test did not write it"));
     }
 
     // Once a newer timeline has acknowledged a write, any later acknowledgment on an older timeline means that two
@@ -78,8 +78,8 @@ public static class WorkloadChecks
             .ToDictionary(group => group.Key, group => group.Min(attempt => attempt.EndedAt));
         return Named(acknowledged
             .Where(attempt => begin.Any(newer => newer.Key > attempt.Timeline && attempt.EndedAt > newer.Value))
-            .Select(attempt => $"{Name(attempt.Writer, attempt.Number)} was acknowledged at {Seconds(attempt.EndedAt)} on "
-                + $"timeline {attempt.Timeline}, after a newer one had acknowledged others"));
+            .Select(attempt => $"{Name(attempt.Writer, attempt.Number)} was acknowledged at {Seconds(attempt.EndedAt)} on timeline "
+                + $"{attempt.Timeline}, after a newer primary had already acknowledged writes"));
     }
 
     private static (ValueList<string> Backward, ValueList<string> Early) BackwardReads(
@@ -112,8 +112,8 @@ public static class WorkloadChecks
                 if (seen < row.Number)
                 {
                     (seen >= row.Acknowledged && row.Timeline < read.Timeline ? early : backward).Add(
-                        $"a read at {Seconds(read.BeganAt)} on timeline {read.Timeline} saw writer "
-                        + $"{writer} at {seen}, although {row.Number} had been shown");
+                        $"a read at {Seconds(read.BeganAt)} on timeline {read.Timeline} returned rows only up to {writer}/{seen}, although an "
+                        + $"earlier read had returned row {writer}/{row.Number}");
                 }
             }
         }

@@ -130,14 +130,14 @@ public sealed class ResourceCgroups : IDisposable
         {
             Status = OperationStatus.Error,
             ExitCode = 1,
-            ExitReason = $"it was killed, and hangs in the kernel with what it holds: process {CgroupRules.Show(hanging)}",
+            ExitReason = $"a killed process is stuck in the kernel and may still hold files or devices: PID {CgroupRules.Show(hanging)}",
         };
     }
 
     /// <summary>Returns the exit reason for an operation that timed out.</summary>
     internal static string TimeoutReason(string action, TimeSpan timeout, ChildResult end) =>
-        $"{action} took longer than {timeout.TotalSeconds:0.###} s and was killed"
-        + (end.Unkillable.Length > 0 ? $", but hangs in the kernel: process {end.Unkillable}" : "");
+        $"{action} timed out after {timeout.TotalSeconds:0.###} s and was killed"
+        + (end.Unkillable.Length > 0 ? $", but PID {end.Unkillable} is stuck in the kernel" : "");
 
     /// <summary>Kills all processes in the cgroup of an operation's process, provided that it is one of the resources'
     /// cgroups.</summary>
@@ -249,7 +249,7 @@ public sealed class ResourceCgroups : IDisposable
         if (!Cgroup.TryLimit(group, "memory.max", limits.MemoryBytes)
             | !Cgroup.TryLimit(group, "pids.max", limits.Tasks))
         {
-            Warn($"the limits of {resource} are not held: this host's control groups have no controller for them");
+            Warn($"The limits of {resource} are not enforced, because the memory or pids cgroup controller is not available on this host.");
         }
 
         return group;

@@ -44,20 +44,20 @@ internal static partial class DbusCodec
         bytes = 0;
         if (prefix.Length < PrefixBytes)
         {
-            error = "too short";
+            error = "the message is too short";
             return false;
         }
 
         if (prefix[0] is not (LittleEndian or BigEndian) || prefix[3] != Version)
         {
-            error = "neither byte order nor version is known";
+            error = "unknown byte order or protocol version";
             return false;
         }
 
         long body = UInt(prefix, 4, prefix[0]);
         long fields = UInt(prefix, 12, prefix[0]);
         var all = PrefixBytes + ((fields + 7) & ~7L) + body;
-        error = all > MaxMessageBytes ? $"{all} bytes are more than the {MaxMessageBytes} that are read" : "";
+        error = all > MaxMessageBytes ? $"the message has {all} bytes, more than the limit of {MaxMessageBytes}" : "";
         bytes = error.Length == 0 ? (int)all : 0;
         return error.Length == 0;
     }
@@ -76,7 +76,7 @@ internal static partial class DbusCodec
 
         if (length != bytes.Length)
         {
-            error = $"{bytes.Length} bytes instead of {length}";
+            error = $"the message has {bytes.Length} bytes instead of {length}";
             return false;
         }
 
@@ -115,7 +115,7 @@ internal static partial class DbusCodec
             rest = rest[type.Length..];
         }
 
-        error = reader.At == bytes.Length ? MissingOf(header) : "bytes are left after the body";
+        error = reader.At == bytes.Length ? MissingOf(header) : "unexpected bytes after the body";
         message = error.Length == 0 ? header with { Body = body.ToValueList() } : null;
         return error.Length == 0;
     }
@@ -199,7 +199,7 @@ internal static partial class DbusCodec
                 case ( > Field.Descriptors, _):
                     break;
                 default:
-                    error = $"header field {(byte)code} has another type, or is not for us";
+                    error = $"header field {(byte)code} has the wrong type or is unsupported";
                     return false;
             }
         }
@@ -214,9 +214,9 @@ internal static partial class DbusCodec
         { Kind: DbusKind.Call, Path: "" } or { Kind: DbusKind.Call, Member: "" } => "a call without path or member",
         { Kind: DbusKind.Signal, Path: "" } or { Kind: DbusKind.Signal, Member: "" }
             or { Kind: DbusKind.Signal, Interface: "" } => "a signal without path, interface or member",
-        { Kind: DbusKind.Answer, ReplySerial: 0 } or { Kind: DbusKind.Error, ReplySerial: 0 } => "an answer to nothing",
+        { Kind: DbusKind.Answer, ReplySerial: 0 } or { Kind: DbusKind.Error, ReplySerial: 0 } => "a reply without a reply serial",
         { Kind: DbusKind.Error, ErrorName: "" } => "an error without a name",
-        { Kind: < DbusKind.Call or > DbusKind.Signal } => "an unknown kind of message",
+        { Kind: < DbusKind.Call or > DbusKind.Signal } => "unknown message type",
         _ => "",
     };
 

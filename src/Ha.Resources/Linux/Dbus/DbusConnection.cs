@@ -67,7 +67,7 @@ internal sealed class DbusConnection : IDisposable
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
             socket.Dispose();
-            return (null, $"{path}: {(e is SocketException ? e.Message : "no answer in time")}");
+            return (null, $"{path}: {(e is SocketException ? e.Message : "connection timed out")}");
         }
 
         var connection = new DbusConnection(socket);
@@ -121,7 +121,7 @@ internal sealed class DbusConnection : IDisposable
         }
         catch (OperationCanceledException)
         {
-            return new DbusReply.Lost($"{member} was not answered in time");
+            return new DbusReply.Lost($"the D-Bus call {member} timed out");
         }
     }
 
@@ -135,8 +135,8 @@ internal sealed class DbusConnection : IDisposable
         }
         catch (TimeoutException)
         {
-            Break($"{member} was not answered");
-            return new DbusReply.Lost($"{member} was not answered");
+            Break($"the D-Bus call {member} got no reply");
+            return new DbusReply.Lost($"the D-Bus call {member} got no reply");
         }
         finally
         {
@@ -158,7 +158,7 @@ internal sealed class DbusConnection : IDisposable
         return watch;
     }
 
-    public void Dispose() => Break("it was closed");
+    public void Dispose() => Break("the D-Bus connection was closed");
 
     // A partly written message would corrupt the stream, so an interrupted write closes the connection.
     private async Task Write(byte[] message, CancellationToken cancel)
@@ -173,7 +173,7 @@ internal sealed class DbusConnection : IDisposable
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            Break(e is SocketException ? e.Message : "a message could not be sent in time");
+            Break(e is SocketException ? e.Message : "timed out sending a D-Bus message");
         }
         finally
         {
@@ -184,7 +184,7 @@ internal sealed class DbusConnection : IDisposable
     private async Task ReadAll()
     {
         var prefix = new byte[DbusCodec.PrefixBytes];
-        var reason = "the other side closed it";
+        var reason = "the peer closed the D-Bus connection";
         try
         {
             while (await Fill(_socket, prefix, CancellationToken.None))
@@ -196,7 +196,7 @@ internal sealed class DbusConnection : IDisposable
 
                 var bytes = new byte[length];
                 prefix.CopyTo(bytes, 0);
-                reason = "the other side closed it in the middle of a message";
+                reason = "the peer closed the D-Bus connection in the middle of a message";
                 if (!await Fill(_socket, bytes.AsMemory(prefix.Length), CancellationToken.None)
                     || !DbusCodec.TryDecode(bytes, out var message, out reason, UnreadSignal))
                 {
@@ -204,12 +204,12 @@ internal sealed class DbusConnection : IDisposable
                 }
 
                 Dispatch(message!);
-                reason = "the other side closed it";
+                reason = "the peer closed the D-Bus connection";
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            reason = e is SocketException ? e.Message : "it was closed";
+            reason = e is SocketException ? e.Message : "the D-Bus connection was closed";
         }
 
         Break(reason);
@@ -273,13 +273,13 @@ internal sealed class DbusConnection : IDisposable
                 var text = line.ToString().TrimEnd('\r');
                 return text.StartsWith("OK ", StringComparison.Ordinal)
                     ? ""
-                    : $"it does not take us: {SafeText.Of(text)}";
+                    : $"D-Bus authentication was rejected: {SafeText.Of(text)}";
             }
 
             line.Append((char)one[0]);
         }
 
-        return "it did not answer the greeting";
+        return "no valid reply to the D-Bus authentication request";
     }
 
     private static async Task<bool> Fill(Socket socket, Memory<byte> room, CancellationToken cancel)

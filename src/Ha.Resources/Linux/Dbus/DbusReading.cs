@@ -74,7 +74,7 @@ internal static partial class DbusCodec
 
             if (type == 'b' && bits > 1)
             {
-                return Refuse($"a truth value is {bits}");
+                return Refuse($"invalid boolean value {bits}");
             }
 
             value = new DbusValue.Number(type, bits);
@@ -92,18 +92,18 @@ internal static partial class DbusCodec
             var length = ((DbusValue.Number)number!).Bits;
             if (length >= (ulong)_bytes.Length || !TryTake((int)length + 1, out var bytes))
             {
-                return Refuse("a text is longer than its message");
+                return Refuse("a string is longer than its message");
             }
 
             if (bytes[..^1].Contains((byte)0) || bytes[^1] != 0 || !System.Text.Unicode.Utf8.IsValid(bytes))
             {
-                return Refuse("a text is not UTF-8, or has a zero in it");
+                return Refuse("a string is not valid UTF-8 or contains a NUL character");
             }
 
             var text = s_utf8.GetString(bytes[..^1]);
             if ((type == 'g' && !DbusSignature.IsValid(text)) || (type == 'o' && !text.StartsWith('/')))
             {
-                return Refuse(type == 'g' ? "a signature is not right" : "the path of an object does not begin with /");
+                return Refuse(type == 'g' ? "invalid signature" : "an object path does not begin with /");
             }
 
             value = new DbusValue.Text(type, text);
@@ -138,7 +138,7 @@ internal static partial class DbusCodec
 
             if (At != end)
             {
-                return Refuse("an array does not end with an element");
+                return Refuse("an array ends in the middle of an element");
             }
 
             value = new DbusValue.Array(element.ToString(), items.ToValueList());
@@ -156,7 +156,7 @@ internal static partial class DbusCodec
             var type = ((DbusValue.Text)signature!).Value;
             if (type.Length == 0 || DbusSignature.FirstType(type) != type.Length)
             {
-                return Refuse("a variant is not of one type");
+                return Refuse("a variant does not have exactly one type");
             }
 
             if (!TryRead(type, depth + 1, out var content))
@@ -196,7 +196,7 @@ internal static partial class DbusCodec
             bytes = default;
             if (count > _bytes.Length - At)
             {
-                return Refuse("the message ends too early");
+                return Refuse("the message is truncated");
             }
 
             bytes = _bytes.Slice(At, count);

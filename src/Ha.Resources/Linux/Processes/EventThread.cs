@@ -79,7 +79,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
             var ends = stackalloc int[2];
             if (Libc.pipe2(ends, NativeProcess.CloseOnExec | NativeProcess.NonBlocking) != 0)
             {
-                throw new IOException($"no pipe: error {Marshal.GetLastPInvokeError()}");
+                throw new IOException($"cannot create a pipe: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
             }
 
             (_wakeRead, _wakeWrite) = (ends[0], ends[1]);

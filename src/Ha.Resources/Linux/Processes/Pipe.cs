@@ -28,7 +28,7 @@ internal sealed unsafe class Pipe
         var ends = stackalloc int[2];
         if (Libc.pipe2(ends, NativeProcess.CloseOnExec) != 0)
         {
-            throw new IOException($"no pipe: error {Marshal.GetLastPInvokeError()}");
+            throw new IOException($"cannot create a pipe: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
         }
 
         (_readEnd, _writeEnd) = (ends[0], ends[1]);

@@ -107,7 +107,7 @@ internal static class AddressMessageCodec
         if (message.Length < HeaderBytes + AddressHeaderBytes
             || BinaryPrimitives.ReadUInt32LittleEndian(message) != message.Length)
         {
-            error = "its length is wrong";
+            error = "the message length is wrong";
             return false;
         }
 
@@ -115,7 +115,7 @@ internal static class AddressMessageCodec
         var size = message[HeaderBytes] switch { Ipv4 => 4, Ipv6 => 16, _ => 0 };
         if (type is not (New or Delete) || size == 0 || message[HeaderBytes + 1] > size * 8)
         {
-            error = "it is about no address";
+            error = "the message is not a valid address message";
             return false;
         }
 
@@ -150,7 +150,7 @@ internal static class AddressMessageCodec
             at += (length + 3) & ~3;
         }
 
-        error = address is null ? "it has no address" : "";
+        error = address is null ? "the message contains no address" : "";
         request = address is null
             ? null
             : new AddressMessage(

@@ -21,7 +21,7 @@ public sealed class AlertCommandTests
         (code, var text, _) = await CommandLine.Run(node, "alerts", "test");
         Assert.Equal(ExitCode.Failed, code);
         Assert.Contains("✔ log\n", text, StringComparison.Ordinal);
-        Assert.Contains("✘ old              ana  /nonexistent/tell cannot be run", text, StringComparison.Ordinal);
+        Assert.Contains("✘ old              ana  cannot execute /nonexistent/tell", text, StringComparison.Ordinal);
         Assert.DoesNotContain('\e', text);
 
         (code, text, _) = await CommandLine.Run(node, "alerts", "test", "log", "--json");

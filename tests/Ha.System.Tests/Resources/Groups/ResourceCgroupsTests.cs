@@ -99,10 +99,10 @@ public sealed class ResourceCgroupsTests : IDisposable
         _folder.Ocf("disk", $"[ $1 != start ] || {{ echo $$ > {ice}/cgroup.procs; echo FROZEN > {ice}/freezer.state; }}");
         var start = await Run("disk", "start", TimeSpan.FromSeconds(1));
         Assert.Equal(OperationStatus.Timeout, start.Status);
-        Assert.Contains("hangs in the kernel", start.ExitReason);
+        Assert.Contains("is stuck in the kernel", start.ExitReason);
         var stop = await Run("disk", "stop", s_patience);
         Assert.Equal((OperationStatus.Error, 1), (stop.Status, stop.ExitCode));
-        Assert.Contains("hangs in the kernel", stop.ExitReason);
+        Assert.Contains("is stuck in the kernel", stop.ExitReason);
 
         await File.WriteAllTextAsync(ice + "/freezer.state", "THAWED");
         Eventually.True(() => _groups.UsageOf(_name) is null);
