@@ -32,10 +32,10 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
                 CheckResourceCrash();
                 break;
             case 1 when hosts.Count > 1:
-                CheckNodeLoss(other, "L5: what ran on a lost node does not run elsewhere");
+                CheckNodeLoss(other, "L5: the resources of a failed node have not failed over");
                 break;
             case 2 when hosts.Count > 1:
-                CheckNodeLoss(coordinator, "L7: after the loss of the coordinator not all runs");
+                CheckNodeLoss(coordinator, "L7: some resources are still down following the failure of the coordinator");
                 break;
             case 3 when hosts.Count > 1 && !IsNeededForDatabase(other):
                 CheckDrain(other);
@@ -65,7 +65,7 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
             host.Stop(resource);
             // In a single-node cluster, a resource that has reached its migration threshold restarts only after the
             // failure timeout, so allow more time.
-            ExpectWithin(cluster.Hosts.Count() > 1 ? s_recovery : s_expiry, "L4: what failed is not recovered", isServed);
+            ExpectWithin(cluster.Hosts.Count() > 1 ? s_recovery : s_expiry, "L4: a failed resource is not recovered", isServed);
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
 
         cluster.Scheduler.RunUntil(() => IsBroken, TimeSpan.FromSeconds(5));
         host.Disk.Failure = "";
-        ExpectWithin(s_diskBack, "L10: a disk that can be written again does not bring its node back", isFormed);
+        ExpectWithin(s_diskBack, "L10: a node whose disk is writable again has not rejoined", isFormed);
     }
 
     // The node's daemon is down while changes are committed, and restarts while more changes keep arriving.

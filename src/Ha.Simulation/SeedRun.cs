@@ -137,7 +137,7 @@ public sealed class SeedRun : IDisposable
         {
             if (Cluster.Scheduler.Steps > _maxSteps)
             {
-                Cluster.Violate($"L6: {_maxSteps} steps and no end: {Describe()}");
+                Cluster.Violate($"L6: {_maxSteps} steps without becoming idle: {Describe()}");
             }
 
             return Cluster.World.Violation.Length > 0;
@@ -231,7 +231,7 @@ public sealed class SeedRun : IDisposable
         + Cluster.Timeline.Render([.. Cluster.Hosts.Select(host => host.Name)], lines);
 
     /// <summary>Marks the run as failed because a second run of the same seed produced a different trace.</summary>
-    internal void MarkNondeterministic() => Problem = Problem.Length == 0 ? "the same seed gave another run" : Problem;
+    internal void MarkNondeterministic() => Problem = Problem.Length == 0 ? "two runs of the same seed differed" : Problem;
 
     private void RunUntil(TimeSpan at) => Cluster.Scheduler.RunUntil(() => IsBroken, at - Cluster.Scheduler.Now);
 
@@ -239,11 +239,11 @@ public sealed class SeedRun : IDisposable
     {
         _injector.Heal();
         var began = Cluster.Scheduler.Now;
-        Wait("L2: no epoch of all nodes", FormationBound, IsFormed);
+        Wait("L2: no epoch includes all nodes", FormationBound, IsFormed);
         FormedAfter = Cluster.Scheduler.Now - began;
         RunUntil(Cluster.Scheduler.Now + s_lastAnswers);
         RestoreConfiguration();
-        Wait("L1: not well", HealingBound, IsHealthy);
+        Wait("L1: the cluster is not healthy", HealingBound, IsHealthy);
         HealedAfter = Cluster.Scheduler.Now - began;
         if (IsBroken)
         {
@@ -369,7 +369,7 @@ public sealed class SeedRun : IDisposable
         RunUntil(Cluster.Scheduler.Now + s_quiet);
         if (!IsBroken && Describe() != places)
         {
-            Cluster.Violate($"L6: settled at {index}, and moved: {places} to {Describe()}");
+            Cluster.Violate($"L6: settled at {index}, but resources then moved from {places} to {Describe()}");
         }
     }
 
@@ -395,7 +395,7 @@ public sealed class SeedRun : IDisposable
         {
             if (host.Daemon is { Timers: > 200 } running)
             {
-                Cluster.Violate($"S26: {host.Name} has {running.Timers} timers when all is quiet");
+                Cluster.Violate($"S26: {host.Name} has {running.Timers} timers while the cluster is idle");
             }
         }
     }

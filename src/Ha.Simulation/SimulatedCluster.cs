@@ -185,7 +185,7 @@ public sealed partial class SimulatedCluster : IDisposable
     {
         if (_hosts[name].Daemon is not null)
         {
-            Record(name, "program is killed");
+            Record(name, "ha daemon is killed");
             EndDaemon(name);
         }
     }
@@ -233,7 +233,7 @@ public sealed partial class SimulatedCluster : IDisposable
             Watcher = new CallbackRef(
                 running.System, happened => OnReplicaEvent(host, program, (ReplicaEvent)happened)),
             Random = Streams.Of($"devices {incarnation}"),
-            Fail = reason => Violate($"{name} ends: {reason}"),
+            Fail = reason => Violate($"the daemon on {name} exited: {reason}"),
             End = running.End,
             Members = (Network as EmbeddedNetwork)?.Lists?.PortOf(host.Number),
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,
@@ -251,7 +251,7 @@ public sealed partial class SimulatedCluster : IDisposable
             return;
         }
 
-        Record(name, withEngine ? "host stands still" : "program stands still");
+        Record(name, withEngine ? "host hangs" : "ha daemon hangs");
         running.Pause();
         Network.PauseDaemon(host.Number, isPaused: true);
         if (withEngine)
@@ -280,7 +280,7 @@ public sealed partial class SimulatedCluster : IDisposable
         var host = _hosts[name];
         if (host.Daemon is { IsPaused: true } running)
         {
-            Record(name, "goes on");
+            Record(name, "resumes");
             host.InterruptedAt = Scheduler.Now;
             running.Resume();
             Network.PauseDaemon(host.Number, isPaused: false);

@@ -24,7 +24,7 @@ public sealed partial class SimulatedCluster
             return;
         }
 
-        Record(name, keepsResources ? "program is told to start anew" : away > TimeSpan.Zero ? "program is told to end" : "host is shut down");
+        Record(name, keepsResources ? "ha daemon is asked to restart" : away > TimeSpan.Zero ? "ha daemon is asked to stop" : "host is shut down");
         var program = host.Incarnation;
         running.Subscribe<NodeEnding>(ending => Scheduler.After(TimeSpan.Zero, () =>
         {
@@ -33,7 +33,7 @@ public sealed partial class SimulatedCluster
                 return;
             }
 
-            Record(name, $"program ends{(ending.IsClean ? "" : " with something left behind")}: {ending.Text}");
+            Record(name, $"ha daemon exits{(ending.IsClean ? "" : " uncleanly")}: {ending.Text}");
             if (ending.MayDisarm || (host.View is { } view && LeaveMachine.Remaining(view.Cib, name).Count == 0))
             {
                 host.Watchdog?.Disarm();

@@ -52,7 +52,7 @@ public sealed partial class SimulatedCluster
     {
         if (host.Truth.IsPowered)
         {
-            Record(host.Name, "watchdog restarts the host");
+            Record(host.Name, "watchdog resets the host");
             PowerOff(host.Name);
             BootSoon(host);
         }
@@ -82,7 +82,7 @@ public sealed partial class SimulatedCluster
     {
         if (lost.Message.GetType().Namespace?.StartsWith("Ha.", StringComparison.Ordinal) is true)
         {
-            Violate($"S29: nobody took a {lost.Message.GetType().Name} for {lost.Recipient.Path} of {name}");
+            Violate($"S29: a {lost.Message.GetType().Name} for {lost.Recipient.Path} on {name} was not handled");
         }
     }
 
@@ -107,7 +107,7 @@ public sealed partial class SimulatedCluster
     {
         public void FencingBegins(string by, FenceRequest request)
         {
-            cluster.Record(by, $"fence agent of {request.Target} begins ({request.Action})");
+            cluster.Record(by, $"fence agent for {request.Target} starts ({request.Action})");
             cluster.NotifyWitnesses(witness => witness.FencingBegins(cluster[by], request));
         }
 
@@ -117,7 +117,7 @@ public sealed partial class SimulatedCluster
 
         public void FencingEnds(string by, FenceRequest request, FenceResult result)
         {
-            cluster.Record(by, $"fence agent of {request.Target} ends: {(result.Succeeded ? "done" : result.Text)}");
+            cluster.Record(by, $"fence agent for {request.Target} exits: {(result.Succeeded ? "done" : result.Text)}");
             cluster.NotifyWitnesses(witness => witness.FencingEnds(cluster[by], incarnation, request, result));
         }
     }

@@ -38,7 +38,7 @@ internal static class ActivityTools
     {
         if (!options.Has("live-check"))
         {
-            return new ToolOutcome.Fail(ExitCode.Unknown, "only the running cluster is looked at here (-L); for files there is ha simulate");
+            return new ToolOutcome.Fail(ExitCode.Unknown, "Only the live cluster (-L) is supported. Use 'ha simulate' for files.");
         }
 
         var result = PolicySimulation.Run(context.Cib, new SimulationRequest
@@ -88,16 +88,16 @@ internal static class ActivityTools
             return ClusterTools.IsMember(context.Cib, asked) && context.Reachable?.Contains(asked) is not false
                 ? new ToolOutcome.Print(
                     $"Controller on {asked} in state {(context.Cib.FindCoordinator()?.Name == asked ? "S_IDLE" : "S_NOT_DC")}: ok")
-                : new ToolOutcome.Fail(ExitCode.TimedOut, $"{asked} does not answer: it is no member");
+                : new ToolOutcome.Fail(ExitCode.TimedOut, $"{asked} did not respond, because it is not a cluster member.");
         }
 
         if (!options.Has("dc_lookup"))
         {
-            return new ToolOutcome.Fail(ExitCode.Unknown, "ask for the coordinator (-D), a node (-S NODE) or the nodes (-N)");
+            return new ToolOutcome.Fail(ExitCode.Unknown, "Specify -D (show the DC), -S NODE (show a node's status) or -N (list the nodes).");
         }
 
         return context.Cib.FindCoordinator()?.Name is not { } name
-            ? new ToolOutcome.Fail(ExitCode.NoCoordinator, "there is no coordinator")
+            ? new ToolOutcome.Fail(ExitCode.NoCoordinator, "The cluster has no coordinator (DC).")
             : new ToolOutcome.Print(options.Has("quiet") ? name : $"Designated Controller is: {name}");
     }
 

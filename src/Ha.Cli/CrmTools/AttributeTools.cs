@@ -49,7 +49,7 @@ internal static class AttributeTools
         {
             return type is null or "crm_config"
                 ? ClusterOption(options, context)
-                : new ToolOutcome.Fail(ExitCode.Unknown, $"--type {type} is not known here");
+                : new ToolOutcome.Fail(ExitCode.Unknown, $"--type {type} is not supported.");
         }
 
         var isPromotion = options.Has("promotion");
@@ -57,8 +57,8 @@ internal static class AttributeTools
         if (string.IsNullOrEmpty(name))
         {
             return new ToolOutcome.Fail(ExitCode.Usage, isPromotion
-                ? "no resource is named, neither by --promotion nor by OCF_RESOURCE_INSTANCE"
-                : "--name is missing");
+                ? "No resource was specified. Use --promotion=RESOURCE or set OCF_RESOURCE_INSTANCE."
+                : "--name is required.");
         }
 
         var lifetime = options["lifetime"] ?? (isPromotion || type is "status" ? "reboot" : "forever");
@@ -71,7 +71,7 @@ internal static class AttributeTools
     {
         if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
         {
-            return new ToolOutcome.Fail(ExitCode.Usage, "--name is missing");
+            return new ToolOutcome.Fail(ExitCode.Usage, "--name is required.");
         }
 
         var isChange = IsChange(options);
@@ -88,7 +88,7 @@ internal static class AttributeTools
                 options, context, node, kept,
                 options["lifetime"] is not "reboot" && context.Cib.Configuration.Nodes.Any(known => known.Name == node),
                 isQuiet: true),
-            (false, null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{node} has no capacity {name}"),
+            (false, null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{node} has no utilization attribute {name}."),
             _ => new ToolOutcome.Print(IsQuiet(options) ? value! : $"scope=nodes  name={name} value={value}"),
         };
     }
@@ -99,7 +99,7 @@ internal static class AttributeTools
     {
         var name = PromotionName(options["resource"] ?? options["resource-id"], context);
         return name.Length == 0
-            ? new ToolOutcome.Fail(ExitCode.Usage, "no resource is named, neither by -r nor by OCF_RESOURCE_INSTANCE")
+            ? new ToolOutcome.Fail(ExitCode.Usage, "No resource was specified. Use -r or set OCF_RESOURCE_INSTANCE.")
             : OnNode(
                 options, context, NodeOf(context, options["node"] ?? options["uname"] ?? options["node-uname"]), name,
                 options["lifetime"] is not "reboot", IsQuiet(options));
@@ -126,7 +126,7 @@ internal static class AttributeTools
         var node = NodeOf(context, options["node"] ?? options["uname"] ?? options["node-uname"]);
         if (string.IsNullOrEmpty(resource))
         {
-            return new ToolOutcome.Fail(ExitCode.Usage, "--resource is missing");
+            return new ToolOutcome.Fail(ExitCode.Usage, "--resource is required.");
         }
 
         if (options.Has("delete") || options["update"] is "0")
@@ -160,7 +160,7 @@ internal static class AttributeTools
 
         if (options["name"] is not { Length: > 0 } name)
         {
-            return new ToolOutcome.Fail(ExitCode.Usage, "--name is missing");
+            return new ToolOutcome.Fail(ExitCode.Usage, "--name is required.");
         }
 
         var node = NodeOf(context, options["node"]);
@@ -184,7 +184,7 @@ internal static class AttributeTools
         {
             return options.Has("update-delay")
                 ? new ToolOutcome.Print("")
-                : new ToolOutcome.Fail(ExitCode.Usage, "neither a value nor --delete nor --query");
+                : new ToolOutcome.Fail(ExitCode.Usage, "Specify --update, --delete or --query.");
         }
 
         var step = Write(context, node, name, options.Has("delete") ? null : value, isPermanent: false);
@@ -211,7 +211,7 @@ internal static class AttributeTools
     {
         if (context.Cib.Status.Find(node) is null && context.Cib.Configuration.Nodes.All(known => known.Name != node))
         {
-            return new ToolOutcome.Fail(ExitCode.NoSuchObject, $"there is no node {node}");
+            return new ToolOutcome.Fail(ExitCode.NoSuchObject, $"Node {node} does not exist.");
         }
 
         if (options.Has("delete") || options.Has("delete-attr"))
@@ -229,7 +229,7 @@ internal static class AttributeTools
         var value = CurrentValue(context.Cib, node, name, isPermanent) ?? options["default"];
         if (value is null)
         {
-            return new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{node} has no attribute {name}");
+            return new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{node} has no attribute {name}.");
         }
 
         return new ToolOutcome.Print(isQuiet
@@ -241,7 +241,7 @@ internal static class AttributeTools
     {
         if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
         {
-            return new ToolOutcome.Fail(ExitCode.Usage, "--name is missing");
+            return new ToolOutcome.Fail(ExitCode.Usage, "--name is required.");
         }
 
         var present = context.Cib.Configuration.Property(name);
@@ -261,7 +261,7 @@ internal static class AttributeTools
 
         return (present ?? options["default"]) is { } value
             ? new ToolOutcome.Print(IsQuiet(options) ? value : $"scope=crm_config  name={name} value={value}")
-            : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"the cluster has no option {name}");
+            : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"The cluster option {name} is not set.");
     }
 
     // Returns the change that sets a node attribute. If the value is unchanged, nothing is written to the replicated

@@ -51,12 +51,12 @@ internal static class CibAdmin
             case "bump" or "upgrade":
                 return new ToolOutcome.Print("");
             case "erase":
-                return new ToolOutcome.Fail(ExitCode.Refused, "the whole configuration is changed with ha apply");
+                return new ToolOutcome.Fail(ExitCode.Refused, "--erase is not supported. Use 'ha apply' to replace the whole configuration.");
             case null:
-                return new ToolOutcome.Fail(ExitCode.Unknown, "it is not said what to do: -Q, -C, -M, -R, -D or -P");
+                return new ToolOutcome.Fail(ExitCode.Unknown, "Specify an operation (-Q, -C, -M, -R, -D or -P).");
             case "delete-all" when !options.Has("force"):
                 return new ToolOutcome.Fail(
-                    ExitCode.Refused, "The supplied command is considered dangerous: it takes out all that fits; add --force");
+                    ExitCode.Refused, "The supplied command is considered dangerous. It deletes every matching element. Add --force to proceed.");
         }
 
         if (!CibEdit.TryRead(text, out var before, out var parseError))
@@ -88,7 +88,7 @@ internal static class CibAdmin
 
         if (given is null)
         {
-            return new ToolOutcome.Fail(ExitCode.Incomplete, "Call failed: Invalid argument: give XML with -X, -x or -p");
+            return new ToolOutcome.Fail(ExitCode.Incomplete, "Call failed: Invalid argument. Provide XML with -X, -x or -p.");
         }
 
         if (verb == "patch")
@@ -98,7 +98,7 @@ internal static class CibAdmin
 
         if (CibEdit.Section(cib, options["scope"]) is not { } section)
         {
-            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"{Schema}: there is no section '{options["scope"]}'");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"{Schema}. There is no section '{options["scope"]}'.");
         }
 
         switch (verb)
@@ -124,7 +124,7 @@ internal static class CibAdmin
         }
         catch (XPathException e)
         {
-            return new ToolOutcome.Fail(ExitCode.Usage, $"this XPath expression cannot be answered: {e.Message}");
+            return new ToolOutcome.Fail(ExitCode.Usage, $"Cannot evaluate the XPath expression: {e.Message}");
         }
 
         switch (verb)
@@ -137,9 +137,9 @@ internal static class CibAdmin
 
                 return null;
             case var _ when given is null:
-                return new ToolOutcome.Fail(ExitCode.Incomplete, "Call failed: Invalid argument: give XML with -X, -x or -p");
+                return new ToolOutcome.Fail(ExitCode.Incomplete, "Call failed: Invalid argument. Provide XML with -X, -x or -p.");
             case var _ when found.Count == 0:
-                return new ToolOutcome.Fail(ExitCode.NoSuchObject, "Call failed: No such device or address: nothing is found");
+                return new ToolOutcome.Fail(ExitCode.NoSuchObject, "Call failed: No such device or address. No element matches.");
             case "create":
                 return CibEdit.Create(found[0], given);
             case "modify":
@@ -165,13 +165,13 @@ internal static class CibAdmin
         if (context.FileText is null && ChangesRuntimeOverride(before, after))
         {
             return new ToolOutcome.Fail(
-                ExitCode.Refused, "sets whose id begins with live- are what commands set: use crm_resource --meta or crm_attribute");
+                ExitCode.Refused, "Sets whose ID starts with 'live-' hold runtime overrides. Change them with 'crm_resource --meta' or crm_attribute.");
         }
 
         if (s_readOnlySections.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed
             && context.FileText is null)
         {
-            return new ToolOutcome.Fail(ExitCode.Refused, $"{closed} are changed with ha apply, and attributes of nodes with crm_attribute");
+            return new ToolOutcome.Fail(ExitCode.Refused, $"cibadmin cannot change the {closed} section. Use 'ha apply', or crm_attribute for node attributes.");
         }
 
         var (edited, readError) = Read(before, after);

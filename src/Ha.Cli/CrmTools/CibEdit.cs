@@ -32,7 +32,7 @@ internal static class CibEdit
                     if (reader.Depth > MaxDepth)
                     {
                         element = null;
-                        error = string.Create(CultureInfo.InvariantCulture, $"it is deeper than {MaxDepth} elements");
+                        error = string.Create(CultureInfo.InvariantCulture, $"elements are nested more than {MaxDepth} levels deep");
                         return false;
                     }
                 }
@@ -92,7 +92,7 @@ internal static class CibEdit
             if (FindMatch(parent.Elements(), element) is not null)
             {
                 return new ToolOutcome.Fail(
-                    ExitCode.Exists, $"Call failed: File exists: there is a {Shown(element)} already; -M changes it");
+                    ExitCode.Exists, $"Call failed: File exists. {Shown(element)} is already in the CIB. Use -M to modify it.");
             }
 
             parent.Add(element);
@@ -191,8 +191,8 @@ internal static class CibEdit
     /// <summary>Returns the error for a missing element or section.</summary>
     public static ToolOutcome.Fail NotFound(XElement? given = null) => new(
         ExitCode.NoSuchObject, given is null
-            ? "Call failed: No such device or address: name the section with -o, such as -o constraints"
-            : $"Call failed: No such device or address: there is no {Shown(given)}");
+            ? "Call failed: No such device or address. Specify the section with -o, such as '-o constraints'."
+            : $"Call failed: No such device or address. {Shown(given)} is not in the CIB.");
 
     /// <summary>Returns the candidate with the same name and ID as <paramref name="given"/>. Elements without an ID
     /// match by name.</summary>

@@ -27,13 +27,13 @@ internal static class CibPatch
     {
         if (context.InputTexts is not { Count: 2 } given)
         {
-            return new ToolOutcome.Fail(ExitCode.Usage, "name two files: --original and --new, or --original and --patch");
+            return new ToolOutcome.Fail(ExitCode.Usage, "Specify --original together with either --new or --patch.");
         }
 
         if (!CibEdit.TryRead(given[0], out var before, out var parseError)
             || !CibEdit.TryRead(given[1], out var after, out parseError))
         {
-            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"this is no XML: {parseError}");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"The input is not valid XML: {parseError}");
         }
 
         if (options.Has("patch"))
@@ -64,14 +64,14 @@ internal static class CibPatch
     {
         if (patch.Name != "diff" || patch.Attribute("format")?.Value != "2")
         {
-            return new ToolOutcome.Fail(ExitCode.BadConfiguration, "Call failed: this is no difference as crm_diff writes it");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, "Call failed: The input is not a patch in crm_diff format.");
         }
 
         if (patch.Element("version")?.Element("source") is { } source && s_version.Any(name =>
             source.Attribute(name) is { } number && number.Value != (cib.Attribute(name)?.Value ?? "0")))
         {
             return new ToolOutcome.Fail(
-                ExitCode.RevisionMoved, "Call failed: Update was older than existing configuration: look again, and compare anew");
+                ExitCode.RevisionMoved, "Call failed: Update was older than existing configuration. Query the CIB again and create a new patch.");
         }
 
         foreach (var change in patch.Elements("change"))

@@ -52,7 +52,7 @@ internal static class CibQuery
 
         return elements switch
         {
-            [] => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address: nothing is found"),
+            [] => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address. No element matches."),
             [var one] => new ToolOutcome.Print(one),
             _ => new ToolOutcome.Print(
                 new StringBuilder("<xpath-query>\n").AppendJoin('\n', elements).Append("\n</xpath-query>").ToString()),
@@ -65,7 +65,7 @@ internal static class CibQuery
             .Select(one => asPaths ? CibEdit.PathOf(one) : new XElement(one.Name, one.Attributes()).ToString())
             .ToList();
         return lines.Count == 0
-            ? new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address: nothing is found")
+            ? new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address. No element matches.")
             : new ToolOutcome.Print(string.Join('\n', lines));
     });
 
@@ -73,7 +73,7 @@ internal static class CibQuery
     {
         if (path.Length > MaxPathLength)
         {
-            return new ToolOutcome.Fail(ExitCode.Usage, $"an XPath expression has at most {MaxPathLength} letters");
+            return new ToolOutcome.Fail(ExitCode.Usage, $"The XPath expression is longer than {MaxPathLength} characters.");
         }
 
         try
@@ -82,7 +82,7 @@ internal static class CibQuery
         }
         catch (XPathException e)
         {
-            return new ToolOutcome.Fail(ExitCode.Usage, $"this XPath expression cannot be answered: {e.Message}");
+            return new ToolOutcome.Fail(ExitCode.Usage, $"Cannot evaluate the XPath expression: {e.Message}");
         }
     }
 }

@@ -67,9 +67,9 @@ internal static class ClusterTools
         return (asked, found) switch
         {
             ("cluster-id", { } node) => new ToolOutcome.Print(node.Id),
-            ("cluster-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{context.Node} has no id"),
+            ("cluster-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{context.Node} has no node ID."),
             ("name-for-id", { } node) => new ToolOutcome.Print(node.Name),
-            ("name-for-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, "there is no node with this id"),
+            ("name-for-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No node has this ID."),
             _ => new ToolOutcome.Print(context.Node),
         };
     }
@@ -97,13 +97,13 @@ internal static class ClusterTools
 
         if (options.Has("fail"))
         {
-            return new ToolOutcome.Fail(ExitCode.Unknown, "a failure is what a monitor finds here: the next one looks");
+            return new ToolOutcome.Fail(ExitCode.Unknown, "--fail is not supported. HaCluster detects a failure when the resource's next monitor runs.");
         }
 
         var found = context.Cib.Configuration.Resources.SelectMany(ResourceTree.Of).FirstOrDefault(one => one.Id == id);
         if (found is null)
         {
-            return new ToolOutcome.Fail(ExitCode.NoSuchObject, id is null ? "--resource is missing" : $"there is no resource {id}");
+            return new ToolOutcome.Fail(ExitCode.NoSuchObject, id is null ? "--resource is required." : $"Resource {id} does not exist.");
         }
 
         if (options["get-parameter"] is { } name)
@@ -119,7 +119,7 @@ internal static class ClusterTools
             }
 
             return !options.Has("meta") || options["parameter-value"] is not { } value
-                ? new ToolOutcome.Fail(ExitCode.Unknown, "parameters stand in the cluster file here; --meta attributes can be set")
+                ? new ToolOutcome.Fail(ExitCode.Unknown, "Only meta and utilization attributes can be set, with --parameter-value. To change a parameter, edit cluster.conf and run 'ha apply'.")
                 : new ToolOutcome.Change(new CibChange.SetMeta(found.Id, set, value, "crm_resource"));
         }
 
@@ -128,35 +128,35 @@ internal static class ClusterTools
             return options.Has("meta") || options.Has("utilization")
                 ? new ToolOutcome.Change(new CibChange.SetMeta(
                     found.Id, options.Has("meta") ? delete : CibChange.CapacityPrefix + delete, null, "crm_resource"))
-                : new ToolOutcome.Fail(ExitCode.Unknown, "parameters stand in the cluster file here");
+                : new ToolOutcome.Fail(ExitCode.Unknown, "Only meta and utilization attributes can be deleted. To remove a parameter, edit cluster.conf and run 'ha apply'.");
         }
 
         var at = RunningOn(context.Cib, found.Id);
         if (options.Has("ban"))
         {
             return node is not null && !at.Contains(node, StringComparer.Ordinal)
-                ? new ToolOutcome.Fail(ExitCode.Unknown, $"{found.Id} does not run on {node}; a ban of another node stands in the cluster file here")
+                ? new ToolOutcome.Fail(ExitCode.Unknown, $"{found.Id} is not running on {node}. To ban it from that node, add a location constraint to cluster.conf.")
                 : new ToolOutcome.Change(new CibChange.RequestMove(found.Id, null, "crm_resource", 0));
         }
 
         return options.Has("locate")
             ? Locate(options, context.Cib, found)
-            : new ToolOutcome.Fail(ExitCode.Usage, "crm_resource is not asked for anything that it knows here");
+            : new ToolOutcome.Fail(ExitCode.Usage, "No supported operation was specified.");
     }
 
     /// <summary>Implements crm_mon with one-shot XML output, the only mode that agents use.</summary>
     public static ToolOutcome Monitor(ToolOptions options, ToolContext context) => options.Has("daemonize")
         ? new ToolOutcome.Fail(
-            ExitCode.Unknown, "no page is written in the background here (ClusterMon is not needed): see ha status --json")
+            ExitCode.Unknown, "Background mode is not supported, and ClusterMon is not needed. Use 'ha status --json' instead.")
         : options.Has("as-xml") || options["output-as"] == "xml"
             ? new ToolOutcome.Print(MonitorXml.Of(context, options.Has("as-xml")))
-            : new ToolOutcome.Fail(ExitCode.Unknown, "for people there is ha status; for programs: crm_mon -1 --output-as=xml");
+            : new ToolOutcome.Fail(ExitCode.Unknown, "Only XML output is supported. Use 'crm_mon -1 --output-as=xml' in scripts, or 'ha status' for text.");
 
     /// <summary>Implements pacemakerd --version and --features.</summary>
     public static ToolOutcome Daemon(ToolOptions options, ToolContext context) => options.Has("version") || options.Has("features")
         ? new ToolOutcome.Print($"Pacemaker {EmulatedPacemaker.Version}"
             + (options.Has("features") ? $"\n Supporting v{EmulatedPacemaker.FeatureSet}:" : ""))
-        : new ToolOutcome.Fail(ExitCode.Unknown, "this is HaCluster: see ha run");
+        : new ToolOutcome.Fail(ExitCode.Unknown, "This host runs HaCluster, so only --version and --features are supported. The daemon is started with 'ha run'.");
 
     /// <summary>Returns the nodes on which a resource, or an instance of it, is running.</summary>
     public static ValueList<string> RunningOn(Cib cib, string resource) => cib.Status.Nodes
@@ -191,7 +191,7 @@ internal static class ClusterTools
 
     // What an agent measures, as VirtualDomain does at every monitor, is stored as a runtime override.
     private static ToolOutcome SetUtilization(Resource found, string name, string? value) =>
-        value is null ? new ToolOutcome.Fail(ExitCode.Usage, "--parameter-value is missing")
+        value is null ? new ToolOutcome.Fail(ExitCode.Usage, "--parameter-value is required.")
         : value == UtilizationOf(found, name) ? new ToolOutcome.Print("")
         : new ToolOutcome.Change(new CibChange.SetMeta(found.Id, CibChange.CapacityPrefix + name, value, "crm_resource"));
 

@@ -38,7 +38,7 @@ internal static class FencingTools
                     string.Join('\n', context.Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
                     .OfType<Primitive>().Where(one => one.IsFencingDevice).Select(one => one.Id)));
             default:
-                return new ToolOutcome.Fail(ExitCode.Usage, "stonith_admin is not asked for anything that it knows here");
+                return new ToolOutcome.Fail(ExitCode.Usage, "No supported operation was specified. Use --fence, --reboot, --unfence, --confirm, --history, --last or --list-registered.");
         }
     }
 
@@ -64,7 +64,7 @@ internal static class FencingTools
                 Id = id,
                 Target = node,
                 Action = action,
-                Reason = $"{options["tag"] ?? "a program"} asked for it with stonith_admin",
+                Reason = $"{options["tag"] ?? "a program"} requested it with stonith_admin",
                 RequestedAt = context.Now,
             }),
             id);

@@ -32,7 +32,7 @@ internal static class TicketTools
         if (ChangesOf(options, context.Now) is { Count: > 0 } changes)
         {
             return id is null
-                ? new ToolOutcome.Fail(ExitCode.Usage, "--ticket is missing")
+                ? new ToolOutcome.Fail(ExitCode.Usage, "--ticket is required.")
                 : MustForce(options, known) is { } question
                 ? new ToolOutcome.Fail(NotWithoutForce, question)
                 : new ToolOutcome.Change(new CibChange.SetTicket(id, changes.ToValueList(), Reason));
@@ -42,7 +42,7 @@ internal static class TicketTools
         {
             return known is null ? Missing(id)
                 : known.IsGranted && !options.Has("force")
-                ? new ToolOutcome.Fail(NotWithoutForce, $"{id} is granted: revoke it first, or add --force")
+                ? new ToolOutcome.Fail(NotWithoutForce, $"Ticket {id} is granted. Revoke it first, or add --force.")
                 : new ToolOutcome.Change(new CibChange.SetTicket(
                     known.Id, known.AllAttributes().Select(pair => new NameValue(pair.Key, null)).ToValueList(),
                     Reason));
@@ -55,10 +55,10 @@ internal static class TicketTools
     {
         if (options["get-attr"] is { } name)
         {
-            return known is null ? new ToolOutcome.Fail(ExitCode.Usage, "--ticket is missing")
+            return known is null ? new ToolOutcome.Fail(ExitCode.Usage, "--ticket is required.")
                 : (known.AllAttributes().GetValueOrDefault(name) ?? options["default"]) is { } value
                 ? new ToolOutcome.Print(value)
-                : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{known.Id} has no attribute {name}");
+                : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"Ticket {known.Id} has no attribute {name}.");
         }
 
         var tickets = known is null ? context.Cib.Status.Tickets : [known];
@@ -73,7 +73,7 @@ internal static class TicketTools
                 .Select(one => one.Id))),
             "info" or "details" => new ToolOutcome.Print(string.Join('\n', tickets.Select(ticket =>
                 $"{ticket.Id}\t{(ticket.IsGranted ? "granted" : "revoked")}{(ticket.IsStandby ? " [standby]" : "")}"))),
-            _ => new ToolOutcome.Fail(ExitCode.Usage, "crm_ticket is not asked for anything that it knows here"),
+            _ => new ToolOutcome.Fail(ExitCode.Usage, "No supported operation was specified."),
         };
     }
 
@@ -114,11 +114,11 @@ internal static class TicketTools
     private static string? MustForce(ToolOptions options, Ticket? known) =>
         options.Has("force") ? null
         : options.Has("grant") && known is not { IsGranted: true }
-        ? $"nothing here knows whether {options["ticket"]} is granted to another site; to grant it all the same: --force"
+        ? $"This cluster cannot verify whether {options["ticket"]} is already granted to another site. Add --force to grant it anyway."
         : options.Has("revoke") && known is not { IsGranted: false }
-        ? $"what needs {options["ticket"]} is stopped, or worse, as its loss-policy says; to revoke it all the same: --force"
+        ? $"Revoking {options["ticket"]} applies the loss-policy of the resources that depend on it, which can stop them or fence their nodes. Add --force to revoke it anyway."
         : null;
 
     private static ToolOutcome.Fail Missing(string? id) =>
-        new(ExitCode.NoSuchObject, id is null ? "--ticket is missing" : $"No such device or address: there is no ticket {id}");
+        new(ExitCode.NoSuchObject, id is null ? "--ticket is required." : $"No such device or address. Ticket {id} does not exist.");
 }

@@ -48,6 +48,6 @@ internal static class ToolFencing
             await Task.Delay(s_pollInterval, clock);
         }
 
-        return new ToolOutcome.Fail(ExitCode.TimedOut, "it is not fenced yet; it goes on: ha fence history");
+        return new ToolOutcome.Fail(ExitCode.TimedOut, "Timed out waiting for fencing, which is still in progress. Run 'ha fence history' to see the result.");
     }
 }

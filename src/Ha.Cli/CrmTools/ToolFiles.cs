@@ -60,12 +60,12 @@ internal static class ToolFiles
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    return new ToolOutcome.Fail(ExitCode.Failed, $"{FileVariable} cannot be written: {e.Message}");
+                    return new ToolOutcome.Fail(ExitCode.Failed, $"Cannot write the file in {FileVariable}: {e.Message}");
                 }
 
             case ToolOutcome.Change:
                 return new ToolOutcome.Fail(
-                    ExitCode.Unknown, $"{FileVariable} names a file, and only cibadmin changes one; unset it for the cluster");
+                    ExitCode.Unknown, $"{FileVariable} is set, and only cibadmin can modify a CIB file. Unset it to change the live cluster.");
             default:
                 return step;
         }
@@ -95,7 +95,7 @@ internal static class ToolFiles
     {
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
         {
-            throw new IOException($"'{UserText.Printable(path)}' is no path of a file");
+            throw new IOException($"'{UserText.Printable(path)}' is not a valid file path");
         }
 
         using var stream = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);

@@ -64,7 +64,7 @@ internal sealed class ToolOptions
                 "--" when at == args.Count - 1 => "",
                 ['-', '-', .. var name] => found.ParseLongOption(name, args, ref at, known),
                 ['-', _, ..] => found.ParseShortOptions(args, ref at, known),
-                var word => $"'{word}' is no option",
+                var word => $"unexpected argument '{word}'",
             };
         }
 
@@ -84,7 +84,7 @@ internal sealed class ToolOptions
 
         if (fits is not [{ } one])
         {
-            return $"--{name} is not known here";
+            return $"option --{name} is not supported";
         }
 
         return equals >= 0 && one.Value == OptionValue.None
@@ -99,7 +99,7 @@ internal sealed class ToolOptions
         {
             if (known.FirstOrDefault(option => option.Letter == word[index]) is not { } one)
             {
-                return $"-{word[index]} is not known here";
+                return $"option -{word[index]} is not supported";
             }
 
             if (one.Value != OptionValue.None)

@@ -41,7 +41,7 @@ internal static class RehearsalCharts
 
             var end = row.WorstSeed < 0 ? Left : Left + (row.Worst.TotalSeconds * scale);
             var label = row.WorstSeed < 0 ? "" : $"{RehearsalText.FormatDuration(row.Median)} / {RehearsalText.FormatDuration(row.Worst)}";
-            var lost = row.Lost == 0 ? "" : $"<tspan fill=\"var(--bad)\"> {row.Lost} lost</tspan>";
+            var lost = row.Lost == 0 ? "" : $"<tspan fill=\"var(--bad)\"> {row.Lost} not recovered</tspan>";
             Write(svg, $"<text x=\"{end + 6:0.0}\" y=\"{top + 16}\" fill=\"currentColor\">{label}{lost}</text>");
         }
 

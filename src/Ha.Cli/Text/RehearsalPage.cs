@@ -43,16 +43,16 @@ internal static class RehearsalPage
         var name = report.Subject.Configuration.ClusterName is { Length: > 0 } own ? own : Path.GetFileName(path);
         html.AppendLine("<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">");
         html.AppendLine("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">");
-        html.AppendLine($"<title>Rehearsal of {Encode(name)}</title><style>{Style}</style></head><body>");
-        html.AppendLine($"<h1>Rehearsal of {Encode(name)}</h1>");
+        html.AppendLine($"<title>Failure simulation of {Encode(name)}</title><style>{Style}</style></head><body>");
+        html.AppendLine($"<h1>Failure simulation of {Encode(name)}</h1>");
         var safety = report.Problems.IsEmpty
-            ? "Nothing ever ran twice." : "<span class=\"bad\">Something ran twice: a fault of ha.</span>";
+            ? "No resource ever ran on two nodes at once." : "<span class=\"bad\">A safety check failed. This is a bug in HaCluster; please report it.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
             $"<p class=\"lead\">{Encode(path)}: {report.Subject.Hosts.Count} nodes, {report.Subject.Resources.Count} resources, "
             + $"{report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours. {safety}</p>"));
         foreach (var never in report.NeverRan)
         {
-            html.AppendLine($"<p class=\"lead bad\">{Encode(never)} did not run even before any fault.</p>");
+            html.AppendLine($"<p class=\"lead bad\">{Encode(never)} was not running even before the fault, so it was not measured.</p>");
         }
 
         AppendAdvice(html, report.Advice);
@@ -73,7 +73,7 @@ internal static class RehearsalPage
         html.AppendLine("<h2>Weak points</h2>");
         if (advice.IsEmpty)
         {
-            html.AppendLine("<p class=\"well\">None that we know of.</p>");
+            html.AppendLine("<p class=\"well\">No weak points were found.</p>");
             return;
         }
 
@@ -94,7 +94,7 @@ internal static class RehearsalPage
             return;
         }
 
-        html.AppendLine("<h2>Where there was no recovery, and why</h2><table><tr><th>fault</th><th class=\"n\">runs</th><th>why</th><th>see</th></tr>");
+        html.AppendLine("<h2>Runs that did not recover</h2><table><tr><th>fault</th><th class=\"n\">runs</th><th>reason</th><th>replay with</th></tr>");
         foreach (var row in lost)
         {
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
@@ -126,12 +126,12 @@ internal static class RehearsalPage
             return;
         }
 
-        html.AppendLine("<h2>When a second node is lost, too</h2><table><tr><th>first</th><th>then</th><th>what happens</th><th>see</th></tr>");
+        html.AppendLine("<h2>Failure of two nodes</h2><table><tr><th>first</th><th>then</th><th>result</th><th>replay with</th></tr>");
         foreach (var pair in pairs)
         {
             var what = pair.Down.IsEmpty
-                ? $"all comes back, after {RehearsalText.FormatDuration(pair.Worst)} at worst"
-                : $"<span class=\"bad\">{Encode(string.Join(", ", pair.Down))} stay down</span>: {Encode(pair.Why)}";
+                ? $"all resources recover within {RehearsalText.FormatDuration(pair.Worst)}"
+                : $"<span class=\"bad\">{Encode(string.Join(", ", pair.Down))} did not recover</span>: {Encode(pair.Why)}";
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
                 $"<tr><td>{Encode(pair.First)}</td><td>{Encode(pair.Second)}</td><td>{what}</td><td>--seed {pair.Seed}</td></tr>"));
         }
@@ -155,6 +155,6 @@ internal static class RehearsalPage
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
             $"<p class=\"lead\">Seed {worst.Schedule.Seed}: {Encode(worst.Schedule.Describe())}. {end}</p>"));
         html.Append(RehearsalCharts.Timeline(report.Subject, run.Spans, run.FaultAt));
-        html.AppendLine($"<details><summary>What happened</summary><pre>{Encode(run.RenderTimeline(120))}</pre></details>");
+        html.AppendLine($"<details><summary>Event timeline</summary><pre>{Encode(run.RenderTimeline(120))}</pre></details>");
     }
 }

@@ -20,8 +20,8 @@ internal static class RehearsalText
         text.AppendLine(CultureInfo.InvariantCulture,
             $"{path}: {subject.Hosts.Count} nodes, {subject.Resources.Count} resources; {report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours, in {took.TotalSeconds:0.0} s");
         text.AppendLine(CultureInfo.InvariantCulture,
-            $"a lost node is noticed after {FormatDuration(subject.DetectionTime)}; a start or stop takes up to {FormatDuration(subject.OperationTime)} when all is well");
-        text.AppendLine(report.Problems.IsEmpty ? "nothing ever ran twice" : "SOMETHING RAN TWICE: this is a fault of ha; please report it");
+            $"Assumptions: a node failure is detected after {FormatDuration(subject.DetectionTime)}, and a normal start or stop takes up to {FormatDuration(subject.OperationTime)}.");
+        text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on two nodes at once." : "A SAFETY CHECK FAILED. This is a bug in HaCluster; please report it.");
         foreach (var problem in report.Problems)
         {
             text.AppendLine(CultureInfo.InvariantCulture, $"  --seed {problem.Schedule.Seed}: {problem.Problem}");
@@ -29,11 +29,11 @@ internal static class RehearsalText
 
         foreach (var name in report.NeverRan)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"{name} did not run even before any fault, so nothing is said about it");
+            text.AppendLine(CultureInfo.InvariantCulture, $"{name} was not running even before the fault, so it was not measured.");
         }
 
         Table(text, "outage by fault", report.ByFault);
-        Table(text, "outage by resource, of runs in which it had one", report.ByResource);
+        Table(text, "outage by resource (affected runs only)", report.ByResource);
         AppendSecondFailures(text, report.SecondFailures);
         Advice(text, report.Advice);
         return text.ToString();
@@ -48,12 +48,12 @@ internal static class RehearsalText
         foreach (var outage in outcome.Outages)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
-                $"{outage.Resource}: down for {FormatDuration(outage.Down)}{(outage.IsRecovered ? "" : $", and stays down: {outage.Why}")}");
+                $"{outage.Resource}: {(outage.Down == TimeSpan.Zero ? "no downtime" : $"down for {FormatDuration(outage.Down)}")}{(outage.IsRecovered ? "" : $", and did not recover ({outage.Why})")}");
         }
 
         if (outcome.Problem.Length > 0)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"this is a fault of ha; please report it: {outcome.Problem}");
+            text.AppendLine(CultureInfo.InvariantCulture, $"A safety check failed ({outcome.Problem}). This is a bug in HaCluster; please report it.");
         }
 
         return text.ToString();
@@ -82,7 +82,7 @@ internal static class RehearsalText
             text.Append(CultureInfo.InvariantCulture,
                 $"{row.Name.PadRight(width)}  {row.Runs,6}  {(row.WorstSeed < 0 ? "-" : FormatDuration(row.Median)),8}  {(row.WorstSeed < 0 ? "-" : FormatDuration(row.Worst)),8}  {(row.Lost == 0 ? "-" : row.Lost),13}");
             text.AppendLine(CultureInfo.InvariantCulture,
-                $"{(row.WorstSeed < 0 || row.Worst == TimeSpan.Zero ? "" : $"   worst: --seed {row.WorstSeed}")}{(row.Lost == 0 ? "" : $"   lost: --seed {row.LostSeed}")}");
+                $"{(row.WorstSeed < 0 || row.Worst == TimeSpan.Zero ? "" : $"   worst: --seed {row.WorstSeed}")}{(row.Lost == 0 ? "" : $"   not recovered: --seed {row.LostSeed}")}");
             foreach (var why in row.Why.Take(3))
             {
                 text.AppendLine($"    {why}");
@@ -97,22 +97,22 @@ internal static class RehearsalText
             return;
         }
 
-        text.AppendLine().AppendLine("when a second node is lost, too");
+        text.AppendLine().AppendLine("failure of two nodes");
         foreach (var pair in pairs)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"  {pair.First}, then {pair.Second}: "
-                + $"{(pair.Down.IsEmpty ? $"all comes back, after {FormatDuration(pair.Worst)} at worst" : $"{string.Join(", ", pair.Down)} stay down: {pair.Why}")}  (--seed {pair.Seed})");
+                + $"{(pair.Down.IsEmpty ? $"all resources recover within {FormatDuration(pair.Worst)}" : $"{string.Join(", ", pair.Down)} did not recover; {pair.Why}")}  (--seed {pair.Seed})");
         }
     }
 
     private static void Advice(StringBuilder text, ValueList<Advice> advice)
     {
-        text.AppendLine().AppendLine(advice.IsEmpty ? "no weak points that we know of" : "weak points");
+        text.AppendLine().AppendLine(advice.IsEmpty ? "No weak points were found." : "weak points");
         foreach (var (index, item) in advice.Index())
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"  {index + 1}. {item.Text}  [{item.Code}]");
-            text.AppendLine(CultureInfo.InvariantCulture, $"     {item.Remedy}");
+            text.AppendLine(CultureInfo.InvariantCulture, $"  {index + 1}. {item.Text}.  [{item.Code}]");
+            text.AppendLine(CultureInfo.InvariantCulture, $"     {item.Remedy}.");
         }
     }
 }

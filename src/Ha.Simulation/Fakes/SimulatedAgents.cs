@@ -39,7 +39,7 @@ internal sealed class SimulatedAgents(
         {
             await scheduler.Delay(TimeSpan.FromMilliseconds(1), CancellationToken.None);
             return End(request, IsAlive(boot, cancel)
-                ? host.Started.AfterOperation(request, AgentResult.NotRun(4, "is not executable"), mayHaveRun)
+                ? host.Started.AfterOperation(request, AgentResult.NotRun(4, "the agent is not executable"), mayHaveRun)
                 : Gone(took));
         }
 
@@ -48,7 +48,7 @@ internal sealed class SimulatedAgents(
         {
             await scheduler.Delay(request.Timeout, CancellationToken.None);
             return End(request, IsAlive(boot, cancel)
-                ? new AgentResult(OperationStatus.Timeout, 1, "hangs", request.Timeout)
+                ? new AgentResult(OperationStatus.Timeout, 1, "the agent hung", request.Timeout)
                 : Gone(took));
         }
 
@@ -63,7 +63,7 @@ internal sealed class SimulatedAgents(
 
             await scheduler.Delay(request.Timeout * 0.5, CancellationToken.None);
             return End(request, IsAlive(boot, cancel)
-                ? new AgentResult(OperationStatus.Timeout, 1, "took too long", request.Timeout)
+                ? new AgentResult(OperationStatus.Timeout, 1, "the agent timed out", request.Timeout)
                 : Gone(took));
         }
 
@@ -73,7 +73,7 @@ internal sealed class SimulatedAgents(
             : Gone(took));
     }
 
-    private static AgentResult Gone(TimeSpan took) => new(OperationStatus.Cancelled, 1, "the host is gone", took);
+    private static AgentResult Gone(TimeSpan took) => new(OperationStatus.Cancelled, 1, "the host is down", took);
 
     private bool IsAlive(int boot, CancellationToken cancel) =>
         !cancel.IsCancellationRequested && host.IsPowered && host.Boots == boot;
@@ -93,27 +93,27 @@ internal sealed class SimulatedAgents(
                 return new AgentResult(OperationStatus.Done, Migrate(request, now) ? 0 : 1, "", took);
             case OperationName.Promote or OperationName.Demote or OperationName.MigrateFrom or OperationName.ReloadAgent
                 when !runs:
-                return new AgentResult(OperationStatus.Done, 7, "does not run", took);
+                return new AgentResult(OperationStatus.Done, 7, "not running", took);
             case OperationName.Start or OperationName.Promote when random.Next(100) < now.StartFailPercent:
                 if (random.Next(2) == 0)
                 {
                     Change(request);
                 }
 
-                return new AgentResult(OperationStatus.Done, 1, "does not start", took);
+                return new AgentResult(OperationStatus.Done, 1, "simulated start failure", took);
             case OperationName.Start when random.Next(100) < now.FalseStartPercent:
                 return new AgentResult(OperationStatus.Done, 0, "", took);
             case OperationName.Stop when random.Next(100) < now.StopFailPercent && runs:
-                return new AgentResult(OperationStatus.Done, 1, "does not stop", took);
+                return new AgentResult(OperationStatus.Done, 1, "simulated stop failure", took);
             case OperationName.Stop when random.Next(100) < now.FalseStopPercent && runs:
                 host.FalselyStopped.Add(request.ResourceId);
                 return new AgentResult(OperationStatus.Done, 0, "", took);
             case OperationName.Monitor when runs && now.FailingResource.Length > 0 && InstanceId.ResourceOf(
                 request.ResourceId) == now.FailingResource:
-                return new AgentResult(OperationStatus.Done, 1, "is ill", took);
+                return new AgentResult(OperationStatus.Done, 1, "simulated monitor failure", took);
             case OperationName.Monitor:
                 return runs && request.Interval > TimeSpan.Zero && random.Next(1000) < now.MonitorFailPerMille
-                    ? new AgentResult(OperationStatus.Done, 1, "is ill", took)
+                    ? new AgentResult(OperationStatus.Done, 1, "simulated monitor failure", took)
                     : new AgentResult(OperationStatus.Done, MonitorExitCode(request.ResourceId), "", took);
             default:
                 Change(request);

@@ -33,7 +33,7 @@ internal sealed class SimulatedFencing(
 
         await scheduler.Delay(now.LateReport * random.NextDouble(), CancellationToken.None);
         var result = cancel.IsCancellationRequested ? new FenceResult(false, "cancelled", "", now.Delay)
-            : fails ? new FenceResult(false, now.IsDead ? "the device does not answer" : "the relay is stuck", "", now.Delay)
+            : fails ? new FenceResult(false, now.IsDead ? "the device is not responding" : "the relay is stuck", "", now.Delay)
             : new FenceResult(true, "", "", now.Delay);
         if (isCut)
         {

@@ -26,7 +26,7 @@ internal sealed class SimulatedRouterAgents(
         var isThere = !cancel.IsCancellationRequested && host.Truth.IsPowered && host.Truth.Boots == boot;
         var code = isThere ? Act(request) : 1;
         var result = new AgentResult(
-            isThere ? OperationStatus.Done : OperationStatus.Cancelled, code, code == 1 ? "does not" : "", s_took);
+            isThere ? OperationStatus.Done : OperationStatus.Cancelled, code, code == 1 ? "simulated failure" : "", s_took);
         witness.AgentEnds(host.Name, request, result);
         return result;
     }

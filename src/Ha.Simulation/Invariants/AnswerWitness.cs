@@ -65,7 +65,7 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
             if (question.Outcome is null && question.Host.Incarnation == question.Incarnation
                 && Now > question.AskedAt + question.Deadline + TimeSpan.FromSeconds(1))
             {
-                Violate("L3", $"{id} was asked at {question.AskedAt.TotalSeconds:0.0} s and never answered");
+                Violate("L3", $"{id} was submitted at {question.AskedAt.TotalSeconds:0.0} s and never answered");
             }
         }
     }
@@ -82,7 +82,7 @@ internal sealed class AnswerWitness(SimulatedCluster cluster) : Witness(cluster)
 
         if (ok.Index < earlier)
         {
-            Violate("S11", $"{requestId} has place {ok.Index}; place {earlier} was acknowledged before it was asked for");
+            Violate("S11", $"{requestId} has log index {ok.Index}, but index {earlier} was acknowledged before it was submitted");
         }
 
         _answers.Add((Now, Math.Max(ok.Index, _answers.Count == 0 ? 0 : _answers[^1].Index)));

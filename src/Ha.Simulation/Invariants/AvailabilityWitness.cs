@@ -32,7 +32,7 @@ internal sealed class AvailabilityWitness(SimulatedCluster cluster, string fenci
         LastFencingAt = Now;
         if (!_affected.Contains(request.Target) || _allowedFencings-- <= 0)
         {
-            Violate("S40", $"{by.Name} fences {request.Target} without need");
+            Violate("S40", $"{by.Name} fences {request.Target} unnecessarily");
         }
         else if (request.Action != fencingAction)
         {

@@ -63,7 +63,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         var key = (host.Name, request.ResourceId);
         if (_running.TryGetValue(key, out var other) && other.Program == host.Incarnation)
         {
-            Violate("S15", $"{request.Action} of {request.ResourceId} begins on {host.Name} during its {other.Action}");
+            Violate("S15", $"{request.Action} of {request.ResourceId} starts on {host.Name} during its {other.Action}");
         }
 
         _running[key] = (host.Incarnation, request.Action);
@@ -110,7 +110,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
             if (state.Attributes.SelectMany(set => set.Values).FirstOrDefault(pair => !blocked.Contains(pair.Name)
                 && pair.Name.StartsWith("fail-count-", StringComparison.Ordinal)) is { Name: not null } kept)
             {
-                Violate("L1", $"{kept.Name} of {state.Name} is still {kept.Value}: old failures are not forgotten");
+                Violate("L1", $"{kept.Name} of {state.Name} is still {kept.Value}, although the failures should have expired");
             }
         }
     }
@@ -124,7 +124,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
             ResultKey(result.Node, result.ResourceId, Reloads.ActionOf(entry), entry.ExitCode, isDone,
                 entry.ExecTimeMs)))
         {
-            Violate("S16", $"the log says that {entry.Operation} of {result.ResourceId} on {result.Node} ended with {entry.Status} {entry.ExitCode}; no agent said so");
+            Violate("S16", $"the log records {entry.Status} {entry.ExitCode} for {entry.Operation} of {result.ResourceId} on {result.Node}, but no agent returned that result");
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         at = at < 0 ? intents.FindLastIndex(Fits) : at;
         if (at < 0)
         {
-            Violate("S4", $"{request.Action} of {request.ResourceId} begins on {host.Name} without a committed intent");
+            Violate("S4", $"{request.Action} of {request.ResourceId} starts on {host.Name} without a committed intent");
             return;
         }
 
@@ -151,7 +151,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         intents.RemoveAt(at);
         if (found.Epoch != epoch && host.InterruptedAt != Now)
         {
-            Violate("S4", $"{request.Action} of {request.ResourceId} begins on {host.Name} by an intent of epoch {found.Epoch}, in {host.View?.Epoch}");
+            Violate("S4", $"{request.Action} of {request.ResourceId} starts on {host.Name} with an intent from epoch {found.Epoch}, but the current epoch is {host.View?.Epoch}");
         }
     }
 
@@ -196,7 +196,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         if (result.Entry.Interval == TimeSpan.Zero && !key.EndsWith("local", StringComparison.Ordinal)
             && (!_keys.TryGetValue(key, out var intent) || intent != (result.Node, result.ResourceId)))
         {
-            Violate("S9", $"a result of {result.ResourceId} on {result.Node} is committed at {index} for {key}, which nobody intended");
+            Violate("S9", $"a result of {result.ResourceId} on {result.Node} is committed at {index} for {key}, which has no intent");
         }
 
         if (result.Failure is null || moved.Changes.Count != 1 || before?.CommitIndex != index - 1)
@@ -208,7 +208,7 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
         var grew = FailCount(moved.View.Cib, result) > FailCount(before.Cib, result);
         if (grew && !_counted.TryAdd(failureKey, index) && _counted[failureKey] != index)
         {
-            Violate("S17", $"one failure of {result.ResourceId} on {result.Node} was counted twice, at {index} again");
+            Violate("S17", $"one failure of {result.ResourceId} on {result.Node} was counted twice, the second time at index {index}");
         }
     }
 

@@ -68,14 +68,14 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             || view.Epoch is EpochState.Inactive { IsQuorate: true });
         if (!isAsked && by.ViewUpdatedAt != Now)
         {
-            Violate("S6", $"{by.Name} fences {request.Target}, and nobody asked for it");
+            Violate("S6", $"{by.Name} fences {request.Target} without a fencing request");
         }
 
         var asked = by.View is not { IsActive: true } ? null : by.View.Cib.Status.Fencing.FirstOrDefault(record =>
             record.Target == request.Target && record.State == FencingState.Pending && record.Executor == by.Name)?.Id;
         if (asked is not null && _done.Contains((by.Name, by.Incarnation, asked)))
         {
-            Violate("S6", $"{by.Name} fences {request.Target} again for {asked}, which it has carried out");
+            Violate("S6", $"{by.Name} fences {request.Target} again for {asked}, which was already completed");
         }
 
         _asked[(by.Name, request.Target)] = asked;
@@ -87,7 +87,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
 
         if (by.Name == request.Target)
         {
-            Violate("S6", $"{by.Name} fences itself by a device");
+            Violate("S6", $"{by.Name} fences itself through a fence device");
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         if (_splitKills.Select(kill => kill.Target).Distinct(StringComparer.Ordinal).Count() > 1
             && _splitKills[^1].At - _splitKills[0].At < TimeSpan.FromSeconds(4))
         {
-            Violate("S6", "both hosts were fenced after one split");
+            Violate("S6", "both hosts were fenced after one network partition");
         }
     }
 
@@ -163,7 +163,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
             && Now > _mayWaitUntil.GetValueOrDefault((host.Name, record.Target)) && FencingDevices.Attempts(
             host.View!.Cib.Configuration, record.Target).Any(devices => !devices.Any(FencingDevices.IsWatchdog)))
         {
-            Violate("L11", $"{host.Name} has not begun to fence {record.Target} {s_longestDispatch.TotalMilliseconds:0} ms after it was asked to");
+            Violate("L11", $"{host.Name} did not start fencing {record.Target} within {s_longestDispatch.TotalMilliseconds:0} ms of the request");
         }
     }
 
@@ -171,7 +171,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
     {
         if (record.Reason.Length == 0 || record.Origin.Length == 0)
         {
-            Violate("S6", $"fencing of {record.Target} was asked for without a reason");
+            Violate("S6", $"fencing of {record.Target} was requested without a reason");
         }
 
         // The coordinator may have based its request on the CIB before this update. The request is therefore wrong only
@@ -183,7 +183,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         if (isClean && record.Origin.StartsWith('n') && view.Epoch is EpochState.Active active
             && active.Members.Contains(record.Target))
         {
-            Violate("S6", $"fencing of {record.Target}, an active and clean member, was asked for: {record.Reason}");
+            Violate("S6", $"fencing of {record.Target}, a healthy member, was requested: {record.Reason}");
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         var hasDiverged = Cluster.HasCorruptedEntry && view is { CommitIndex: 0, IsActive: false };
         if (view.CommitIndex < _commits.GetValueOrDefault(host.Name) && !hasDiverged)
         {
-            Violate("S18", $"{host.Name} knew {_commits[host.Name]} entries to be committed and now {view.CommitIndex}");
+            Violate("S18", $"the commit index of {host.Name} decreased from {_commits[host.Name]} to {view.CommitIndex}");
         }
 
         _commits[host.Name] = view.CommitIndex;
@@ -53,7 +53,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
             var now = Cluster.Scheduler.WallClock.ToUnixTimeSeconds();
             if (!PolicyEngine.Plan(view.Cib, now).Graph.Equals(PolicyEngine.Plan(view.Cib, now).Graph))
             {
-                Violate("S20", $"the plan at {view.CommitIndex} differs from itself");
+                Violate("S20", $"the scheduler returned two different plans at index {view.CommitIndex}");
             }
         }
     }
@@ -90,7 +90,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         {
             if (!host.Disk.IsCorrupted && host.Disk.Peek() is LogOpening.Damaged damaged)
             {
-                Violate("S19", $"the log of {host.Name} is damaged, and no fault did it: {damaged.Reason}");
+                Violate("S19", $"the log of {host.Name} is corrupt, although no disk fault was injected: {damaged.Reason}");
             }
 
             return;
@@ -103,7 +103,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         }
         else if (_log.TryGetValue(log.CommitIndex, out var entry) && entry.Cib is { } cib && !cib.Equals(log.Cib))
         {
-            Violate("S19", $"the state of {host.Name} from its disk at {log.CommitIndex} is not the state that was");
+            Violate("S19", $"the state that {host.Name} read from disk at index {log.CommitIndex} differs from the committed state");
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         if (after.Promised < before.Promised || (!wasDamaged && after.LogEpoch < before.LogEpoch)
             || (!wasDamaged && after.Commit < before.Commit))
         {
-            Violate("S18", $"what {host.Name} has on disk went back: {before} to {after}");
+            Violate("S18", $"the state on the disk of {host.Name} regressed from {before} to {after}");
         }
     }
 
@@ -172,13 +172,13 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         }
         else if (!ReferenceEquals(entry.Cib, view.Cib) && !entry.Cib.Equals(view.Cib))
         {
-            Violate("S7", $"the state of {host.Name} at {view.CommitIndex} is another one than elsewhere");
+            Violate("S7", $"the state of {host.Name} at index {view.CommitIndex} differs from that of other nodes");
         }
 
         if (moved.Changes is [{ Refusal.Length: > 0 } refused] && before?.CommitIndex == view.CommitIndex - 1
             && before.Cib with { Status = view.Cib.Status } != view.Cib)
         {
-            Violate("S23", $"{refused.RequestId} was refused and changed the configuration");
+            Violate("S23", $"{refused.RequestId} was rejected but changed the configuration");
         }
     }
 
@@ -197,7 +197,7 @@ internal sealed class LogWitness(SimulatedCluster cluster) : Witness(cluster)
         }
         else if (known.Coordinator != active.Coordinator || known.Members != active.Members)
         {
-            Violate("S10", $"epoch {active.Number} has two coordinators: {known.Coordinator} and {active.Coordinator}, as {host.Name} says");
+            Violate("S10", $"epoch {active.Number} has two coordinators: {known.Coordinator} and {active.Coordinator} (reported by {host.Name})");
         }
     }
 

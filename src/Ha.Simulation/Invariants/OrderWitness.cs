@@ -46,7 +46,7 @@ internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
             var at = ids.IndexOf(request.ResourceId);
             if (at > 0 && !host.Truth.Running.Contains(ids[at - 1]) && _stopped.Contains(ids[at - 1]))
             {
-                Violate("S12", $"{request.ResourceId} is started on {host.Name} without {ids[at - 1]}, its forerunner");
+                Violate("S12", $"{request.ResourceId} is started on {host.Name} without {ids[at - 1]}, which precedes it in its group");
             }
         }
     }
@@ -87,7 +87,7 @@ internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
             case OrderConstraint { First: { } first, Then: { } then, Kind: null or "Mandatory" } when then == resource:
                 if (_stopped.Contains(first) && Cluster.World.WhereIs(first).Count == 0)
                 {
-                    Violate("S12", $"{resource} is started on {host.Name} while {first} was stopped by us");
+                    Violate("S12", $"{resource} is started on {host.Name} while {first} is stopped by the cluster");
                 }
 
                 break;
@@ -97,7 +97,7 @@ internal sealed class OrderWitness(SimulatedCluster cluster) : Witness(cluster)
                 break;
             case ColocationConstraint { Score: { } score } colocation
                 when colocation.Resource == resource && IsBan(score) && host.Truth.Running.Contains(colocation.WithResource ?? ""):
-                Violate("S13", $"{resource} is started on {host.Name} beside {colocation.WithResource} ({colocation.Id})");
+                Violate("S13", $"{resource} is started on {host.Name} together with {colocation.WithResource} ({colocation.Id})");
                 break;
         }
     }

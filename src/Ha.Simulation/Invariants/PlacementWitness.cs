@@ -56,8 +56,8 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
                 && other is { View.IsActive: true };
             Violate(
                 isMember ? "S8" : "S5",
-                $"{request.ResourceId} is started on {host.Name} and may run on {other.Name}: "
-                + (isMember ? "no stop and no look has succeeded there" : "its fencing is not confirmed"));
+                $"{request.ResourceId} is started on {host.Name} but may still be running on {other.Name}: "
+                + (isMember ? "no stop or probe has confirmed that it is stopped there" : "its fencing is not confirmed"));
         }
 
         places[host.Name] = host.Truth.Boots;
@@ -140,7 +140,7 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
         var stillRunning = assumedDown.FirstOrDefault(name => _mayRun.Values.Any(places => places.ContainsKey(name)));
         if (stillRunning is not null)
         {
-            Violate("S21", $"epoch {start.Epoch} counts on {stillRunning} to be harmless, which may run something");
+            Violate("S21", $"epoch {start.Epoch} treats {stillRunning} as fenced, but it may still be running resources");
         }
     }
 

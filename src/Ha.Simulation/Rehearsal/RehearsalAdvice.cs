@@ -37,8 +37,8 @@ public static class RehearsalAdvice
         if (!subject.Configuration.IsFencingEnabled)
         {
             yield return new Advice(
-                "no-fencing", "the cluster", "fencing is switched off: a node that is only cut off is taken for dead, and data is written twice",
-                "set fencing-enabled = true and give every node a fencing device");
+                "no-fencing", "the cluster", "Fencing is disabled. An unreachable node is assumed to be down, so resources can run on two nodes and corrupt data",
+                "Set fencing-enabled = true and configure a fence device for every node");
             yield break;
         }
 
@@ -49,8 +49,8 @@ public static class RehearsalAdvice
             if (attempts.IsEmpty)
             {
                 yield return new Advice(
-                    "no-fencing", host, $"no fencing device can fence {host}: when it is lost, what ran there runs nowhere",
-                    $"add a device with targets = [{host}]");
+                    "no-fencing", host, $"No fence device can fence {host}. If {host} fails, its resources cannot fail over",
+                    $"Add a fence device with targets = [{host}]");
             }
             else if (attempts.All(attempt => attempt.Any(RehearsalSubject.IsBmc)))
             {
@@ -58,16 +58,16 @@ public static class RehearsalAdvice
                     .Distinct(StringComparer.Ordinal));
                 yield return new Advice(
                     "fencing-shares-power", host,
-                    $"fencing of {host} rests on {devices} alone, on {host}'s own power feed: when {host} loses its power, fencing fails and nothing is recovered",
-                    "add a second level that does not share it: a switched power supply, a storage or hypervisor device");
+                    $"Fencing of {host} depends on {devices}, which shares {host}'s power supply. If {host} loses power, fencing fails and its resources cannot fail over",
+                    "Add a second fencing level with independent power, such as a switched PDU, or storage or hypervisor fencing");
             }
             else if (attempts.FirstOrDefault(attempt => attempt.Any(device =>
                 UsesAddressOf(subject, device, host))) is { IsEmpty: false } own
                 && attempts.All(attempt => attempt.Any(device => UsesAddressOf(subject, device, host))))
             {
                 yield return new Advice(
-                    "fencing-on-target", host, $"{own[0].Id} is asked at {host}'s own address: it does not answer when it is needed",
-                    "fence through something that is not on the node itself");
+                    "fencing-on-target", host, $"{own[0].Id} connects to {host}'s own address, so it is unreachable when {host} fails",
+                    "Use a fence device that does not run on the node itself");
             }
             else if (attempts[0].FirstOrDefault(device => attempts.All(attempt =>
                 attempt.Contains(device))) is { } single)
@@ -80,8 +80,8 @@ public static class RehearsalAdvice
         {
             yield return new Advice(
                 "single-fencing-device", device.Key,
-                $"{device.Key} is the only way to fence {string.Join(", ", device)}: while it does not answer, no lost node is recovered from",
-                "give each node a second level with a device of another kind (fencing-levels)");
+                $"{device.Key} is a single point of failure for fencing {string.Join(", ", device)}. While it is unreachable, the resources of a failed node cannot fail over",
+                "Add a second level with a different kind of device for each node, in fencing-levels");
         }
     }
 
@@ -101,8 +101,8 @@ public static class RehearsalAdvice
             if (subject.Hosts.Count > 2 && total - votes < subject.Quorum)
             {
                 yield return new Advice(
-                    "no-quorum-spare", host, $"{host} has {votes} of {total} votes: when it is lost, the others have no quorum and everything stops",
-                    "give every node one vote");
+                    "no-quorum-spare", host, $"{host} has {votes} of {total} votes. If it fails, the other nodes lose quorum and all resources stop",
+                    "Give every node one vote");
             }
         }
 
@@ -111,22 +111,22 @@ public static class RehearsalAdvice
         {
             yield return new Advice(
                 "two-nodes-alone", "the cluster",
-                "two nodes without wait-for-all: a node that boots cut off fences the one that works",
-                "set quorum { two-node = true, wait-for-all = true }");
+                "wait-for-all is disabled in a two-node cluster. A node that boots without a connection to its peer fences the healthy peer",
+                "Set quorum { two-node = true, wait-for-all = true }");
         }
         else if (subject.Hosts.Count > 2 && subject.Hosts.Count % 2 == 0
             && subject.Votes.All(votes => votes == subject.Votes[0]))
         {
             yield return new Advice(
-                "even-votes", "the cluster", $"{subject.Hosts.Count} nodes can part into halves of which neither has quorum, and then everything stops",
-                "add a node, or a vote to one of them");
+                "even-votes", "the cluster", $"A network partition can split the {subject.Hosts.Count} nodes into equal halves. Neither half then has quorum, and all resources stop",
+                "Add a node, or give one node an extra vote");
         }
 
         if (subject.Configuration.Property("no-quorum-policy") == "ignore")
         {
             yield return new Advice(
-                "quorum-ignored", "the cluster", "no-quorum-policy = ignore: each side of a split goes on",
-                "set no-quorum-policy = stop");
+                "quorum-ignored", "the cluster", "With no-quorum-policy = ignore, both sides of a network partition keep running resources (split brain)",
+                "Set no-quorum-policy = stop");
         }
     }
 
@@ -152,8 +152,8 @@ public static class RehearsalAdvice
             if (places.Count == 1)
             {
                 yield return new Advice(
-                    "single-place", resource.Id, $"{resource.Id} may run on {places[0]} alone: when that is lost, it runs nowhere",
-                    "allow a second node: lift its ban, or add a location constraint for it");
+                    "single-place", resource.Id, $"{resource.Id} can run only on {places[0]}, so it cannot fail over",
+                    "Allow a second node by removing a ban or adding a location constraint");
             }
         }
     }
@@ -198,14 +198,14 @@ public static class RehearsalAdvice
             if (resource.MonitorInterval is not { } interval)
             {
                 yield return new Advice(
-                    "no-monitor", resource.Id, $"{resource.Id} has no recurring monitor: when it dies, nobody notices",
-                    "remove enabled = false from its monitor");
+                    "no-monitor", resource.Id, $"{resource.Id} has no recurring monitor, so its failures are not detected",
+                    "Remove enabled = false from its monitor operation");
             }
             else if (interval > s_longInterval)
             {
                 yield return new Advice(
-                    "rare-monitor", resource.Id, $"{resource.Id} is looked at every {interval.TotalSeconds:0} s: so long its death goes unseen",
-                    "shorten the interval of its monitor");
+                    "rare-monitor", resource.Id, $"{resource.Id} is monitored only every {interval.TotalSeconds:0} s, so a failure can go undetected for that long",
+                    "Shorten its monitor interval");
             }
         }
     }
@@ -217,15 +217,15 @@ public static class RehearsalAdvice
         {
             yield return new Advice(
                 "stop-timeout-dominates", resource.Id,
-                $"the stop time-out of {resource.Id}, {resource.StopTimeout.TotalSeconds:0} s, dominates: when its stop hangs, so long passes before the node is fenced",
-                "shorten it to the longest stop that you have seen, and half as much again");
+                $"The stop timeout of {resource.Id} is {resource.StopTimeout.TotalSeconds:0} s. If a stop hangs, fencing and failover are delayed by that long",
+                "Reduce the timeout to 1.5 times the longest stop that you have measured");
         }
 
         if (subject.DetectionTime > s_longDetection)
         {
             yield return new Advice(
-                "late-detection", "the cluster", $"a lost node is noticed after {subject.DetectionTime.TotalSeconds:0} s (token and consensus)",
-                "shorten totem { token }");
+                "late-detection", "the cluster", $"Detecting a node failure takes {subject.DetectionTime.TotalSeconds:0} s (the token and consensus timeouts)",
+                "Reduce the token timeout in totem { token }");
         }
     }
 
@@ -237,8 +237,8 @@ public static class RehearsalAdvice
         if (subject.Hosts.Count > 1 && single.Count > 0)
         {
             yield return new Advice(
-                "single-link", "the cluster", $"{string.Join(", ", single)} can be reached over one network alone: when a switch fails, the cluster splits",
-                "give every node a second address, on another network");
+                "single-link", "the cluster", $"{string.Join(", ", single)} can be reached over only one network, so a switch failure can partition the cluster",
+                "Give every node a second address on a separate network");
         }
     }
 
@@ -260,7 +260,7 @@ public static class RehearsalAdvice
             var (schedule, outage) = lost.First();
             yield return new Advice(
                 "not-recovered", lost.Key, $"{lost.Key} stayed down after a single fault ({schedule.Describe()}): {outage.Why}",
-                $"look at it: ha rehearse FILE --seed {schedule.Seed}");
+                $"Replay the run with 'ha rehearse FILE --seed {schedule.Seed}'");
         }
     }
 }

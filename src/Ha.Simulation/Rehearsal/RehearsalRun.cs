@@ -328,8 +328,8 @@ public sealed class RehearsalRun
         {
             var missing = _subject.Hosts.Where(host => on.All(other => other.Name != host)).ToList();
             return VotesOf(on) < _subject.Quorum && (_subject.Hosts.Count > 2 || on.Count == 0)
-                ? $"no quorum: {VotesOf(on)} of {_subject.Votes.Sum()} votes are left, {_subject.Quorum} are needed"
-                : $"fencing of {string.Join(", ", missing)} did not succeed, and without it the others do not go on";
+                ? $"no quorum ({VotesOf(on)} of {_subject.Votes.Sum()} votes, {_subject.Quorum} required)"
+                : $"fencing of {string.Join(", ", missing)} did not succeed, so the remaining nodes cannot run resources";
         }
 
         var unfenced = view.Cib.Status.Nodes.FirstOrDefault(node => node.IsMember != true && node.History.Any(history =>
@@ -337,7 +337,7 @@ public sealed class RehearsalRun
                 record.Target == node.Name && record.State != FencingState.Succeeded));
         if (unfenced is not null)
         {
-            return $"fencing of {unfenced.Name} did not succeed, and it may still run there";
+            return $"fencing of {unfenced.Name} did not succeed, so the resource may still be running there";
         }
 
         var failed = view.Cib.Status.Nodes.SelectMany(node => node.History
@@ -348,14 +348,14 @@ public sealed class RehearsalRun
             .ToList();
         if (failed.Count > 0)
         {
-            return $"its {failed[^1].Entry.Operation} failed on {string.Join(", ", failed.Select(item => item.Name).Distinct())}";
+            return $"its {failed[^1].Entry.Operation} operation failed on {string.Join(", ", failed.Select(item => item.Name).Distinct())}";
         }
 
         var banned = view.Cib.Status.Nodes.Where(node => node.Attributes.Any(set => set.Values.Any(pair =>
             pair.Name.StartsWith($"fail-count-{resource.Id}#", StringComparison.Ordinal)))).Select(node => node.Name).ToList();
         return banned.Count > 0
             ? $"it failed too often on {string.Join(", ", banned)}"
-            : $"no node that is left may run it ({string.Join(", ", on.Select(host => host.Name))})";
+            : $"none of the remaining nodes ({string.Join(", ", on.Select(host => host.Name))}) is allowed to run it";
     }
 
     private int VotesOf(List<SimulatedHost> hosts) =>

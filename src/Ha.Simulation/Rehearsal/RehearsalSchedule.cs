@@ -117,15 +117,16 @@ public sealed record RehearsalSchedule(
         RehearsalFault.LoseNode when Length > TimeSpan.Zero =>
             $"{Nodes[0]} loses all power for {Length.TotalSeconds:0} s",
         RehearsalFault.LoseNode => $"{Nodes[0]} loses all power",
-        RehearsalFault.LoseTwo => $"{Nodes[0]} loses all power, and {Nodes[^1]} {Gap.TotalSeconds:0} s later",
-        RehearsalFault.Split => $"{string.Join(", ", Nodes)} and the others do not hear each other for {Length.TotalSeconds:0} s",
-        RehearsalFault.SlowFencing => $"{Nodes[0]} crashes, and fencing takes nearly its time-out",
-        RehearsalFault.FencingDeviceDead => $"{Device} does not answer, and then a node crashes that it fences",
-        RehearsalFault.AgentHangs => $"{Resource} dies, and its {Action} hangs"
-            + (Length > TimeSpan.Zero ? $" for {Length.TotalSeconds:0} s" : ""),
-        RehearsalFault.ResourceDies => $"{Resource} dies",
-        RehearsalFault.RollingRestart => "each node in turn is drained, restarted and taken back",
+        RehearsalFault.LoseTwo => $"{Nodes[0]} loses all power, followed by {Nodes[^1]} {Gap.TotalSeconds:0} s later",
+        RehearsalFault.Split => $"a network partition separates {string.Join(", ", Nodes)} from the other nodes for {Length.TotalSeconds:0} s",
+        RehearsalFault.SlowFencing => $"{Nodes[0]} crashes, and fencing takes almost its full timeout",
+        RehearsalFault.FencingDeviceDead => $"fence device {Device} stops responding, and then one of its target nodes crashes",
+        RehearsalFault.AgentHangs => $"the {Action} operation of {Resource} hangs"
+            + (Length > TimeSpan.Zero ? $" for {Length.TotalSeconds:0} s" : "")
+            + (Action == "monitor" ? "" : " after the resource fails"),
+        RehearsalFault.ResourceDies => $"{Resource} crashes",
+        RehearsalFault.RollingRestart => "each node in turn is drained, rebooted and undrained",
         RehearsalFault.NodeCrashes => $"{Nodes[0]} crashes",
-        _ => $"the cluster's program on {Nodes[0]} dies and starts again",
+        _ => $"the ha daemon on {Nodes[0]} crashes and restarts",
     };
 }

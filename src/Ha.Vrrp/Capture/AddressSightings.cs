@@ -53,7 +53,7 @@ public sealed class AddressSightings(VrrpAddress? address)
         }
 
         _isUnanswered = true;
-        return [new Sighting(now, "unanswered", $"{address}", asked.By, $"{asked.By} asks for {address}, and nobody answers")];
+        return [new Sighting(now, "unanswered", $"{address}", asked.By, $"No reply to a request for {address} from {asked.By}")];
     }
 
     private List<Sighting> TakeArp(ReadOnlySpan<byte> arp, TimeSpan now)
@@ -67,13 +67,13 @@ public sealed class AddressSightings(VrrpAddress? address)
 
         // An ARP probe has the sender address 0.0.0.0 and claims nothing. Source: RFC 5227, section 2.1.1.
         return arp.Slice(14, 4).SequenceEqual((ReadOnlySpan<byte>)[0, 0, 0, 0]) ? []
-            : Take(sender, FrameCodec.FormatMac(arp[8..]), sender == target ? "says" : "shows", now);
+            : Take(sender, FrameCodec.FormatMac(arp[8..]), sender == target ? "gratuitous ARP" : "ARP", now);
     }
 
     private List<Sighting> TakeAdvertisement(ReadOnlySpan<byte> message, TimeSpan now) =>
         message.Length >= AdvertisementBytes + 8 && message[0] == Advertisement
         && message[AdvertisementBytes] == TargetMacOption
-            ? Take(VrrpAddress.Read(message.Slice(8, 16)), FrameCodec.FormatMac(message[(AdvertisementBytes + 2)..]), "says", now) : [];
+            ? Take(VrrpAddress.Read(message.Slice(8, 16)), FrameCodec.FormatMac(message[(AdvertisementBytes + 2)..]), "neighbor advertisement", now) : [];
 
     private List<Sighting> Take(VrrpAddress shown, string mac, string how, TimeSpan now)
     {
@@ -88,14 +88,14 @@ public sealed class AddressSightings(VrrpAddress? address)
         _claims[shown] = claim;
         return news switch
         {
-            ClaimChange.First => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: {mac} {how} that it has it")],
+            ClaimChange.First => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: is at {mac} (from {how})")],
             ClaimChange.Moved => [new Sighting(
                 now, "moved", $"{shown}", mac, string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{shown}: {mac} has it now; {before!.Owner} had it {(now - before.At).TotalSeconds:0.0} s ago"))],
+                    $"{shown}: moved to {mac}; last seen at {before!.Owner} {(now - before.At).TotalSeconds:0.0} s ago"))],
             ClaimChange.Fight => [new Sighting(
-                now, "fight", $"{shown}", mac, $"{shown}: {mac} and {claim.Former} both have it: take it from one of them")],
-            ClaimChange.Settled => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: {mac} alone has it again")],
+                now, "fight", $"{shown}", mac, $"{shown}: address conflict between {mac} and {claim.Former}. Remove the address from one of them.")],
+            ClaimChange.Settled => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: conflict resolved; only {mac} has the address")],
             _ => [],
         };
     }

@@ -46,18 +46,18 @@ public sealed record PacketCapture(LinkType Link, IReadOnlyList<CapturedFrame> F
     {
         if (IsPcapNg(file))
         {
-            return (null, "is a pcapng file; write it anew with: tcpdump -r FILE -w NEW.pcap");
+            return (null, "is a pcapng file. Convert it with 'tcpdump -r FILE -w NEW.pcap'.");
         }
 
         if (file.Length < HeaderBytes || MagicOf(file, out var isBigEndian) is not { } ticksNs)
         {
-            return (null, "is no capture file; write one with: tcpdump -w FILE 'ip proto 112 or ip6 proto 112 or arp'");
+            return (null, "is not a packet capture. Create one with: tcpdump -w FILE 'ip proto 112 or ip6 proto 112 or arp'");
         }
 
         var link = (int)(Number(file[20..], isBigEndian) & 0xffff);
         if (!Enum.IsDefined((LinkType)link))
         {
-            return (null, $"has frames of link type {link}, which is neither Ethernet (1) nor Linux cooked (113, 276)");
+            return (null, $"has the unsupported link type {link}. Only Ethernet (1) and Linux cooked captures (113, 276) are supported.");
         }
 
         var frames = new List<CapturedFrame>();
@@ -78,10 +78,10 @@ public sealed record PacketCapture(LinkType Link, IReadOnlyList<CapturedFrame> F
         long? first = null;
         for (var at = HeaderBytes; at < file.Length;)
         {
-            var place = $"frame {frames.Count + 1} at octet {at}";
+            var place = $"frame {frames.Count + 1} at byte {at}";
             if (file.Length - at < RecordBytes)
             {
-                return $"{place} is cut off";
+                return $"{place} is truncated";
             }
 
             var time = (Number(file[at..], isBigEndian) * 1_000_000_000L)
@@ -90,12 +90,12 @@ public sealed record PacketCapture(LinkType Link, IReadOnlyList<CapturedFrame> F
             at += RecordBytes;
             if (length > MaxFrameBytes)
             {
-                return $"{place} says that it has {length} octets";
+                return $"{place} has an invalid length of {length} bytes";
             }
 
             if (length > file.Length - at)
             {
-                return $"{place} is cut off";
+                return $"{place} is truncated";
             }
 
             first ??= time;

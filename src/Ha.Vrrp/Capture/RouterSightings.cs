@@ -31,13 +31,13 @@ public sealed class RouterSightings
 
         var sender = parts.IpHeader.Source.ToString();
         var why = !VrrpCodec.TryDecode(payload, parts.IpHeader, out var advert, out var error) ? Describe(error)
-            : advert.Checksum == VrrpChecksumForms.None ? "its checksum is wrong"
+            : advert.Checksum == VrrpChecksumForms.None ? "the checksum is wrong"
             : parts.IpHeader.Destination.IsMulticast && parts.IpHeader.Ttl != FullTtl
-                ? $"its time to live is {parts.IpHeader.Ttl} in place of 255: it came from another network" : "";
+                ? $"the TTL is {parts.IpHeader.Ttl} instead of 255, so the packet may come from another network" : "";
         if (why.Length > 0)
         {
             return _refused.Count < MaxTracked && _refused.Add($"{sender} {why}")
-                ? [.. events, new Sighting(now, "refused", "", sender, $"{sender} sends what no router listens to: {why}")] : events;
+                ? [.. events, new Sighting(now, "refused", "", sender, $"{sender} sends invalid advertisements: {why}")] : events;
         }
 
         return [.. events, .. Take(advert, AddressesOf(payload, advert), sender, now)];
@@ -54,8 +54,8 @@ public sealed class RouterSightings
                 router.IsSilent = true;
                 var name = NameOf(key);
                 events.Add(new Sighting(now, "silent", name, router.Claim.Owner, router.HasResigned
-                    ? $"{name}: nobody speaks since {router.Claim.Owner} resigned {Ago(now - router.Claim.At)} ago"
-                    : $"{name}: nobody speaks; {router.Claim.Owner} did last, {Ago(now - router.Claim.At)} ago"));
+                    ? $"{name}: no advertisements since {router.Claim.Owner} gave up the active role {Ago(now - router.Claim.At)} ago"
+                    : $"{name}: no advertisements; the last one came from {router.Claim.Owner} {Ago(now - router.Claim.At)} ago"));
             }
         }
 
@@ -90,7 +90,7 @@ public sealed class RouterSightings
         if (router.HasResigned)
         {
             return wasResigned && before?.Owner == sender ? []
-                : [new Sighting(now, "resigned", name, sender, $"{name}: {sender} resigns")];
+                : [new Sighting(now, "resigned", name, sender, $"{name}: {sender} gave up the active role (priority 0)")];
         }
 
         router.LastAdvertText = description;
@@ -99,15 +99,15 @@ public sealed class RouterSightings
             ClaimChange.First => [new Sighting(now, "active", name, sender, $"{name}: {sender} is active ({description})")],
             ClaimChange.Moved => [new Sighting(
                 now, "active", name, sender, $"{name}: {sender} is active now ({description}); {before!.Owner} "
-                + (wasResigned ? "resigned" : $"spoke {Ago(now - before.At)} ago"))],
+                + (wasResigned ? "gave up the active role" : $"last advertised {Ago(now - before.At)} ago"))],
             ClaimChange.Fight => [new Sighting(
-                now, "fight", name, sender, $"{name}: {sender} and {claim.Former} both believe that they are active: they do "
-                + "not hear each other, or differ in version, password or addresses")],
-            ClaimChange.Settled => [new Sighting(now, "active", name, sender, $"{name}: {sender} alone is active again")],
+                now, "fight", name, sender, $"{name}: {sender} and {claim.Former} are both active (split brain). They do "
+                + "not receive each other's advertisements, or their versions, passwords or addresses differ.")],
+            ClaimChange.Settled => [new Sighting(now, "active", name, sender, $"{name}: conflict resolved; only {sender} is active")],
             _ when wasSilent || wasResigned =>
                 [new Sighting(now, "back", name, sender, $"{name}: {sender} is active again ({description})")],
             _ when isNew && !claim.IsConflict =>
-                [new Sighting(now, "changed", name, sender, $"{name}: {sender} says something else now ({description})")],
+                [new Sighting(now, "changed", name, sender, $"{name}: {sender} changed its advertisement ({description})")],
             _ => [],
         };
     }
@@ -123,9 +123,9 @@ public sealed class RouterSightings
 
     private static string Describe(VrrpDecodeError error) => error switch
     {
-        VrrpDecodeError.UnknownVersion => "it is neither version 2 nor 3",
-        VrrpDecodeError.NotAdvertisement => "it is no advertisement",
-        _ => "it is shorter than it says, as those of CARP are",
+        VrrpDecodeError.UnknownVersion => "the VRRP version is neither 2 nor 3",
+        VrrpDecodeError.NotAdvertisement => "the packet type is not ADVERTISEMENT",
+        _ => "the packet is too short for its address count (it may be CARP)",
     };
 
     private static string AddressesOf(ReadOnlySpan<byte> payload, in VrrpAdvert advert)

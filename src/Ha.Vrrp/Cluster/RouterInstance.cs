@@ -91,19 +91,19 @@ internal sealed class RouterInstance : IDisposable
         var router = _router!;
         if (_process.Role is null)
         {
-            return (OcfExit.NotRunning, "its process does not run");
+            return (OcfExit.NotRunning, "the VRRP process is not running");
         }
 
         if (router.Class == "fenced")
         {
             if (!_facts.IsFencingEnabled)
             {
-                return (OcfExit.Failed, "class fenced needs fencing, and it is switched off");
+                return (OcfExit.Failed, "class = fenced requires fencing, but fencing is disabled");
             }
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "nobody granted it");
+                return (OcfExit.Failed, "class = fenced requires a promotion by the cluster, and none is recorded");
             }
         }
 
@@ -124,7 +124,7 @@ internal sealed class RouterInstance : IDisposable
             return (Ok, "");
         }
 
-        var why = $"it does not become active: {DescribeRole(_process.Role)}";
+        var why = $"the router did not become active and is in state {DescribeRole(_process.Role)}";
         if (router.Class == "fenced")
         {
             _reconciler.EndGrant();
@@ -145,8 +145,8 @@ internal sealed class RouterInstance : IDisposable
         {
             return _process.HoldsAddresses(_parameters)
                 ? await AwaitRelease(limit / 2, cancel) is (Ok, _)
-                    ? (OcfExit.NotRunning, "its process ended") : (OcfExit.Failed, "its process ended, and its addresses are still here")
-                : (OcfExit.NotRunning, "its process ended");
+                    ? (OcfExit.NotRunning, "the VRRP process exited") : (OcfExit.Failed, "the VRRP process exited, but its addresses are still configured on this host")
+                : (OcfExit.NotRunning, "the VRRP process exited");
         }
 
         _reconciler.OnDemote(_process.Role);
@@ -159,7 +159,7 @@ internal sealed class RouterInstance : IDisposable
 
         if (!await WaitForRole(role => role is not VirtualRouterRole.Active, limit / 2, cancel))
         {
-            return (OcfExit.Failed, "it does not let go");
+            return (OcfExit.Failed, "the router did not leave the active role in time");
         }
 
         return router.Class == "fenced" ? await AwaitRelease(limit / 3, cancel) : (Ok, "");
@@ -177,7 +177,7 @@ internal sealed class RouterInstance : IDisposable
 
         if (await _process.GetStatus(cancel) is not { } status)
         {
-            return (OcfExit.Failed, "its process does not answer");
+            return (OcfExit.Failed, "the VRRP process is not responding");
         }
 
         if (!_process.RunsWith(_parameters))
@@ -188,7 +188,7 @@ internal sealed class RouterInstance : IDisposable
 
         if (!_isWanted)
         {
-            _log(status.Role == VirtualRouterRole.Active ? "finds its process active" : "finds its process");
+            _log(status.Role == VirtualRouterRole.Active ? "Reconnected to the running VRRP process, which is active." : "Reconnected to the running VRRP process.");
             _reconciler.Adopt(_router!, status);
             _isWanted = true;
         }
@@ -203,7 +203,7 @@ internal sealed class RouterInstance : IDisposable
     {
         if (_process.Role is not { } role)
         {
-            return _process.IsAlive() ? (OcfExit.Failed, "its process does not answer") : (OcfExit.NotRunning, "its process ended");
+            return _process.IsAlive() ? (OcfExit.Failed, "the VRRP process is not responding") : (OcfExit.NotRunning, "the VRRP process exited");
         }
 
         var isFault = role == VirtualRouterRole.Fault;
@@ -219,7 +219,7 @@ internal sealed class RouterInstance : IDisposable
         {
             (_, VirtualRouterRole.Active) => (OcfExit.RunningPromoted, ""),
             (true, VirtualRouterRole.Fault) => (OcfExit.DegradedPromoted, reason),
-            (true, _) => (Ok, $"it let go: {DescribeRole(role)}"),
+            (true, _) => (Ok, $"the router is no longer active and is in state {DescribeRole(role)}"),
             (false, VirtualRouterRole.Fault) => (OcfExit.Degraded, reason),
             _ => (Ok, ""),
         };
@@ -233,7 +233,7 @@ internal sealed class RouterInstance : IDisposable
     }
 
     private string DescribeRole(VirtualRouterRole? role) =>
-        $"{role?.ToString().ToLowerInvariant() ?? "no answer"} ({Ha.Vrrp.Notify.RoleChange.CauseText(_process.Cause)})";
+        $"{role?.ToString().ToLowerInvariant() ?? "unknown"} ({Ha.Vrrp.Notify.RoleChange.CauseText(_process.Cause)})";
 
     // Polls the kernel until the addresses are gone, instead of trusting the process's report.
     private async Task<(int Code, string Reason)> AwaitRelease(TimeSpan limit, CancellationToken cancel)
@@ -242,7 +242,7 @@ internal sealed class RouterInstance : IDisposable
         {
             if (_time.GetElapsedTime(began) > limit)
             {
-                return (OcfExit.Failed, "an address is still set on this host");
+                return (OcfExit.Failed, "a virtual IP is still configured on this host");
             }
 
             await Task.Delay(s_goneInterval, _time, cancel);

@@ -66,7 +66,7 @@ internal sealed class RouterReconciler(
     public RouterOrder BeginGrant(ClusterRouter router, ulong grantNumber)
     {
         (_grantNumber, _renewedAt) = (grantNumber, Now);
-        log($"grant {grantNumber.ToString(CultureInfo.InvariantCulture)}");
+        log($"The cluster permitted this node to become active (grant {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
         return new RouterOrder(RouterOrderKind.Grant, GrantNumber: grantNumber, Length: router.GrantLength);
     }
 
@@ -221,7 +221,7 @@ internal sealed class RouterReconciler(
         var why = Ha.Vrrp.Notify.RoleChange.CauseText(process.Cause);
         var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel);
         _isReported = error.Length == 0;
-        log(_isReported ? $"became active by itself: {why}" : $"became active by itself, and nobody knows yet: {error}");
+        log(_isReported ? $"Became active through VRRP election ({why})." : $"Became active through VRRP election, but the cluster has not recorded it yet: {error}");
     }
 
     private bool IsForeign(RouterStatus? status) => status is { ActivePeer: { Length: > 0 } peer }

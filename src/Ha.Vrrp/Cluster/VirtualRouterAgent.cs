@@ -84,7 +84,7 @@ public sealed class VirtualRouterAgent(
                     await instance.Probe(cancel),
                 OperationName.Monitor => instance.Monitor(request.Expected),
                 "validate-all" => instance.Validate(),
-                _ => (3, $"ha:virtual-router has no action {SafeText.Of(request.Action)}"),
+                _ => (3, $"ha:virtual-router does not support the action {SafeText.Of(request.Action)}"),
             };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

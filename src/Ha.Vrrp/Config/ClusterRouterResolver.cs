@@ -21,7 +21,7 @@ public static class ClusterRouterResolver
         var own = cluster.Unicast.FirstOrDefault(text => IsHere(text, addressesOf(cluster.Router.Interface)));
         if (!cluster.Unicast.IsEmpty && own is null)
         {
-            return (null, [$"unicast names no address of {cluster.Router.Interface} on this host"]);
+            return (null, [$"unicast must include this host's address on {cluster.Router.Interface}"]);
         }
 
         var others = cluster.Unicast.Where(text => text != own).ToList();

@@ -25,7 +25,7 @@ internal sealed class RouteResolver
             var (route, problem) = RouteText.Read(text.Text);
             if (route is null)
             {
-                errors.Add($"{text.Origin}: the route '{SafeText.Of(text.Text)}' cannot be set: {SafeText.Of(problem)}");
+                errors.Add($"{text.Origin}: the route '{SafeText.Of(text.Text)}' is invalid: {SafeText.Of(problem)}");
                 continue;
             }
 
@@ -37,7 +37,7 @@ internal sealed class RouteResolver
             var (rule, problem) = RuleText.Read(text.Text);
             if (rule is null)
             {
-                errors.Add($"{text.Origin}: the rule '{SafeText.Of(text.Text)}' cannot be set: {SafeText.Of(problem)}");
+                errors.Add($"{text.Origin}: the rule '{SafeText.Of(text.Text)}' is invalid: {SafeText.Of(problem)}");
                 continue;
             }
 
@@ -70,13 +70,13 @@ internal sealed class RouteResolver
         foreach (var (table, place) in tables.Distinct()
             .Where(item => item.Table.Length > 0 && RouteTables.NumberOf(item.Table) == 0))
         {
-            errors.Add($"{place}: there is no routing table '{SafeText.Of(table)}'; write its number, or name it in /etc/iproute2/rt_tables");
+            errors.Add($"{place}: unknown routing table '{SafeText.Of(table)}'; use its number, or define the name in /etc/iproute2/rt_tables");
         }
 
         foreach (var name in settings.Routes.SelectMany(route => route.Hops).Select(hop => hop.Device)
             .Distinct(StringComparer.Ordinal).Where(name => name.Length > 0 && !hasInterface(name)))
         {
-            missing.Add($"{router.PlaceOf("routes")}: there is no interface {SafeText.Of(name)} on this host; 'ip link' shows which there are");
+            missing.Add($"{router.PlaceOf("routes")}: interface {SafeText.Of(name)} does not exist on this host; run 'ip link' to list the interfaces");
         }
     }
 

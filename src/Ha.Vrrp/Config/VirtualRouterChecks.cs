@@ -23,7 +23,7 @@ public static class VirtualRouterChecks
                 if (resource is not Clone clone || !IsPromotable(clone))
                 {
                     diagnostics.Error(
-                        "HA2150", Place(primitive.Origin), $"'{primitive.Id}': a virtual router runs as a promotable clone",
+                        "HA2150", Place(primitive.Origin), $"'{primitive.Id}': a virtual router must be configured as a promotable clone",
                         $"write clones {{ {primitive.Id}-clone {{ of = {primitive.Id}, meta {{ promotable = true }} }} }}");
                 }
 
@@ -68,7 +68,7 @@ public static class VirtualRouterChecks
         foreach (var (parameter, name) in names.Where(pair => !known.Contains(pair.Item2, StringComparer.Ordinal)))
         {
             diagnostics.Error(
-                "HA2022", PlaceOf(primitive, parameter), $"'{primitive.Id}': {parameter} names '{name}', and there is no such "
+                "HA2022", PlaceOf(primitive, parameter), $"'{primitive.Id}': {parameter} refers to '{name}', but there is no such "
                 + "resource", Suggestion.For(name, known));
         }
     }
@@ -81,15 +81,15 @@ public static class VirtualRouterChecks
         if (router.Class == "fenced" && (!configuration.IsFencingEnabled || !hasDevice))
         {
             diagnostics.Error(
-                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced needs fencing: a grant of a node that "
-                + "is silent ends only when that node is surely off", "name fencing devices for all nodes, or use another class");
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced requires fencing, because the addresses of an "
+                + "unreachable node can fail over only after that node has been fenced", "configure fence devices for all nodes, or use another class");
         }
 
         if (router.Class == "fenced" && configuration.Property("no-quorum-policy") is "ignore" or "freeze")
         {
             diagnostics.Error(
-                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced, and no-quorum-policy keeps what "
-                + "runs without quorum", "write no-quorum-policy = stop");
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced cannot be used with a no-quorum-policy that keeps "
+                + "resources running without quorum", "set no-quorum-policy = stop");
         }
     }
 
@@ -101,8 +101,8 @@ public static class VirtualRouterChecks
             && pair.Router.Router.Interface == router.Router.Interface))
         {
             diagnostics.Error(
-                "HA2153", PlaceOf(primitive, "vrid"), $"'{primitive.Id}' and '{other.Id}' are both number "
-                + $"{before.Router.Vrid} on {before.Router.Interface}", "give each a number of its own");
+                "HA2153", PlaceOf(primitive, "vrid"), $"'{primitive.Id}' and '{other.Id}' both use VRID "
+                + $"{before.Router.Vrid} on {before.Router.Interface}", "give each router a different vrid");
         }
     }
 

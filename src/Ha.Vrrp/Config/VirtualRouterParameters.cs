@@ -22,37 +22,37 @@ public static class VirtualRouterParameters
         ShortDescription = "A virtual router (VRRP), as a promotable clone",
         Parameters =
         [
-            new AgentParameter { Name = "vrid", Type = "integer", IsRequired = true, ShortDescription = "Its number on the link, 1 to 255" },
-            new AgentParameter { Name = "interface", IsRequired = true, ShortDescription = "Where it speaks" },
-            new AgentParameter { Name = "addresses", IsRequired = true, ShortDescription = "192.0.2.1/24, or 192.0.2.1/24 dev eth1; with commas between" },
-            new AgentParameter { Name = "more_addresses", ShortDescription = "They go with these, and adverts do not name them" },
-            Select("class", "Who may be active without being asked", "free", "free", "bound", "fenced"),
-            new AgentParameter { Name = "bound_to", ShortDescription = "Class bound: the resource that it goes with" },
+            new AgentParameter { Name = "vrid", Type = "integer", IsRequired = true, ShortDescription = "Virtual router ID (VRID), 1 to 255" },
+            new AgentParameter { Name = "interface", IsRequired = true, ShortDescription = "Interface on which advertisements are sent and received" },
+            new AgentParameter { Name = "addresses", IsRequired = true, ShortDescription = "Virtual IP addresses, comma-separated, such as 192.0.2.1/24 or 192.0.2.1/24 dev eth1" },
+            new AgentParameter { Name = "more_addresses", ShortDescription = "Additional virtual IP addresses that are not listed in advertisements" },
+            Select("class", "Which node may become active (master). free: any that VRRP elects; bound: one that runs bound_to; fenced: only the one that the cluster promotes", "free", "free", "bound", "fenced"),
+            new AgentParameter { Name = "bound_to", ShortDescription = "With class = bound, the resource that must run on the active node" },
             new AgentParameter
             {
                 Name = "track_resources",
-                ShortDescription = "Resources that must run on the active node; RESOURCE:-50 makes a node without it worth 50 less",
+                ShortDescription = "Resources that must run on the active node; with RESOURCE:-50, a node without the resource only loses 50 points",
             },
-            new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up" },
-            Select("version", "Of the protocol", "3", "2", "3"),
-            new AgentParameter { Name = "advertise_interval", Default = "1s", ShortDescription = "10ms to 40950ms; version 2: whole seconds" },
-            new AgentParameter { Name = "down_after", Type = "integer", Default = "3", ShortDescription = "Intervals of silence after which another takes over" },
-            new AgentParameter { Name = "virtual_mac", Type = "boolean", Default = "false", ShortDescription = "The router's own hardware address" },
-            new AgentParameter { Name = "unicast", ShortDescription = "Addresses of all routers, ours among them; without it multicast" },
-            Select("foreign", "Routers outside of the cluster take part", "false", "true", "false"),
-            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "With foreign routers: a higher priority takes over" },
-            new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "With foreign routers: 1 to 254" },
-            Select("checksum", "Form of version 3 over IPv4; auto: that of the peers", "auto", "auto", "rfc9568", "rfc5798"),
-            new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Password of version 2" },
-            new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Key that signs version 3" },
-            Select("without_quorum", "Class free: what an active node does without quorum", "keep", "keep", "yield"),
-            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "Class fenced: how long a grant holds when nobody renews it, 1s to 120s" },
+            new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up on the active node" },
+            Select("version", "VRRP version", "3", "2", "3"),
+            new AgentParameter { Name = "advertise_interval", Default = "1s", ShortDescription = "Time between advertisements, 10ms to 40950ms; whole seconds with version 2" },
+            new AgentParameter { Name = "down_after", Type = "integer", Default = "3", ShortDescription = "Number of missed advertisements after which a backup takes over" },
+            new AgentParameter { Name = "virtual_mac", Type = "boolean", Default = "false", ShortDescription = "Use the VRRP virtual MAC address instead of the interface's MAC address" },
+            new AgentParameter { Name = "unicast", ShortDescription = "Addresses of all routers, including this host, for unicast advertisements; multicast is used if unset" },
+            Select("foreign", "Whether routers outside the cluster, such as keepalived, share this VRID", "false", "true", "false"),
+            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "With foreign = true, take over from an active router that has a lower priority" },
+            new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "With foreign = true, the VRRP priority, 1 to 254" },
+            Select("checksum", "Checksum variant for VRRP version 3 over IPv4; auto uses the same variant as the peers", "auto", "auto", "rfc9568", "rfc5798"),
+            new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
+            new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
+            Select("without_quorum", "With class = free, whether the active node keeps or releases the addresses when it loses quorum", "keep", "keep", "yield"),
+            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long a node stays active if the cluster does not renew its permission, 1s to 120s" },
             new AgentParameter
             {
                 Name = "announcements", Type = "integer", Default = "5",
-                ShortDescription = "How often the addresses are announced when it becomes active, 1 to 10",
+                ShortDescription = "Number of gratuitous ARPs to send when the router becomes active, 1 to 10",
             },
-            new AgentParameter { Name = "announce_refresh", Default = "0", ShortDescription = "And again at this interval; 0 for never" },
+            new AgentParameter { Name = "announce_refresh", Default = "0", ShortDescription = "Interval at which the active router repeats gratuitous ARPs; 0 for never" },
         ],
         Actions =
         [
@@ -81,8 +81,8 @@ public static class VirtualRouterParameters
         string id, ValueMap<string> parameters)
     {
         var from = new ParameterParser(parameters);
-        from.Require("vrid", "write a number from 1 to 255");
-        from.Require("interface", "write the name of an interface");
+        from.Require("vrid", "use a number from 1 to 255");
+        from.Require("interface", "set it to an interface name, such as eth0");
         from.Require("addresses", "write addresses = \"192.0.2.1/24\"");
         var isForeign = from.Flag("foreign", fallback: false);
         var unicast = from.Items("unicast");
@@ -133,40 +133,40 @@ public static class VirtualRouterParameters
         var interval = router.Interval;
         if (router.Version == 2 && interval.Ticks % TimeSpan.TicksPerSecond != 0)
         {
-            from.AddError("advertise_interval", "version 2 can say whole seconds, 1s to 255s", "or write version = 3");
+            from.AddError("advertise_interval", "VRRP version 2 supports only whole seconds from 1s to 255s", "change the interval, or set version = 3");
         }
         else if (router.Version == 3 && (interval.Ticks % s_minInterval.Ticks != 0 || interval > s_maxInterval))
         {
-            from.AddError("advertise_interval", "version 3 can say whole centiseconds, 10ms to 40950ms", "");
+            from.AddError("advertise_interval", "VRRP version 3 supports only multiples of 10ms, up to 40950ms", "");
         }
 
         var families = router.Addresses.Select(address => IsIpv6(address.Text)).ToList();
         if (router.Version == 2 && families.Contains(true))
         {
-            from.AddError("version", "version 2 is IPv4's, and there are IPv6 addresses", "write version = 3");
+            from.AddError("version", "VRRP version 2 does not support IPv6 addresses", "set version = 3");
         }
 
         if (families.Contains(true) && !router.Addresses.First(address => IsIpv6(address.Text)).Text
             .StartsWith("fe80:", StringComparison.OrdinalIgnoreCase))
         {
             from.AddError(
-                "addresses", "the first IPv6 address must be a link-local one (RFC 9568, section 5.2.9)",
-                "write one such as fe80::10/64 before the others");
+                "addresses", "the first IPv6 address must be link-local (RFC 9568, section 5.2.9)",
+                "put an address such as fe80::10/64 first");
         }
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            from.AddError("password", "version 3 has none", "use secret, or version = 2");
+            from.AddError("password", "VRRP version 3 does not support passwords", "use secret instead, or set version = 2");
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > VrrpReader.MaxPassword)
         {
-            from.AddError("password", $"it is longer than {VrrpReader.MaxPassword} octets", "shorten it");
+            from.AddError("password", $"the maximum length is {VrrpReader.MaxPassword} bytes", "shorten it");
         }
 
         if (router.Key.Length > 0 && !SecretChecks.IsReference(router.Key)
             && Encoding.UTF8.GetByteCount(router.Key) < VrrpReader.MinKey)
         {
-            from.AddError("secret", $"it is shorter than {VrrpReader.MinKey} octets", "take a long random text");
+            from.AddError("secret", $"the minimum length is {VrrpReader.MinKey} bytes", "use a long random string");
         }
     }
 
@@ -174,37 +174,37 @@ public static class VirtualRouterParameters
     {
         if (router.Class == "bound" && router.BoundTo.Length == 0)
         {
-            from.AddError("class", "a bound router needs the resource that it is bound to", "write bound_to = RESOURCE");
+            from.AddError("class", "this class requires bound_to", "set bound_to = RESOURCE");
         }
 
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
             from.AddError(
-                "bound_to", "a free router is bound to nothing", "write class = bound, or track_resources instead");
+                "bound_to", "this parameter cannot be used with class = free", "set class = bound, or use track_resources instead");
         }
 
         if (router.HasForeignPeers && router.Class != "free")
         {
             from.AddError(
-                "foreign", $"routers outside of the cluster take part in class free alone, and this one is {router.Class}",
-                "remove it, or write class = free");
+                "foreign", $"routers outside the cluster are supported only with class = free, but the class is {router.Class}",
+                "remove foreign, or set class = free");
         }
 
         if (router.Router.Preempt && !router.HasForeignPeers)
         {
             from.AddError(
-                "preempt", "among nodes of the cluster the policy engine decides",
-                "remove it; a location constraint for the role Promoted says which node is preferred");
+                "preempt", "preemption applies only with foreign = true, because the scheduler chooses among cluster nodes",
+                "remove preempt, and use a location constraint for the Promoted role to prefer a node");
         }
 
         foreach (var address in router.Unicast.Where(text => !IPAddress.TryParse(text, out _)))
         {
-            from.AddError("unicast", $"'{address}' is no address", "write the addresses of all routers, with commas between");
+            from.AddError("unicast", $"'{address}' is not a valid IP address", "list the addresses of all routers, separated by commas");
         }
 
         if (router.Unicast.Count == 1)
         {
-            from.AddError("unicast", "it names one address", "write the addresses of all routers, ours among them");
+            from.AddError("unicast", "at least two addresses are required", "list the addresses of all routers, including this host");
         }
     }
 
@@ -227,8 +227,8 @@ public static class VirtualRouterParameters
             else
             {
                 from.AddError(
-                    "track_resources", $"'{text}' is no resource with a weight",
-                    "write RESOURCE, or RESOURCE:-50 for what a node without it is worth less");
+                    "track_resources", $"'{text}' is not a resource name with an optional weight",
+                    "use RESOURCE, or RESOURCE:-50 to lower the score of a node without the resource by 50");
             }
         }
 
@@ -246,23 +246,23 @@ public static class VirtualRouterParameters
             if (!isShaped || parts.Length > 2 || !IPAddress.TryParse(parts[0], out var address)
                 || !parts[0].Any(letter => letter is '.' or ':'))
             {
-                from.AddError(name, $"'{text}' is no address", "write 192.0.2.1/24, or 192.0.2.1/24 dev eth1");
+                from.AddError(name, $"'{text}' is not a valid IP address", "use the form 192.0.2.1/24 or 192.0.2.1/24 dev eth1");
             }
             else if (parts.Length == 2 && !IsPrefix(parts[1], address))
             {
-                from.AddError(name, $"'{text}' has no right length of its network", "write 1 to 32 after the /, of IPv6 1 to 128");
+                from.AddError(name, $"'{text}' has an invalid prefix length", "use 1 to 32 after the /, or 1 to 128 for IPv6");
             }
         }
 
         if (texts.Count > MaxAddresses)
         {
-            from.AddError(name, $"there are more than {MaxAddresses}", "put the others into more_addresses");
+            from.AddError(name, $"at most {MaxAddresses} addresses are allowed", "move the others to more_addresses");
         }
 
         foreach (var twice in texts.GroupBy(text => text.Split(' ', '/')[0], StringComparer.Ordinal)
             .Where(group => group.Count() > 1))
         {
-            from.AddError(name, $"'{twice.Key}' is there twice", "remove one");
+            from.AddError(name, $"'{twice.Key}' is listed twice", "remove one");
         }
 
         return texts.Select(text => new VrrpAddressText(text, Origin.None)).ToValueList();

@@ -48,8 +48,8 @@ public static class VrrpConfigResolver
         {
             var known = section.Routers.SelectMany(router => router.Members).Select(member => member.Node)
                 .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
-            errors.Add($"this host is '{node}', and no virtual router has it as a member; members are: "
-                + $"{string.Join(", ", known)}; name it with --name");
+            errors.Add($"this host ('{node}') is not a member of any virtual router; the members are "
+                + $"{string.Join(", ", known)}; select one with --name");
         }
 
         CheckDuplicateVrids(routers, errors);
@@ -115,7 +115,7 @@ public static class VrrpConfigResolver
         var device = member.Interface.Length > 0 ? member.Interface : router.Interface;
         if (!IsDeviceName(device))
         {
-            errors.Add($"{router.PlaceOf("interface")}: '{SafeText.Of(device)}' is no name of an interface");
+            errors.Add($"{router.PlaceOf("interface")}: '{SafeText.Of(device)}' is not a valid interface name");
         }
 
         var advertised = AddressesOf(router.Addresses, true, errors);
@@ -134,12 +134,12 @@ public static class VrrpConfigResolver
 
         if (router.Version == 2 && families.Contains(true))
         {
-            errors.Add($"{router.PlaceOf("version")}: router '{router.Id}' has IPv6 addresses, and version 2 is IPv4's; use version = 3");
+            errors.Add($"{router.PlaceOf("version")}: router '{router.Id}' has IPv6 addresses, which VRRP version 2 does not support; set version = 3");
         }
 
         if (advertised.Count > 255)
         {
-            errors.Add($"{router.PlaceOf("addresses")}: an advert names at most 255 addresses; put the others into more-addresses");
+            errors.Add($"{router.PlaceOf("addresses")}: an advertisement holds at most 255 addresses; move the others to more-addresses");
         }
 
         foreach (var isIpv6 in families)
@@ -147,8 +147,8 @@ public static class VrrpConfigResolver
             var own = advertised.Where(address => address.Address.IsIpv6 == isIpv6).ToList();
             if (isIpv6 && own is [{ Address.IsLinkLocal: false }, ..])
             {
-                errors.Add($"{router.PlaceOf("addresses")}: the first IPv6 address of router '{router.Id}' must be a link-local one "
-                    + "(RFC 9568, section 5.2.9); write one such as fe80::10/64 before the others");
+                errors.Add($"{router.PlaceOf("addresses")}: the first IPv6 address of router '{router.Id}' must be link-local "
+                    + "(RFC 9568, section 5.2.9); put an address such as fe80::10/64 first");
             }
 
             // If the router has only one address family, it also gets the unadvertised addresses of the other family.
@@ -164,8 +164,8 @@ public static class VrrpConfigResolver
             };
             if (router.IsUnicast && settings.Peers.Length == 0 && errors.Count == before)
             {
-                errors.Add($"{router.PlaceOf("transport")}: router '{router.Id}' has unicast transport and nobody to speak to in "
-                    + $"{(isIpv6 ? "IPv6" : "IPv4")}; write address = ... at its members, or peers");
+                errors.Add($"{router.PlaceOf("transport")}: router '{router.Id}' uses unicast transport but has no peer for "
+                    + $"{(isIpv6 ? "IPv6" : "IPv4")}; set 'address' for its members, or set 'peers'");
             }
 
             yield return new ResolvedRouter(
@@ -243,7 +243,7 @@ public static class VrrpConfigResolver
             }
             else if (addresses.Exists(other => other.Address == address.Address))
             {
-                errors.Add($"{text.Origin}: {address.Address} is there twice; remove one");
+                errors.Add($"{text.Origin}: {address.Address} is listed twice; remove one");
             }
             else
             {
@@ -262,14 +262,14 @@ public static class VrrpConfigResolver
         words = label.Length > 0 ? words[..^2] : words;
         if (words.Length is not (1 or 3) || (words.Length == 3 && words[1] != "dev"))
         {
-            return (null, "is no address; write one such as 192.0.2.1/24, or \"192.0.2.1/24 dev eth1\"");
+            return (null, "is not a valid address; use the form 192.0.2.1/24 or \"192.0.2.1/24 dev eth1\"");
         }
 
         var parts = words[0].Split('/');
         if (parts.Length > 2 || !VrrpAddress.TryParse(parts[0], out var address) || address.IsNone
             || address.IsMulticast)
         {
-            return (null, "is no address that a host can have; write one such as 192.0.2.1/24");
+            return (null, "is not a valid host address; use an address such as 192.0.2.1/24");
         }
 
         var maxPrefix = address.Bytes * 8;
@@ -277,17 +277,17 @@ public static class VrrpConfigResolver
         if (parts.Length == 2 && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out prefix)
             || prefix < 1 || prefix > maxPrefix))
         {
-            return (null, $"has no right length of its network; write 1 to {maxPrefix} after the /");
+            return (null, $"has an invalid prefix length; use 1 to {maxPrefix} after the /");
         }
 
         if (label.Length > 0 && (address.IsIpv6 || Encoding.UTF8.GetByteCount(label) > MaxDeviceName))
         {
-            return (null, $"cannot have this label; only IPv4 addresses have labels, of at most {MaxDeviceName} characters");
+            return (null, $"has an invalid label; labels are supported only for IPv4 addresses, with at most {MaxDeviceName} characters");
         }
 
         var device = words.Length == 3 ? words[2] : "";
         return device.Length > 0 && !IsDeviceName(device)
-            ? (null, "names no interface after dev")
+            ? (null, "has an invalid interface name after dev")
             : (new VirtualAddress(address, prefix, device, isAdvertised) { Label = label }, "");
     }
 
@@ -308,7 +308,7 @@ public static class VrrpConfigResolver
             }
             else
             {
-                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' needs address = ..., since its "
+                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address', because the "
                     + "transport is unicast");
             }
         }
@@ -321,7 +321,7 @@ public static class VrrpConfigResolver
             }
             else
             {
-                errors.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' is no address of a router; write one such as 192.0.2.12");
+                errors.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' is not a valid peer address; use an address such as 192.0.2.12");
             }
         }
 
@@ -336,7 +336,7 @@ public static class VrrpConfigResolver
             // used.
             if (router.IsUnicast && (router.Peers.IsEmpty || router.Members.Count > 1))
             {
-                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' needs address = ..., since its "
+                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address', because the "
                     + "transport is unicast");
             }
 
@@ -348,7 +348,7 @@ public static class VrrpConfigResolver
             return address;
         }
 
-        errors.Add($"{member.Origin}: '{SafeText.Of(member.Address)}' is no address; write one such as 192.0.2.11");
+        errors.Add($"{member.Origin}: '{SafeText.Of(member.Address)}' is not a valid IP address; use an address such as 192.0.2.11");
         return null;
     }
 
@@ -390,14 +390,14 @@ public static class VrrpConfigResolver
             if (plan.Settings.Addresses.Select(address => address.Interface).Prepend(device)
                 .FirstOrDefault(name => name.Length > 0 && addressesOf(name) is null) is { } absent)
             {
-                missing.Add($"{place}: there is no interface {absent} on this host; 'ip link' shows which there are");
+                missing.Add($"{place}: interface {absent} does not exist on this host; run 'ip link' to list the interfaces");
                 return;
             }
 
             if (addressesOf(device)?.Any(one => one.Address.IsIpv6 == plan.Settings.IsIpv6) is not true)
             {
-                missing.Add($"{place}: {device} has no {(plan.Settings.IsIpv6 ? "IPv6" : "IPv4")} address, and adverts need one to "
-                    + "come from; give it one that stays here");
+                missing.Add($"{place}: {device} has no {(plan.Settings.IsIpv6 ? "IPv6" : "IPv4")} address to use as the source of "
+                    + "advertisements; assign a permanent address to the interface");
                 return;
             }
 
@@ -408,13 +408,13 @@ public static class VrrpConfigResolver
                 var here = own.FirstOrDefault(one => one.Address == address.Address);
                 if (plan.Settings.IsOwner && here == default)
                 {
-                    missing.Add($"{member.Origin}: priority 255 is for the host whose own address it is, and {name} does not have "
-                        + $"{address.Address}: nobody would have it; write 254 or less");
+                    missing.Add($"{member.Origin}: priority 255 is reserved for the address owner, but {name} does not have "
+                        + $"{address.Address} as a permanent address; use a priority of 254 or less");
                 }
                 else if (!plan.Settings.IsOwner && here.IsHostsOwn)
                 {
-                    errors.Add($"{router.PlaceOf("addresses")}: {address.Address} is this host's own address on {name}, which must not "
-                        + "move; write one that no host has, or priority = 255 at this member");
+                    errors.Add($"{router.PlaceOf("addresses")}: {address.Address} is a permanent address of this host on {name} and cannot "
+                        + "fail over; use an unused address, or set priority = 255 for this member");
                 }
             }
         }
@@ -426,8 +426,8 @@ public static class VrrpConfigResolver
             (plan.Settings.Interface, plan.Settings.IsIpv6, plan.Settings.Vrid)).Where(group => group.Count() > 1))
         {
             var (first, second) = (same.First(), same.Last());
-            errors.Add($"{second.Source.PlaceOf("vrid")}: '{first.Settings.Id}' and '{second.Settings.Id}' are both number "
-                + $"{same.Key.Vrid} on {same.Key.Interface}; each needs a number of its own");
+            errors.Add($"{second.Source.PlaceOf("vrid")}: '{first.Settings.Id}' and '{second.Settings.Id}' both use VRID "
+                + $"{same.Key.Vrid} on {same.Key.Interface}; give each router a different vrid");
         }
     }
 

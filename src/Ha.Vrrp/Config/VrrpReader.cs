@@ -28,8 +28,8 @@ public static class VrrpReader
         {
             _ = Read(vrrp);
             vrrp.Diagnostics.Warning(
-                "HA2102", vrrp.Place, "this section is for hosts without a cluster: it is checked, and a cluster leaves it alone",
-                "use resources with the agent \"ha:virtual-router\", or run it beside the cluster with: ha vrrp run FILE");
+                "HA2102", vrrp.Place, "the cluster ignores the vrrp section, which is only for standalone virtual routers",
+                "use resources with the agent \"ha:virtual-router\", or run these routers separately with 'ha vrrp run FILE'");
         },
     };
 
@@ -52,14 +52,14 @@ public static class VrrpReader
             if (section is null && !context.Diagnostics.HasErrors && !document.HasErrors)
             {
                 context.Diagnostics.Error(
-                    "HA2003", scope.Place, "the file has no vrrp section", "write vrrp { routers { ... } }");
+                    "HA2003", scope.Place, "the file has no vrrp section", "add vrrp { routers { ... } }");
             }
 
             scope.RejectUnknownKeys(isClusterFile ? [.. SchemaCatalog.Root.Keys.Select(key => key.Name)] : ["vrrp"]);
         }
         else if (document.Root is { } other)
         {
-            context.Diagnostics.Error("HA2013", other.At, "a file of virtual routers holds an object, not a list");
+            context.Diagnostics.Error("HA2013", other.At, "the top level of the file must be an object, not a list");
         }
 
         IReadOnlyList<Diagnostic> all =
@@ -81,8 +81,8 @@ public static class VrrpReader
         {
             vrrp.Diagnostics.Warning(
                 "HA2156", new Position(router.Origin.File, router.Origin.Line, router.Origin.Column),
-                $"router '{router.Id}' does not preempt: its addresses stay on a host whose checks only lower the priority",
-                "take the weight off these checks, so that a bad one makes the host unfit");
+                $"router '{router.Id}' has preemption disabled, so a failed check that only lowers the priority does not cause a failover",
+                "remove the weight from these checks, so that a failure puts the router in the fault state");
         }
 
         var ids = routers.Select(router => router.Id).ToList();
@@ -125,21 +125,21 @@ public static class VrrpReader
         if (kinds.Count(kind => kind.Length > 0) != 1)
         {
             scope.Diagnostics.Error(
-                "HA2003", scope.Place, $"{scope.Path} must have one of command, interface, process, file",
-                "write command = [/path, argument]");
+                "HA2003", scope.Place, $"{scope.Path} must have exactly one of command, interface, process, file",
+                "for a track script, set command = [/path, argument]");
         }
         else if (!check.Command.IsEmpty && !check.Command[0].StartsWith('/'))
         {
             scope.Diagnostics.Error(
-                "HA2011", scope.PlaceOf("command"), $"{scope.Join("command")} begins with '{check.Command[0]}'",
-                "write the whole path of the program, and each argument as an item of its own");
+                "HA2011", scope.PlaceOf("command"), $"{scope.Join("command")} starts with '{check.Command[0]}', which is not an absolute path",
+                "use the program's absolute path, and make each argument a separate list item");
         }
 
         if (onFail is "fault" && weight is not null and not 0)
         {
             scope.Diagnostics.Error(
-                "HA2011", scope.PlaceOf("weight"), $"{scope.Path} has a weight and on-fail = fault",
-                "a check makes the member unfit or changes its priority; remove one");
+                "HA2011", scope.PlaceOf("weight"), $"{scope.Path} has both a weight and on-fail = fault",
+                "remove one of them, because a failed check either causes the fault state or changes the priority");
         }
 
         scope.RejectUnknownKeys(VrrpSchema.Check);
@@ -148,10 +148,10 @@ public static class VrrpReader
 
     private static VrrpRouter RouterOf(string id, FileScope scope, IReadOnlyList<string> checks, string user)
     {
-        Require(scope, "vrid", "write a number from 1 to 255");
-        Require(scope, "interface", "write the name of an interface");
-        Require(scope, "addresses", "write addresses = [\"192.0.2.1/24\"]");
-        Require(scope, "members", "write members { NODE { priority = 100 } }");
+        Require(scope, "vrid", "use a number from 1 to 255");
+        Require(scope, "interface", "set it to an interface name, such as eth0");
+        Require(scope, "addresses", "add addresses = [\"192.0.2.1/24\"]");
+        Require(scope, "members", "add members { NODE { priority = 100 } }");
         var track = scope.Object("track");
         var announcement = scope.Object("garp");
         var router = new VrrpRouter
@@ -211,31 +211,31 @@ public static class VrrpReader
         if (router.Version == 2 && (interval.Ticks % TimeSpan.TicksPerSecond != 0 || interval > s_maxIntervalOfVersion2
             || interval == TimeSpan.Zero))
         {
-            ReportError(scope, "advertise-interval", $"{says}: version 2 can say whole seconds, 1s to 255s", "or use version = 3");
+            ReportError(scope, "advertise-interval", $"{says}, but VRRP version 2 supports only whole seconds from 1s to 255s", "change the interval, or set version = 3");
         }
         else if (router.Version == 3 && (interval.Ticks % s_minInterval.Ticks != 0 || interval < s_minInterval
             || interval > s_maxInterval))
         {
-            ReportError(scope, "advertise-interval", $"{says}: version 3 can say whole centiseconds, 10ms to 40950ms", "");
+            ReportError(scope, "advertise-interval", $"{says}, but VRRP version 3 supports only multiples of 10ms, up to 40950ms", "");
         }
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            ReportError(scope, "password", $"{scope.Path} has a password, and version 3 has none", "use version = 2, or a key");
+            ReportError(scope, "password", $"{scope.Path} has a password, which VRRP version 3 does not support", "set version = 2, or use key instead");
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > MaxPassword)
         {
-            ReportError(scope, "password", $"{scope.Join("password")} is longer than {MaxPassword} octets", "shorten it on all members");
+            ReportError(scope, "password", $"{scope.Join("password")} is longer than {MaxPassword} bytes", "shorten it on all members");
         }
 
         if (router.Key.Length > 0 && Encoding.UTF8.GetByteCount(router.Key) < MinKey)
         {
-            ReportError(scope, "key", $"{scope.Join("key")} is shorter than {MinKey} octets", "take a long random text");
+            ReportError(scope, "key", $"{scope.Join("key")} is shorter than {MinKey} bytes", "use a long random string");
         }
 
         if (!router.IsUnicast && !router.Peers.IsEmpty)
         {
-            ReportError(scope, "peers", $"{scope.Path} has peers, and its transport is multicast", "write transport = unicast");
+            ReportError(scope, "peers", $"{scope.Path} has peers, but its transport is multicast", "set transport = unicast");
         }
 
         foreach (var (key, command) in router.NotifyOf.Select(role => ($"notify-{role.Key}", role.Value))
@@ -243,7 +243,7 @@ public static class VrrpReader
         {
             if (!command.IsEmpty && !command[0].StartsWith('/'))
             {
-                ReportError(scope, key, $"{scope.Join(key)} begins with '{command[0]}'", "write the whole path of the program");
+                ReportError(scope, key, $"{scope.Join(key)} starts with '{command[0]}', which is not an absolute path", "use the program's absolute path");
             }
         }
     }
@@ -255,7 +255,7 @@ public static class VrrpReader
         if (text.Length > 0 && (text.Split(':') is not [{ Length: > 0 }, ..] and not [_, { Length: > 0 }]
             || text.Split(':').Any(part => NameChecks.Problem(part) is not null)))
         {
-            ReportError(scope, name, $"{scope.Join(name)} is '{text}'", "write USER or USER:GROUP");
+            ReportError(scope, name, $"{scope.Join(name)} is '{text}'", "use USER or USER:GROUP");
         }
 
         return text;
@@ -278,7 +278,7 @@ public static class VrrpReader
 
     private static VrrpSyncGroup GroupOf(string id, FileScope scope, IReadOnlyList<string> routers)
     {
-        Require(scope, "routers", "write routers = [ID, ID]");
+        Require(scope, "routers", "add routers = [ID, ID]");
         var group = new VrrpSyncGroup(id, ReadReferences(scope, "routers", routers, "router"), scope.At);
         scope.RejectUnknownKeys(VrrpSchema.SyncGroup);
         return group;
@@ -297,12 +297,12 @@ public static class VrrpReader
         if (alerts.Webhook.Length > 0 && !(Uri.TryCreate(alerts.Webhook, UriKind.Absolute, out var address)
             && address.Scheme is "http" or "https"))
         {
-            ReportError(scope, "webhook", $"{scope.Join("webhook")} is '{alerts.Webhook}'", "write http://... or https://...");
+            ReportError(scope, "webhook", $"{scope.Join("webhook")} is '{alerts.Webhook}'", "use a URL that starts with http:// or https://");
         }
 
         if (alerts.SmtpServer.Length > 0 && (alerts.SmtpFrom.Length == 0 || alerts.SmtpTo.IsEmpty))
         {
-            ReportError(scope, "smtp-server", $"{scope.Path} names a mail server", "write smtp-from and smtp-to, too");
+            ReportError(scope, "smtp-server", $"{scope.Path} sets smtp-server, but the sender or the recipients are missing", "set both smtp-from and smtp-to");
         }
 
         scope.RejectUnknownKeys(VrrpSchema.Alerts);
@@ -318,7 +318,7 @@ public static class VrrpReader
             vrrp.Diagnostics.Error(
                 "HA2001", new Position(second.Origin.File, second.Origin.Line, second.Origin.Column),
                 $"router '{pair.Key}' is in two sync groups: {string.Join(", ", pair.Select(item => item.group.Id))}",
-                "put all of them into one");
+                "merge these groups into one");
         }
     }
 
@@ -356,7 +356,7 @@ public static class VrrpReader
         }
 
         scope.Diagnostics.Error(
-            "HA2011", scope.PlaceOf(name), $"{scope.Join(name)} is '{number}'", $"write a number from {min} to {max}");
+            "HA2011", scope.PlaceOf(name), $"{scope.Join(name)} is '{number}'", $"use a number from {min} to {max}");
         return null;
     }
 
@@ -374,7 +374,7 @@ public static class VrrpReader
 
         ReportError(
             scope, name, $"{scope.Join(name)} is '{HoconUnits.Show(length)}'",
-            $"write a length from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
+            $"use a duration from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
         return null;
     }
 

@@ -26,7 +26,7 @@ internal sealed class ControlClient(string control) : IDisposable
             {
                 try
                 {
-                    return (await SendOnce(request, cancel), "its process ended the connection");
+                    return (await SendOnce(request, cancel), "the VRRP process closed the connection");
                 }
                 catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
                 {
@@ -34,14 +34,14 @@ internal sealed class ControlClient(string control) : IDisposable
                 }
             }
 
-            return (null, "its process does not answer");
+            return (null, "the VRRP process is not responding");
         }
         catch (OperationCanceledException)
         {
             // The reply may still arrive, and the next request must not take it for its own.
             Close();
             cancel.ThrowIfCancellationRequested();
-            return (null, $"its process has not answered for {s_timeout.TotalSeconds:0} s");
+            return (null, $"the VRRP process did not respond within {s_timeout.TotalSeconds:0} s");
         }
         finally
         {
@@ -67,7 +67,7 @@ internal sealed class ControlClient(string control) : IDisposable
         byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(request, VrrpJson.Default.VrrpRequest), (byte)'\n'];
         await _stream!.WriteAsync(line, timeout.Token);
         return await _reader!.ReadLineAsync(timeout.Token)
-            ?? throw new IOException("the connection ended");
+            ?? throw new IOException("the connection was closed");
     }
 
     private void Close()

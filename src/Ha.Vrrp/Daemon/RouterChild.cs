@@ -77,14 +77,14 @@ internal sealed class RouterChild : IRouterProcess
             {
                 if (process is null || process.HasExited)
                 {
-                    return $"its process ended with {process?.ExitCode.ToString(CultureInfo.InvariantCulture) ?? "nothing"} as it "
-                        + "started; the journal says why";
+                    return $"the VRRP process exited with status {process?.ExitCode.ToString(CultureInfo.InvariantCulture) ?? "unknown"} during "
+                        + "startup; see the journal for the reason";
                 }
 
                 if (_time.GetElapsedTime(began) > limit)
                 {
                     process.Kill();
-                    return "its process does not answer";
+                    return "the VRRP process is not responding";
                 }
 
                 await Task.Delay(s_beginInterval, _time, cancel);
@@ -94,7 +94,7 @@ internal sealed class RouterChild : IRouterProcess
         }
         catch (System.ComponentModel.Win32Exception e)
         {
-            return $"its process cannot be started: {e.Message}";
+            return $"the VRRP process could not be started: {e.Message}";
         }
         finally
         {
@@ -126,7 +126,7 @@ internal sealed class RouterChild : IRouterProcess
 
             if (_time.GetElapsedTime(began) > limit)
             {
-                return "its process cannot be ended";
+                return "the VRRP process could not be stopped";
             }
 
             await Task.Delay(s_beginInterval, _time);
@@ -138,7 +138,7 @@ internal sealed class RouterChild : IRouterProcess
         {
             if (_time.GetElapsedTime(began) > s_leaseTimeout)
             {
-                return "its process is gone, and one of its addresses is still set";
+                return "the VRRP process exited, but one of its addresses is still configured on this host";
             }
 
             await Task.Delay(s_beginInterval, _time);
@@ -198,7 +198,7 @@ internal sealed class RouterChild : IRouterProcess
                 Weight = order.Weight,
             },
             cancel);
-        return text is null ? error : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpAnswer)?.Error ?? "no answer";
+        return text is null ? error : JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpAnswer)?.Error ?? "the VRRP process sent an empty reply";
     }
 
     /// <inheritdoc/>

@@ -44,7 +44,7 @@ internal sealed class VrrpControl : IDisposable
         catch (Exception e) when (
             e is IOException or SocketException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new LinkException($"the socket {path} cannot be made: {e.Message}");
+            throw new LinkException($"Cannot create the control socket {path}: {e.Message}");
         }
     }
 
@@ -100,7 +100,7 @@ internal sealed class VrrpControl : IDisposable
             return;
         }
 
-        throw new LinkException($"virtual routers run here already (socket {path}); name another one with --control");
+        throw new LinkException($"Another VRRP process is already using the control socket {path}. Stop it, or choose another socket with --control.");
     }
 
     private void Accept()
@@ -130,7 +130,7 @@ internal sealed class VrrpControl : IDisposable
             {
                 if (line.Length > MaxLineLength)
                 {
-                    writer.WriteLine(Text(new VrrpAnswer(false, "the request is too long")));
+                    writer.WriteLine(Text(new VrrpAnswer(false, "The request is too long.")));
                     return;
                 }
 
@@ -142,7 +142,7 @@ internal sealed class VrrpControl : IDisposable
                 }
 
                 writer.WriteLine(request is null
-                    ? Text(new VrrpAnswer(false, "a request is a JSON object such as {\"do\":\"show\"}"))
+                    ? Text(new VrrpAnswer(false, "The request must be a JSON object such as {\"do\":\"show\"}."))
                     : Handle(request));
             }
         }
@@ -156,7 +156,7 @@ internal sealed class VrrpControl : IDisposable
     {
         if (_watchers.Count >= MaxWatchers)
         {
-            writer.WriteLine(Text(new VrrpAnswer(false, "too many watch already")));
+            writer.WriteLine(Text(new VrrpAnswer(false, "Too many clients are already watching this socket.")));
             return;
         }
 
@@ -203,16 +203,16 @@ internal sealed class VrrpControl : IDisposable
             .Select(item => item.Index).ToList();
         if (routers.Count == 0)
         {
-            return Text(new VrrpAnswer(false, $"there is no virtual router '{request.Router}'"));
+            return Text(new VrrpAnswer(false, $"There is no virtual router '{request.Router}'."));
         }
 
         if (EventOf(request) is not { } what)
         {
-            return Text(new VrrpAnswer(false, $"'{request.Do}' is nothing that can be asked"));
+            return Text(new VrrpAnswer(false, $"Unknown request '{request.Do}'."));
         }
 
         return Text(routers.All(router => _process.Post(router, what))
-            ? new VrrpAnswer(true, "") : new VrrpAnswer(false, "the real-time thread's queue is full"));
+            ? new VrrpAnswer(true, "") : new VrrpAnswer(false, "The VRRP process is overloaded (its request queue is full). Try again."));
     }
 
     private static VirtualRouterEvent? EventOf(VrrpRequest request) => request.Do switch

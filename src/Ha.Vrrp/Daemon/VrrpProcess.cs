@@ -189,7 +189,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _tracks.Start();
         _control.Start();
         _log.Write(
-            LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"{_config.Routers.Count} virtual routers run"));
+            LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"Virtual routers started: {_config.Routers.Count}"));
     }
 
     // Stops the routers at once, and returns a task that ends when their notify scripts have run.
@@ -251,7 +251,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             if (!IsOutdated && !_ended.Task.IsCompleted && _link.IsOutdated)
             {
                 IsOutdated = true;
-                _log.Write(LogLevel.WarningLevel, "link", "an interface was made anew: the virtual routers begin again");
+                _log.Write(LogLevel.WarningLevel, "link", "An interface was re-created. Restarting the virtual routers.");
                 Leave();
             }
 
@@ -278,29 +278,29 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 break;
             case VrrpLinkEventKind.Discarded when ShouldLog(what):
                 _log.Write(
-                    LogLevel.WarningLevel, id, $"an advert of {what.Address} is not taken: {((VrrpDiscard)what.Number).ToString().ToLowerInvariant()}");
+                    LogLevel.WarningLevel, id, $"Discarded an advertisement from {what.Address} (reason: {((VrrpDiscard)what.Number).ToString().ToLowerInvariant()}).");
                 break;
             case VrrpLinkEventKind.Conflict:
-                _log.Write(LogLevel.WarningLevel, id, $"somebody else says that {what.Address} is theirs; announced again");
+                _log.Write(LogLevel.WarningLevel, id, $"Another host claims {what.Address}. Sent a gratuitous ARP or neighbor advertisement to reclaim it.");
                 break;
             case VrrpLinkEventKind.Restored:
-                _log.Write(LogLevel.WarningLevel, id, $"somebody took {what.Address} away; it is set again");
+                _log.Write(LogLevel.WarningLevel, id, $"{what.Address} was removed from the interface by another process, and has been restored.");
                 break;
             case VrrpLinkEventKind.Refused:
                 _log.Write(
                     LogLevel.ErrorLevel, id, string.Create(
-                        CultureInfo.InvariantCulture, $"the kernel does not change {what.Address}: error {what.Number}"));
+                        CultureInfo.InvariantCulture, $"Cannot add or remove the address {what.Address} (errno {what.Number})."));
                 break;
             case VrrpLinkEventKind.RouteRefused:
                 _log.Write(
                     LogLevel.ErrorLevel, id, string.Create(
                         CultureInfo.InvariantCulture,
-                        $"the kernel does not change '{_config.Routers[what.Router].Settings.RouteTexts[(int)what.Length]}': error {what.Number}"));
+                        $"Cannot add or remove the route or rule '{_config.Routers[what.Router].Settings.RouteTexts[(int)what.Length]}' (errno {what.Number})."));
                 break;
             case VrrpLinkEventKind.Link:
                 _log.Write(
                     LogLevel.WarningLevel, "link", string.Create(
-                        CultureInfo.InvariantCulture, $"interface number {what.Router} {(what.Number == 1 ? "carries" : "is down")}"));
+                        CultureInfo.InvariantCulture, $"Interface number {what.Router} is {(what.Number == 1 ? "up" : "down")}."));
                 break;
             case VrrpLinkEventKind.Addresses:
                 _link.RefreshSourceAddresses();
@@ -308,7 +308,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             case VrrpLinkEventKind.SendFailed when ShouldLog(what):
                 _log.Write(
                     LogLevel.WarningLevel, id, string.Create(
-                        CultureInfo.InvariantCulture, $"an advert was not sent: error {what.Number}"));
+                        CultureInfo.InvariantCulture, $"Cannot send an advertisement (errno {what.Number})."));
                 break;
         }
     }
@@ -376,14 +376,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
     /// <summary>Returns the log text for a diagnostic from a router's state machine.</summary>
     internal static string Describe(VirtualRouterNote note) => note switch
     {
-        VirtualRouterNote.LowerActive => "a lower router thinks that it is active, too",
-        VirtualRouterNote.SecondOwner => "another router says that it owns the addresses (priority 255)",
-        VirtualRouterNote.DuplicateAddress => "another host sends from our own address",
-        VirtualRouterNote.ActiveBesideGrant => "somebody is active while we hold the grant",
-        VirtualRouterNote.SilentWithoutLeave => "the active router is silent, and we may not take over",
-        VirtualRouterNote.OldGrant => "a grant of an older epoch came",
-        VirtualRouterNote.PriorityChanged => "the priority is another one",
-        VirtualRouterNote.IntervalDiffers => "the active router's interval is not ours",
+        VirtualRouterNote.LowerActive => "a router with a lower priority is also active",
+        VirtualRouterNote.SecondOwner => "another router also advertises as the address owner (priority 255)",
+        VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
+        VirtualRouterNote.ActiveBesideGrant => "another router is active although the cluster promoted this node",
+        VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over",
+        VirtualRouterNote.OldGrant => "ignored an outdated permission to become active",
+        VirtualRouterNote.PriorityChanged => "the priority changed",
+        VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",
         _ => "",
     };
 }

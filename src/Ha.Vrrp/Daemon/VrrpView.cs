@@ -43,38 +43,38 @@ internal static class VrrpView
     public static string Details(VrrpReply reply, VrrpRouterReply router)
     {
         var text = new StringBuilder();
-        var peer = router.ActivePeer.Length > 0 ? $"{router.ActivePeer} (priority {router.ActivePriority})" : "none heard";
+        var peer = router.ActivePeer.Length > 0 ? $"{router.ActivePeer} (priority {router.ActivePriority})" : "none seen";
         text.Append(CultureInfo.InvariantCulture, $"""
             {router.Id}: {router.Role} for {FormatDuration(router.Since)}
-              number      {router.Vrid} on {router.Interface}, VRRP version {router.Version}, {router.Family}, from {(router.Source.Length > 0 ? router.Source : "no address")}
+              VRID        {router.Vrid} on {router.Interface}, VRRP version {router.Version}, {router.Family}, from {(router.Source.Length > 0 ? router.Source : "no address")}
               priority    {router.Priority} (configured {router.ConfiguredPriority}){(router.SyncGroup.Length > 0 ? $", in sync group {router.SyncGroup}" : "")}
               interval    {router.IntervalMs} ms
               addresses   {string.Join(' ', router.Addresses)}
               active peer {peer}
-              counted     {string.Join(", ", router.Counters.Where(pair => pair.Value > 0).Select(pair => $"{pair.Key} {pair.Value}"))}
+              counters    {string.Join(", ", router.Counters.Where(pair => pair.Value > 0).Select(pair => $"{pair.Key} {pair.Value}"))}
 
             """);
         if (router.Discarded.Count > 0)
         {
             text.Append(CultureInfo.InvariantCulture,
-                $"  not taken   {string.Join(", ", router.Discarded.Select(pair => $"{pair.Key} {pair.Value}"))}\n");
+                $"  discarded   {string.Join(", ", router.Discarded.Select(pair => $"{pair.Key} {pair.Value}"))}\n");
         }
 
         foreach (var check in router.Checks)
         {
             text.Append(CultureInfo.InvariantCulture,
-                $"  check       {check.Id}: {(check.Good ? "good" : "bad")}{(check.Weight != 0 ? $", weight {check.Weight}" : "")}\n");
+                $"  check       {check.Id}: {(check.Good ? "passing" : "failing")}{(check.Weight != 0 ? $", weight {check.Weight}" : "")}\n");
         }
 
         if (reply.Foreign > 0)
         {
             text.Append(CultureInfo.InvariantCulture,
-                $"  strangers   {reply.Foreign} packets of protocol 112 for no router of this host\n");
+                $"  unmatched   {reply.Foreign} VRRP packets that match no router on this host\n");
         }
 
         var timing = reply.Timing;
         text.Append(CultureInfo.InvariantCulture,
-            $"  this host   wakes {timing.LateP50Us} us late (99.9 %: {timing.LateP999Us} us, worst {timing.LateWorstUs} us); shortest interval {timing.FloorMs} ms{(timing.RealTime ? "" : "; NO real-time priority")}\n");
+            $"  timer delay median {timing.LateP50Us} us, p99.9 {timing.LateP999Us} us, max {timing.LateWorstUs} us; shortest safe interval {timing.FloorMs} ms{(timing.RealTime ? "" : "; NO real-time priority")}\n");
         return text.ToString();
     }
 

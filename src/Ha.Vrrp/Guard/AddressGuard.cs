@@ -70,7 +70,7 @@ internal sealed class AddressGuard : IDisposable
             {
                 // Either the interface is gone along with the addresses, or their leases will expire.
                 _ = _sharedMemory.TryTransfer(index, AddressHolder.Guard, AddressHolder.Nobody);
-                _log($"the addresses of '{settings.Id}' cannot be kept: {e.Message}");
+                _log($"Cannot keep the addresses of '{settings.Id}' while the VRRP process restarts: {e.Message}");
             }
         }
 
@@ -161,7 +161,7 @@ internal sealed class AddressGuard : IDisposable
     }
 
     private static LinkDevice DeviceOf(string name) =>
-        LinkDevice.Find(name) ?? throw new LinkException($"there is no interface {name}");
+        LinkDevice.Find(name) ?? throw new LinkException($"Interface {name} does not exist.");
 
     private static bool IsPeerActive(Held held)
     {
@@ -212,7 +212,7 @@ internal sealed class AddressGuard : IDisposable
             _ = held.Router.Sender.Send(resignation, last.Own);
         }
 
-        _log($"'{held.Router.Settings.Id}' resigns for its process, which is dead");
+        _log($"Router '{held.Router.Settings.Id}' gave up the active role, because the VRRP process is not running.");
     }
 
     private void Renew(Held held)
@@ -242,7 +242,7 @@ internal sealed class AddressGuard : IDisposable
                 _ = _netlink.Request(address.Remove);
             }
 
-            _log($"the addresses of '{held.Router.Settings.Id}' are gone");
+            _log($"Removed the addresses of '{held.Router.Settings.Id}'.");
         }
 
         Forget(held);

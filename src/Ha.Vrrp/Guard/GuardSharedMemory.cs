@@ -87,7 +87,7 @@ public sealed unsafe class GuardSharedMemory : IDisposable
     /// <exception cref="LinkException">The kernel refused to create it.</exception>
     public static GuardSharedMemory Create(ResolvedVrrpConfig config, byte[] source)
     {
-        var descriptor = LinkSocket.Check(Libc.memfd_create("ha-vrrp", CloseOnExec), "make memory to share");
+        var descriptor = LinkSocket.Check(Libc.memfd_create("ha-vrrp", CloseOnExec), "create shared memory");
         var file = new FileStream(new SafeFileHandle(descriptor, ownsHandle: true), FileAccess.ReadWrite, 0);
         file.SetLength(SizeOf(config.Routers.Count));
         RandomAccess.Write(file.SafeFileHandle, source, SizeOf(config.Routers.Count));
@@ -108,7 +108,7 @@ public sealed unsafe class GuardSharedMemory : IDisposable
             || !int.TryParse(process, NumberStyles.None, CultureInfo.InvariantCulture, out var guard)
             || !int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var descriptor))
         {
-            throw new LinkException($"'{name}' names no guard");
+            throw new LinkException($"'{name}' does not identify a VRRP guard process.");
         }
 
         try
@@ -124,14 +124,14 @@ public sealed unsafe class GuardSharedMemory : IDisposable
                 || BitConverter.ToUInt64(bytes) != FingerprintOf(config))
             {
                 file.Dispose();
-                throw new LinkException("the guard process has a different configuration; restart the service");
+                throw new LinkException("The VRRP guard process has a different configuration. Restart the service.");
             }
 
             return (new GuardSharedMemory(file, routers, guard), config);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new LinkException($"there is no guard {name}: {e.Message}");
+            throw new LinkException($"Cannot attach to the VRRP guard process {name}: {e.Message}");
         }
     }
 

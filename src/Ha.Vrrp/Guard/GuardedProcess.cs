@@ -166,12 +166,12 @@ public sealed class GuardedProcess : IDisposable
         {
             _log(string.Create(
                 CultureInfo.InvariantCulture,
-                $"the process of the virtual routers was killed by signal {signal}; {(restarts ? "a new one is started" : "no new one is started")}"));
+                $"The VRRP process was killed by signal {signal}. {(restarts ? "Restarting it." : "It will not be restarted.")}"));
         }
         else if (exitCode is not (0 or GuardChecks.RestartExitCode))
         {
             _log(string.Create(
-                CultureInfo.InvariantCulture, $"the process of the virtual routers ended with {exitCode}"));
+                CultureInfo.InvariantCulture, $"The VRRP process exited with status {exitCode}."));
         }
     }
 
@@ -180,7 +180,7 @@ public sealed class GuardedProcess : IDisposable
         var spawned = SpawnedProcess.Start(_program, [.. _arguments, "--guarded", _sharedMemory.Name], s_environment);
         if (spawned is null)
         {
-            _log($"{_program} cannot be started");
+            _log($"Cannot start {_program}.");
         }
 
         return spawned;

@@ -21,7 +21,7 @@ internal static class KeepalivedAddresses
             }
             else
             {
-                file.Note(line, "was left out: this router has it already");
+                file.Note(line, "was skipped, because the router already has this address");
             }
         }
 

@@ -39,7 +39,7 @@ internal static class KeepalivedChecks
                     TakeCommand(file, statement, check);
                     break;
                 case "interval" or "timeout" when statement.Value.Contains('.', StringComparison.Ordinal):
-                    file.Note(statement, "was left out, as keepalived does it: it is no whole number of seconds");
+                    file.Note(statement, "was skipped, because it is not a whole number of seconds; keepalived ignores it too");
                     break;
                 case "interval" or "timeout" when statement.Value == "0":
                     break;
@@ -53,7 +53,7 @@ internal static class KeepalivedChecks
                     Add(check, "user", HoconWriter.Text(KeepalivedFile.Account(statement)));
                     break;
                 case "init_fail":
-                    file.Note(statement, "is not needed: every check runs once before its routers start");
+                    file.Note(statement, "is not needed, because every check runs once before its routers start");
                     break;
                 default:
                     file.Drop(statement);
@@ -67,7 +67,7 @@ internal static class KeepalivedChecks
         {
             if (statement is { Name: "process", Words.Count: > 2 })
             {
-                file.Lose(statement, "is matched by its name alone; use a vrrp_script with pgrep -f to match its arguments");
+                file.Lose(statement, "is matched only by name; use a vrrp_script with 'pgrep -f' to match its arguments");
             }
 
             if (statement is not { Name: "quorum", Value: "1" })
@@ -145,13 +145,13 @@ internal static class KeepalivedChecks
         var words = KeepalivedTokenizer.OfCommand(text);
         if (ProcessOf(words) is { } process)
         {
-            file.Note(statement, $"looks for the process {process} itself, without a program");
+            file.Note(statement, $"was converted to a built-in check for the process {process}");
             Add(check, "process", HoconWriter.Text(process));
         }
         else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))
             || words.Any(word => word is "&&" or "||" or ">>" or "2>"))
         {
-            file.Note(statement, "needs a shell, and names it now");
+            file.Note(statement, "uses shell syntax, so it now runs through /bin/sh -c");
             Add(check, "command", KeepalivedFile.Texts(["/bin/sh", "-c", text]));
         }
         else if (words.Count > 0)
@@ -160,12 +160,12 @@ internal static class KeepalivedChecks
         }
         else
         {
-            file.Problems.Add($"{statement.Line}: script is empty; write the whole path of a program");
+            file.Problems.Add($"{statement.Line}: script is empty; specify the absolute path of a program");
         }
 
         if (statement.Words.Count > 2)
         {
-            file.Note(statement, $"has words outside of its quotes, which keepalived leaves out, too: {string.Join(' ', statement.Words.Skip(2))}");
+            file.Note(statement, $"was imported without the arguments outside its quotes, which keepalived also ignores ({string.Join(' ', statement.Words.Skip(2))})");
         }
     }
 

@@ -60,11 +60,11 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
         }
         else if (KeepalivedImport.IsMinor(statement.Name))
         {
-            Note(statement, "was left out");
+            Note(statement, "was skipped");
         }
         else if (!KeepalivedImport.IsHarmless(statement.Name))
         {
-            Lose(statement, "is not supported and was left out; remove it if you do not need it");
+            Lose(statement, "is not supported and was skipped; remove it if you do not need it");
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
             return HoconWriter.Text(HoconUnits.Show(TimeSpan.FromMilliseconds((double)(seconds * 1000))));
         }
 
-        Problems.Add($"{statement.Line}: {statement.Name} is '{text}'; write a number of seconds");
+        Problems.Add($"{statement.Line}: {statement.Name} is '{text}'; use a number of seconds");
         return null;
     }
 
@@ -96,7 +96,7 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
             return HoconWriter.Text(number.ToString(CultureInfo.InvariantCulture));
         }
 
-        Problems.Add($"{statement.Line}: {statement.Name} is '{text}'; write a number from {min} to {max}");
+        Problems.Add($"{statement.Line}: {statement.Name} is '{text}'; use a number from {min} to {max}");
         return null;
     }
 

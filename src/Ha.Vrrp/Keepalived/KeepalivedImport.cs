@@ -67,7 +67,7 @@ public static class KeepalivedImport
 
         return new KeepalivedResult(
             file.Routers.Count == 0 ? "" : HoconWriter.Document(file.ToHocon()), Sorted(notes),
-            file.Routers.Count == 0 ? ["1: there is no vrrp_instance in it"] : Sorted(file.Problems.Concat(file.Losses)))
+            file.Routers.Count == 0 ? ["1: the file contains no vrrp_instance"] : Sorted(file.Problems.Concat(file.Losses)))
         {
             Losses = Sorted(file.Losses),
         };
@@ -111,10 +111,10 @@ public static class KeepalivedImport
                 file.Routers.Add((statement.Value, KeepalivedInstance.Of(file, statement)));
                 break;
             case "virtual_server" or "virtual_server_group":
-                file.Lose(statement, "was left out, because load balancing is not supported; keep keepalived -C running for it");
+                file.Lose(statement, "was skipped, because load balancing is not supported; keep 'keepalived -C' running for it");
                 break;
             case "static_ipaddress" or "static_routes" or "static_rules" when statement.Block is [_, ..]:
-                file.Lose(statement, "was left out; move its entries to the host's network configuration");
+                file.Lose(statement, "was skipped; move its entries to the host's network configuration");
                 break;
             case "static_ipaddress" or "static_routes" or "static_rules":
                 break;
@@ -133,7 +133,7 @@ public static class KeepalivedImport
         }
         else if (KeepalivedChecks.TestsKeepalived(statement))
         {
-            file.Lose(statement, $"{check.Name} was left out, because it refers to keepalived itself and would always fail");
+            file.Lose(statement, $"{check.Name} was skipped, because it refers to keepalived itself and would always fail");
         }
         else if (check.Entries.Exists(entry => entry.Item1 is "command" or "process" or "file"))
         {
@@ -141,7 +141,7 @@ public static class KeepalivedImport
         }
         else
         {
-            file.Note(statement, $"{check.Name} was left out: it does not say what it looks at");
+            file.Note(statement, $"{check.Name} was skipped, because it specifies no script, process or file");
         }
     }
 
@@ -176,18 +176,18 @@ public static class KeepalivedImport
                     file.ScriptUser = KeepalivedFile.Account(statement);
                     break;
                 case "enable_script_security":
-                    file.Note(statement, "holds always here: as root runs only what root alone can change");
+                    file.Note(statement, "is always in effect, because ha runs a script as root only if no other user can modify it");
                     break;
                 case "notify_fifo" or "vrrp_notify_fifo":
                     file.Fifo = statement.Value;
-                    file.Lose(statement, "gets lines in another format; adapt its reader to: router \"NAME\" FROM TO PRIORITY \"CAUSE\"");
+                    file.Lose(statement, "receives lines in a different format; change its reader to expect: router \"NAME\" FROM TO PRIORITY \"CAUSE\"");
                     break;
                 case "vrrp_startup_delay":
                     file.StartupDelay = file.Seconds(statement, statement.Value);
                     break;
                 case "vrrp_strict":
                     file.Lose(
-                        statement, "was left out. With it, keepalived drops packets to the addresses and ignores passwords; "
+                        statement, "was skipped. In strict mode, keepalived drops packets to the virtual IPs and ignores passwords; "
                         + "remove it, or set accept = false for the routers");
                     break;
                 default:

@@ -47,7 +47,7 @@ internal sealed class KeepalivedInstance
         };
         if (hasIpv6 && version?.Value == "2")
         {
-            file.Note(version, "is 3 now: version 2 is IPv4's; give the other routers version 3, too");
+            file.Note(version, "was changed to 3, because VRRP version 2 does not support IPv6; set version 3 on the other routers too");
         }
 
         // As in keepalived, an instance with state MASTER ignores nopreempt and preempt_delay.
@@ -57,7 +57,7 @@ internal sealed class KeepalivedInstance
         if (priority is null && isActive)
         {
             result._member.Add(("priority", HoconWriter.Text("254")));
-            file.Note(instance, "has no priority and the state MASTER: that is the highest to keepalived, and 254 now");
+            file.Note(instance, "has state MASTER and no priority, which keepalived treats as the highest priority; it was imported with priority 254");
         }
 
         // With AH authentication (VRRP version 2 only), keepalived starts the instance as a backup regardless of its
@@ -70,7 +70,7 @@ internal sealed class KeepalivedInstance
                 || ((isAtOnce || result._isHighest) && statement.Name == "nopreempt"))
             {
                 file.Note(statement, isActive
-                    ? "was left out: it does not count with state MASTER" : "was left out: it does not count with priority 255");
+                    ? "was skipped, because it has no effect with state MASTER" : "was skipped, because it has no effect with priority 255");
                 continue;
             }
 
@@ -104,7 +104,7 @@ internal sealed class KeepalivedInstance
                     _member.Insert(0, ("priority", isHighest ? HoconWriter.Text("254") : priority));
                     if (isHighest)
                     {
-                        _file.Note(statement, "is 254 now: 255 is for a host whose own address it is, and never gives it away");
+                        _file.Note(statement, "was changed to 254, because 255 is reserved for a host that has the virtual IP as a permanent address");
                     }
                 }
 
@@ -114,7 +114,7 @@ internal sealed class KeepalivedInstance
                 break;
             case "down_timer_adverts" when statement.Value == "1":
                 Add("down-after", HoconWriter.Text("2"));
-                _file.Note(statement, "is 2 now: with 1 a single lost advert would make two routers active");
+                _file.Note(statement, "was changed to 2, because with 1 a single lost advertisement would make two routers active");
                 break;
             case "down_timer_adverts":
                 Add("down-after", _file.Number(statement, statement.Value, 2, 255));
@@ -131,7 +131,7 @@ internal sealed class KeepalivedInstance
                 Add("virtual-mac", HoconWriter.Text("true"));
                 if (statement.Words.Count > 1)
                 {
-                    _file.Lose(statement, $"cannot name the device {statement.Value}; it is called vr4.VRID.INDEX, so update what refers to it");
+                    _file.Lose(statement, $"cannot set the device name {statement.Value}; the device is named vr4.VRID.INDEX, so update any references to it");
                 }
 
                 break;
@@ -208,7 +208,7 @@ internal sealed class KeepalivedInstance
         if (sent != seconds)
         {
             _file.Note(statement, string.Create(
-                CultureInfo.InvariantCulture, $"is {sent:0.##} now, as keepalived makes it: version {_version} cannot say {seconds}"));
+                CultureInfo.InvariantCulture, $"was changed to {sent:0.##}, as keepalived does, because VRRP version {_version} does not support {seconds}"));
         }
 
         Add("advertise-interval", _file.Seconds(statement, sent.ToString(CultureInfo.InvariantCulture)));
@@ -219,7 +219,7 @@ internal sealed class KeepalivedInstance
         const int MaxSeconds = 1000;
         if (KeepalivedFile.TrySeconds(statement.Value, out var seconds) && seconds > MaxSeconds)
         {
-            _file.Note(statement, $"was left out, as keepalived does it: it is longer than {MaxSeconds} seconds");
+            _file.Note(statement, $"was skipped, because it is longer than {MaxSeconds} seconds; keepalived ignores it too");
             return;
         }
 
@@ -230,7 +230,7 @@ internal sealed class KeepalivedInstance
     {
         if (statement.Name.StartsWith("vrrp_unicast", StringComparison.Ordinal))
         {
-            _file.Note(statement, $"is the spelling of an old patched version; today it is {name}");
+            _file.Note(statement, $"is an obsolete keyword from a patched keepalived, and was imported as {name}");
         }
     }
 
@@ -240,26 +240,26 @@ internal sealed class KeepalivedInstance
         var pass = (block.Block ?? []).FirstOrDefault(line => line.Name == "auth_pass");
         if (kind?.Value is "AH" or "2" && _version == 2)
         {
-            _file.Lose(block, "was left out, because AH is not supported; routers that still use it ignore this one");
+            _file.Lose(block, "was skipped, because AH is not supported; routers that still use AH will ignore this router's advertisements");
             return;
         }
 
         if (kind?.Value is not ("PASS" or "1") || pass is null)
         {
-            _file.Note(block, "was left out: only PASS has a counterpart, and it is no protection");
+            _file.Note(block, "was skipped, because only auth_type PASS with an auth_pass can be imported");
             return;
         }
 
         if (_version == 3)
         {
-            _file.Note(block, "was left out: version 3 has no password, and keepalived ignores it, too");
+            _file.Note(block, "was skipped, because VRRP version 3 does not support passwords; keepalived ignores it too");
             return;
         }
 
         // keepalived uses only the first eight characters.
         if (pass.Value.Length > MaxPassword)
         {
-            _file.Note(pass, $"is longer than {MaxPassword} letters; the first {MaxPassword} count, as with keepalived");
+            _file.Note(pass, $"was truncated to {MaxPassword} characters, as keepalived does");
         }
 
         Add("password", HoconWriter.Text(pass.Value[..Math.Min(MaxPassword, pass.Value.Length)]));
@@ -298,12 +298,12 @@ internal sealed class KeepalivedInstance
         {
             if (number > least.Min())
             {
-                _file.Note(peer, $"has min_ttl {least.Min()} now: it is one for all peers");
+                _file.Note(peer, $"now uses min_ttl {least.Min()}, because one value applies to all peers");
             }
 
             if (peer.Words.Contains("max_ttl") && !peer.Words.Contains("255"))
             {
-                _file.Note(peer, "stands without max_ttl");
+                _file.Note(peer, "was imported without max_ttl");
             }
         }
     }
@@ -320,7 +320,7 @@ internal sealed class KeepalivedInstance
                 : _file.Checks.Find(check => check.Name == line.Name);
             if (known is null)
             {
-                _file.Note(line, "was left out: there is no such check");
+                _file.Note(line, "was skipped, because no check with this name is defined");
                 continue;
             }
 
@@ -328,15 +328,15 @@ internal sealed class KeepalivedInstance
                 ? known.WithWeight(_file, line, [.. line.Words.Skip(2)]) ?? known : known;
             if (isInterface && _isHighest)
             {
-                _file.Note(line, "was left out: its router has the highest priority, and keepalived tracks none for it");
+                _file.Note(line, "was skipped, because keepalived does not track interfaces for a router with priority 255");
                 continue;
             }
 
             if (own.Weight != 0 && (_isHighest || !hasWeights))
             {
-                _file.Note(line, isInterface ? "has no weight: its router is in a group"
-                    : _isHighest ? "was left out: it has a weight, and its router has the highest priority"
-                    : "was left out: it has a weight, and its router is in a group, whose routers must agree");
+                _file.Note(line, isInterface ? "was imported without its weight, because the router is in a sync group"
+                    : _isHighest ? "was skipped, because weighted checks do not apply to a router with priority 255"
+                    : "was skipped, because weighted checks do not apply to a router in a sync group");
                 if (!isInterface)
                 {
                     continue;

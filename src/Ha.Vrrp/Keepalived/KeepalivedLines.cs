@@ -69,21 +69,21 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
     {
         if (source.Include is null || depth >= MaxDepth)
         {
-            Problem = $"{number}: the included file was not read; import it by itself: {name}";
+            Problem = $"{number}: the included file {name} was not read; import it separately";
             return;
         }
 
         var files = source.Include(name, directory);
         if (files.Count == 0)
         {
-            notes.Add($"{number}: there is no file {name}; nothing was included");
+            notes.Add($"{number}: no file matches {name}, so nothing was included");
         }
 
         foreach (var (where, text) in files)
         {
             if (text is null)
             {
-                Problem = $"{number}: a file of {name} cannot be read; check its permissions";
+                Problem = $"{number}: a file that matches {name} cannot be read; check its permissions";
                 return;
             }
 
@@ -99,7 +99,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         _left -= line.Length + 1;
         if (Problem.Length > 0 || _left < 0)
         {
-            Problem = $"{number}: variables in variables make more than {MaxCharacters} letters";
+            Problem = $"{number}: nested variables expand to more than {MaxCharacters} characters";
             return;
         }
 

@@ -26,13 +26,13 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
         var user = string.Join(':', statement.Words.Skip(2).Take(2));
         if (KeepalivedTokenizer.OfCommand(statement.Value).Count == 0)
         {
-            file.Note(statement, "was left out, because it names no program");
+            file.Note(statement, "was skipped, because it specifies no script");
             return;
         }
 
         if (_entries.Exists(entry => entry.Key == key))
         {
-            file.Lose(statement, "was left out, because a router has one program for each role; call both from one script");
+            file.Lose(statement, "was skipped, because a router can have only one script for each role; call both from one script");
             return;
         }
 
@@ -47,7 +47,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (key == "notify" && kind == "GROUP")
         {
-            file.Lose(statement, "is called with INSTANCE and the first router's name, in place of GROUP and the group's");
+            file.Lose(statement, "is called with INSTANCE and the first router's name, instead of GROUP and the group's name");
         }
 
         _entries.Add((key, KeepalivedFile.Texts(KeepalivedFile.Command(statement.Value))));

@@ -48,7 +48,7 @@ public static class KeepalivedParser
                 switch (word)
                 {
                     case "{" when stack.Count > MaxDepth:
-                        problem = $"{number}: blocks are nested too deep";
+                        problem = $"{number}: blocks are nested too deeply";
                         return [];
                     case "{":
                         // The opening brace may be on the line after the block's name.
@@ -61,7 +61,7 @@ public static class KeepalivedParser
                         statement = [];
                         if (stack.Count == 1)
                         {
-                            notes.Add($"{number}: there is a }} too many");
+                            notes.Add($"{number}: unexpected closing }}");
                             break;
                         }
 
@@ -79,7 +79,7 @@ public static class KeepalivedParser
 
         if (stack.Count > 1)
         {
-            problem = $"{stack.Peek().Line}: the block {string.Join(' ', stack.Peek().Words)} has no }}";
+            problem = $"{stack.Peek().Line}: the block {string.Join(' ', stack.Peek().Words)} has no closing }}";
         }
 
         return top;

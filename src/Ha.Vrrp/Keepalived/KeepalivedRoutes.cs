@@ -27,7 +27,7 @@ internal static class KeepalivedRoutes
             var problem = isRule ? RuleText.Read(text).Problem : RouteText.Read(text).Problem;
             if (problem.Length > 0)
             {
-                file.Lose(block, $"has a {(isRule ? "rule" : "route")} on line {line.Line} that was left out: {problem}");
+                file.Lose(block, $"has a {(isRule ? "rule" : "route")} on line {line.Line} that was skipped ({problem})");
                 continue;
             }
 
@@ -46,8 +46,8 @@ internal static class KeepalivedRoutes
             if (s_dropped.TryGetValue(word, out var count))
             {
                 file.Note(line, word == "no_track"
-                    ? "stands without no_track: what somebody takes away is set again"
-                    : $"stands without {string.Join(' ', line.Words.Skip(at).Take(count + 1))}");
+                    ? "was imported without no_track, so ha restores the entry if it is deleted"
+                    : $"was imported without {string.Join(' ', line.Words.Skip(at).Take(count + 1))}");
                 at += count;
                 continue;
             }

@@ -61,13 +61,13 @@ internal sealed class AcceptFilter(ResolvedVrrpConfig config)
         }
 
         var program = s_places.FirstOrDefault(File.Exists)
-            ?? throw new LinkException("accept = false needs the program nft; install nftables");
+            ?? throw new LinkException("The setting accept = false requires the nft command. Install nftables.");
         var end = ChildProcess.Run(
             program, [program, "-f", "-"], new Dictionary<string, string>(), rules, s_timeout, CancellationToken.None)
             .GetAwaiter().GetResult();
         if (end.ExitCode != 0)
         {
-            throw new LinkException($"nft does not take the rules of accept = false: {end.Errors.Trim()}");
+            throw new LinkException($"nft rejected the rules for accept = false: {end.Errors.Trim()}");
         }
     }
 

@@ -18,11 +18,11 @@ public static class RequiredSysctls
         var v4 = $"net/ipv4/conf/{device}/";
         return
         [
-            new(v4 + "arp_ignore", "1", "else it answers for addresses of other interfaces"),
-            new(v4 + "arp_announce", "2", "else its own questions spread the virtual address with another MAC"),
+            new(v4 + "arp_ignore", "1", "the interface must not answer ARP requests for addresses of other interfaces"),
+            new(v4 + "arp_announce", "2", "ARP requests must not associate the virtual IP with the wrong MAC address"),
             .. hasVirtualMac
                 ? Array.Empty<KernelSetting>()
-                : [new(v4 + "promote_secondaries", "1", "else a deleted address takes others with it")],
+                : [new(v4 + "promote_secondaries", "1", "deleting one address must not delete the others in its subnet")],
         ];
     }
 
@@ -36,24 +36,24 @@ public static class RequiredSysctls
         var v6 = $"net/ipv6/conf/{device}/";
         List<KernelSetting> settings =
         [
-            new(v4 + "arp_ignore", "1", "else the device of the other family answers, too"),
-            new(v4 + "arp_announce", "2", "questions carry the address of their own device"),
-            new(v4 + "accept_local", "0", "else the old active answers the new one's announcements"),
-            new(v4 + "rp_filter", "0", "its answers go out by the interface below"),
-            new(v4 + "promote_secondaries", "1", "addresses do not depend on each other"),
+            new(v4 + "arp_ignore", "1", "the virtual MAC device of the other address family must not answer ARP requests"),
+            new(v4 + "arp_announce", "2", "ARP requests must use an address of the sending interface"),
+            new(v4 + "accept_local", "0", "the previously active router must not answer the new one's gratuitous ARPs"),
+            new(v4 + "rp_filter", "0", "replies leave through the parent interface"),
+            new(v4 + "promote_secondaries", "1", "deleting one address must not delete the others in its subnet"),
         ];
         settings.AddRange(isIpv6
             ?
             [
-                new(v6 + "addr_gen_mode", "1", "no address is made of the virtual MAC: all members have the same"),
-                new(v6 + "accept_dad", "0", "an address that moves is no duplicate"),
-                new(v6 + "dad_transmits", "0", "an address that moves is no duplicate"),
-                new(v6 + "accept_ra", "0", "the device learns nothing"),
-                new(v6 + "autoconf", "0", "the device learns nothing"),
-                new(v6 + "router_solicitations", "0", "a backup says nothing with the virtual MAC"),
-                new(v6 + "forwarding", isRouter ? "1" : "0", "its answers say whether it is a router"),
+                new(v6 + "addr_gen_mode", "1", "all members share the virtual MAC, so no address may be derived from it"),
+                new(v6 + "accept_dad", "0", "duplicate address detection must not reject an address that fails over"),
+                new(v6 + "dad_transmits", "0", "duplicate address detection must not reject an address that fails over"),
+                new(v6 + "accept_ra", "0", "the virtual MAC device must not configure itself from router advertisements"),
+                new(v6 + "autoconf", "0", "the virtual MAC device must not configure itself from router advertisements"),
+                new(v6 + "router_solicitations", "0", "a backup router must not send from the virtual MAC"),
+                new(v6 + "forwarding", isRouter ? "1" : "0", "the value sets the router flag in neighbor advertisements"),
             ]
-            : [new(v6 + "disable_ipv6", "1", "an IPv4 device says nothing in IPv6")]);
+            : [new(v6 + "disable_ipv6", "1", "an IPv4 virtual MAC device must not send IPv6 packets")]);
         return settings;
     }
 
@@ -74,5 +74,5 @@ public static class RequiredSysctls
 
     private static KernelSetting Filter(string device, int value) => new(
         $"net/ipv4/conf/{device}/rp_filter", value.ToString(System.Globalization.CultureInfo.InvariantCulture),
-        "the value of all interfaces is put on each of them, so that ours can be without");
+        "rp_filter is set per interface, so that it can be disabled on the virtual MAC device");
 }

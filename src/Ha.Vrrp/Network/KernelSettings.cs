@@ -50,7 +50,7 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
 
             if (before != setting.Value && !TryWrite(setting.Path, setting.Value))
             {
-                failed.Add($"{setting.Path} stays {before}: {setting.Why}");
+                failed.Add($"Cannot change sysctl {setting.Path} from {before} to {setting.Value}. The change is needed because {setting.Why}.");
             }
         }
 
@@ -83,7 +83,7 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
         {
             if (Read(setting.Path) is { } now && now != setting.Value)
             {
-                changed.Add($"{setting.Path} was {now}, is {setting.Value} again: {setting.Why}");
+                changed.Add($"Reset sysctl {setting.Path} from {now} to {setting.Value}, because {setting.Why}.");
                 _ = TryWrite(setting.Path, setting.Value);
             }
         }

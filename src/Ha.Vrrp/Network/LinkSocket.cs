@@ -113,7 +113,7 @@ internal sealed unsafe class LinkSocket : IDisposable
             Device = device,
         };
         _ = Check(
-            Libc.bind(Descriptor, &address, (uint)sizeof(LinkNative.PacketAddress)), "listen on the interface");
+            Libc.bind(Descriptor, &address, (uint)sizeof(LinkNative.PacketAddress)), "bind to the interface");
     }
 
     public void Dispose()
@@ -138,7 +138,7 @@ internal sealed unsafe class LinkSocket : IDisposable
                 Libc.setsockopt(
                     descriptor, LinkNative.LevelSocket, LinkNative.AttachFilter, &program,
                     (uint)sizeof(LinkNative.FilterProgram)),
-                "filter packets");
+                "attach a packet filter");
         }
     }
 
@@ -147,7 +147,7 @@ internal sealed unsafe class LinkSocket : IDisposable
     internal static int Check(int result, string what) => result >= 0
         ? result
         : throw new LinkException(
-            $"cannot {what}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; it needs root, or CAP_NET_RAW and CAP_NET_ADMIN");
+            $"Cannot {what}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}. VRRP requires root, or CAP_NET_RAW and CAP_NET_ADMIN.");
 
     private static int Join4(int device)
     {

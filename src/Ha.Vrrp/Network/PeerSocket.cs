@@ -45,7 +45,7 @@ internal sealed unsafe class PeerSocket : IDisposable
         fixed (byte* start = own)
         {
             _ = LinkSocket.Check(
-                Libc.bind(_descriptor, start, LengthOf(source)), $"speak as {source}: is it an address of this host");
+                Libc.bind(_descriptor, start, LengthOf(source)), $"bind to the source address {source}, which must be an address of this host");
         }
 
         _peers = [.. peers.Select(peer => Encode(peer, device))];

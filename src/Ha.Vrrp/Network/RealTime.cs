@@ -43,8 +43,8 @@ public static unsafe class RealTime
     /// <returns>An error message, or empty on success.</returns>
     public static string Enter(int priority) => TryEnter(priority)
         ? ""
-        : $"no real-time priority: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; "
-            + "it needs root or CAP_SYS_NICE, and in a control group its share of real time";
+        : $"Cannot set real-time priority: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}. "
+            + "This requires root or CAP_SYS_NICE, and a real-time CPU budget in the process's cgroup.";
 
     /// <summary>Returns the calling thread to normal scheduling.</summary>
     public static void Leave()
@@ -74,7 +74,7 @@ public static unsafe class RealTime
     /// <returns>An error message, or empty on success.</returns>
     public static string LockMemory() => Libc.mlockall(LinkNative.LockOnFault) == 0
         ? ""
-        : $"memory is not locked: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}; it needs CAP_IPC_LOCK";
+        : $"Cannot lock memory: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}. This requires CAP_IPC_LOCK.";
 
     /// <summary>The types whose code the VRRP process may run between two advertisements, and which are therefore
     /// compiled in advance. They are the types of this assembly, except the configuration readers, plus the netlink and

@@ -45,7 +45,7 @@ internal static class VirtualDevice
         if (device is null)
         {
             throw new LinkException(
-                $"cannot make the device {name} for the virtual MAC of '{settings.Id}' on {parent.Name}: error {error}");
+                $"Cannot create the virtual MAC device {name} for '{settings.Id}' on {parent.Name} (errno {error}).");
         }
 
         _ = kernel.Apply(

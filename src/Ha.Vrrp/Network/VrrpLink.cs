@@ -309,7 +309,7 @@ public sealed class VrrpLink : IDisposable
         foreach (var name in names)
         {
             var device = LinkDevice.Find(name)
-                ?? throw new LinkException($"there is no interface {name} with a hardware address on this host");
+                ?? throw new LinkException($"Interface {name} does not exist on this host, or has no MAC address.");
             var routers = _config.Routers.Index().Where(item => item.Item.Settings.Interface == name)
                 .Select(item => item.Index).ToArray();
             var watched = _config.Routers.SelectMany(router => router.Settings.Addresses)

@@ -69,13 +69,13 @@ internal static class MailAlert
 
             if (line is not ['2' or '3', ..])
             {
-                throw new IOException($"the mail server says: {SafeText.Of(line)}");
+                throw new IOException($"the mail server replied '{SafeText.Of(line)}'");
             }
 
             return;
         }
 
-        throw new IOException("the mail server does not come to an end");
+        throw new IOException("the mail server's reply has too many lines");
     }
 
     private static async Task<string> LineOf(StreamReader reader, CancellationToken limit)
@@ -91,10 +91,10 @@ internal static class MailAlert
 
             if (line.Append(letter[0]).Length > MaxLineLength)
             {
-                throw new IOException($"the mail server says more than {MaxLineLength} letters in a line");
+                throw new IOException($"the mail server sent a line longer than {MaxLineLength} characters");
             }
         }
 
-        throw new IOException("the mail server ended the connection");
+        throw new IOException("the mail server closed the connection");
     }
 }

@@ -44,7 +44,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
     {
         foreach (var recipient in _recipients.Where(recipient => !recipient.Waiting.Writer.TryWrite(change)))
         {
-            _log($"the {recipient.Name} is {MaxQueued} alerts behind; this one is lost: {change}");
+            _log($"Dropped a {recipient.Name} alert, because {MaxQueued} are already queued: {change}");
         }
     }
 
@@ -80,12 +80,12 @@ internal sealed class RoleAlerts : IAsyncDisposable
             }
             catch (OperationCanceledException)
             {
-                _log($"the {name} was not told in {_timeout.TotalSeconds:0.#} s: {change}");
+                _log($"Sending a {name} alert timed out after {_timeout.TotalSeconds:0.#} s: {change}");
             }
             catch (Exception e) when (e is IOException or HttpRequestException or SocketException
                 or UnauthorizedAccessException)
             {
-                _log($"the {name} was not told: {SafeText.Of(e.Message)}");
+                _log($"Cannot send a {name} alert: {SafeText.Of(e.Message)}");
             }
         }
     }
@@ -95,7 +95,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
     {
         if (NotifyPipe.TryWrite(_alerts.Fifo, change + "\n") is { Length: > 0 } error)
         {
-            _log($"the pipe {_alerts.Fifo} was not told: {error}");
+            _log($"Cannot write an alert to the pipe {_alerts.Fifo}: {error}");
         }
 
         return Task.CompletedTask;
@@ -129,7 +129,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
         using var answer = await _web.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit);
         if (!answer.IsSuccessStatusCode)
         {
-            _log($"the webhook answered {(int)answer.StatusCode}");
+            _log($"The webhook returned HTTP status {(int)answer.StatusCode}.");
         }
     }
 }

@@ -52,7 +52,7 @@ public sealed class RoleNotifier : IAsyncDisposable
     {
         if (HasNotifyScript(_config.Routers[router].Source) && !_programs[router].Writer.TryWrite(change))
         {
-            _log($"notify of '{change.Router}' is {MaxQueued} calls behind; this one is lost: {change}");
+            _log($"Skipped the notify script of '{change.Router}', because {MaxQueued} calls are already queued: {change}");
         }
 
         _alerts.Enqueue(change);
@@ -94,7 +94,7 @@ public sealed class RoleNotifier : IAsyncDisposable
     {
         if (await Call(router, command) is { Length: > 0 } problem)
         {
-            _log($"notify of '{change.Router}' ({RoleChange.RoleName(change.From)} to {RoleChange.RoleName(change.To)}): {problem}");
+            _log($"The notify script of '{change.Router}' ({RoleChange.RoleName(change.From)} to {RoleChange.RoleName(change.To)}) failed: {problem}");
         }
     }
 
@@ -137,8 +137,8 @@ public sealed class RoleNotifier : IAsyncDisposable
         var end = await ChildProcess.Run(
             command[0], command, NotifyEnvironment.Minimal, "", timeout, CancellationToken.None, 1024);
         return end.ExitCode == 0 ? ""
-            : end.SpawnError != 0 ? $"{arguments[0]} cannot be started: error {end.SpawnError}"
-            : end.TimedOut ? $"killed after {timeout.TotalSeconds} s"
-            : $"ended with {end.ExitCode}: {SafeText.Of(end.Errors.Trim())}";
+            : end.SpawnError != 0 ? $"{arguments[0]} cannot be started (errno {end.SpawnError})"
+            : end.TimedOut ? $"timed out after {timeout.TotalSeconds} s and was killed"
+            : $"exited with status {end.ExitCode} ({SafeText.Of(end.Errors.Trim())})";
     }
 }

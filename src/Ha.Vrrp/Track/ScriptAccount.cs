@@ -36,13 +36,13 @@ internal static unsafe class ScriptAccount
         var name = parts[0].Length > 0 ? parts[0] : s_default.Value;
         if (Find(name) is not { } account)
         {
-            return $"there is no account '{SafeText.Of(name)}' on this host";
+            return $"the user '{SafeText.Of(name)}' does not exist on this host";
         }
 
         if (account.User == 0)
         {
             return ScriptSecurity.Problem(command) is { } problem
-                ? $"it does not run as root, since {problem}; make that root's alone, or name an account"
+                ? $"refusing to run the script as root, because {problem}; make the path writable only by root, or set script-user"
                 : "";
         }
 

@@ -49,7 +49,7 @@ public static class ScriptChecks
             _ = file.Read(start);
             return program != command[0] || start is [(byte)'#', (byte)'!', ..]
                 or [0x7f, (byte)'E', (byte)'L', (byte)'F'] ? null
-                : $"{program} cannot run, because it names no interpreter; add #!/bin/sh as its first line";
+                : $"{program} cannot run, because it has no interpreter line; add #!/bin/sh as its first line";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -75,7 +75,7 @@ internal static class ScriptSecurity
 
             if (WriterOf(facts) is { } writer)
             {
-                return $"{next} can be changed by {writer}";
+                return $"{next} can be modified by {writer}";
             }
 
             if (facts.Kind != FileKind.Link)
@@ -87,7 +87,7 @@ internal static class ScriptSecurity
             var target = new FileInfo(next).LinkTarget ?? "";
             if (++links > MaxLinks)
             {
-                return $"{path} leads through too many links";
+                return $"{path} has too many levels of symbolic links";
             }
 
             done = target.StartsWith('/') ? "/" : done;
@@ -105,7 +105,7 @@ internal static class ScriptSecurity
         facts.UserId != 0 ? $"user {facts.UserId}"
         : facts.Kind == FileKind.Link ? null
         : facts.Kind == FileKind.Folder && (facts.Mode & UnixFileMode.StickyBit) != 0 ? null
-        : (facts.Mode & UnixFileMode.OtherWrite) != 0 ? "everybody"
+        : (facts.Mode & UnixFileMode.OtherWrite) != 0 ? "any user"
         : (facts.Mode & UnixFileMode.GroupWrite) != 0 && facts.GroupId != 0 ? $"group {facts.GroupId}"
         : null;
 }

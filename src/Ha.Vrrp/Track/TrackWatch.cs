@@ -176,10 +176,10 @@ public sealed class TrackWatch : IAsyncDisposable
     }
 
     private static string ReasonOf(VrrpCheck check, ChildResult end) =>
-        end.SpawnError != 0 ? $"{check.Command[0]} cannot be started: error {end.SpawnError}"
-        : end.TimedOut ? $"it took more than {check.Timeout.TotalMilliseconds:F0} ms"
-        : end.Signal != 0 ? $"it ended by signal {end.Signal}"
-        : end.ExitCode != 0 ? $"it ended with {end.ExitCode}" : "";
+        end.SpawnError != 0 ? $"{check.Command[0]} cannot be started (errno {end.SpawnError})"
+        : end.TimedOut ? $"the script timed out after {check.Timeout.TotalMilliseconds:F0} ms"
+        : end.Signal != 0 ? $"the script was killed by signal {end.Signal}"
+        : end.ExitCode != 0 ? $"the script exited with status {end.ExitCode}" : "";
 
     private void RecordResult(int index, bool isGood, int value, string reason = "")
     {
@@ -199,7 +199,7 @@ public sealed class TrackWatch : IAsyncDisposable
 
         if (before is null ? !after.IsGood : before.Value.IsGood != after.IsGood)
         {
-            _log($"check '{_config.Checks[index].Id}' is {(after.IsGood ? "good" : "bad")}{(reason.Length > 0 ? $": {reason}" : "")}");
+            _log($"Check '{_config.Checks[index].Id}' is {(after.IsGood ? "passing" : "failing")}{(reason.Length > 0 ? $": {reason}" : "")}");
         }
 
         for (var router = 0; router < _config.Routers.Count && before is not null; router++)

@@ -42,13 +42,13 @@ internal sealed class CaptureSource : IDisposable
     {
         if (!Directory.Exists(Path.Combine("/sys/class/net", Path.GetFileName(name))))
         {
-            error = $"there is no interface '{UserText.Printable(name)}'; ip -br link lists them";
+            error = $"Interface '{UserText.Printable(name)}' does not exist. Run 'ip -br link' to list the interfaces.";
             return null;
         }
 
         if (!Environment.IsPrivilegedProcess)
         {
-            error = "whoever listens to a network must be root";
+            error = "Capturing packets requires root. Run the command with sudo.";
             return null;
         }
 
@@ -104,12 +104,12 @@ internal sealed class CaptureSource : IDisposable
                 return source;
             }
 
-            error = $"{name} has frames of link type {(int)source.Link}, which is neither Ethernet (1) nor Linux cooked "
-                + "(113, 276)";
+            error = $"{name} has the unsupported link type {(int)source.Link}. Only Ethernet (1) and Linux cooked captures "
+                + "(113, 276) are supported.";
         }
         catch (DllNotFoundException)
         {
-            error = "this needs libpcap: apt install libpcap0.8";
+            error = "This command requires libpcap. Install it, for example with 'apt install libpcap0.8'.";
         }
         catch (Exception e) when (e is PcapException or InvalidOperationException)
         {

@@ -7,7 +7,7 @@ internal static class VrrpCommands
 {
     public static void AddTo(RootCommand root)
     {
-        var vrrp = new Command("vrrp", "Virtual routers: addresses that move at the speed of the link");
+        var vrrp = new Command("vrrp", "Run and inspect VRRP virtual routers (floating IPs with fast failover)");
         VrrpRunCommands.AddTo(vrrp);
         vrrp.Add(Decode());
         vrrp.Add(WatchCommands.Routers());
@@ -17,13 +17,13 @@ internal static class VrrpCommands
 
     private static Command Decode()
     {
-        var file = new Argument<string>("file") { Description = "A capture of tcpdump" };
+        var file = new Argument<string>("file") { Description = "Packet capture file (pcap or pcapng), for example from tcpdump" };
         var config = new Option<string?>("--config")
         {
-            Description = "A file with a vrrp section: whether its routers would listen to each frame, and why not",
+            Description = "Show whether the routers in this file's vrrp section would accept each frame, and why not",
         };
-        var name = Arguments.NameOption("--name", "With --config: the member that judges (default: the host's name)");
-        var command = new Command("decode", "What is in a capture: a JSON object for each frame")
+        var name = Arguments.NameOption("--name", "With --config, check the frames as this member (default: the hostname)");
+        var command = new Command("decode", "Decode a packet capture and print one JSON object per frame")
         {
             file, config, name,
         };

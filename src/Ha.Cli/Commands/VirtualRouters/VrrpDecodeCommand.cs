@@ -98,20 +98,20 @@ internal static class VrrpDecodeCommand
         try
         {
             return new FileInfo(path).Length > MaxFileBytes
-                ? (null, $"{path} has more than 1 GiB; cut it up with: tcpdump -r {path} -w PART -C 500")
+                ? (null, $"{path} is larger than 1 GiB. Split it with 'tcpdump -r {path} -w PART -C 500'.")
                 : (File.ReadAllBytes(path), "");
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            return (null, $"there is no file {path}; write one with: tcpdump -w {path} 'ip proto 112'");
+            return (null, $"{path} does not exist. Create a capture with: tcpdump -w {path} 'ip proto 112'");
         }
         catch (UnauthorizedAccessException)
         {
-            return (null, $"no permission to read {path}, or it is a folder; ls -ld {path}");
+            return (null, $"Cannot read {path}, because permission was denied or it is a directory. Check with 'ls -ld {path}'.");
         }
         catch (Exception e) when (e is IOException or ArgumentException)
         {
-            return (null, $"cannot read '{UserText.Printable(path)}': {e.Message}");
+            return (null, $"Cannot read '{UserText.Printable(path)}': {e.Message}");
         }
     }
 }

@@ -26,27 +26,27 @@ internal static class VrrpRunCommands
         vrrp.Add(Check());
         vrrp.Add(List());
         vrrp.Add(Show());
-        vrrp.Add(RouterRequest("yield", "Give the addresses up now, for a planned move: no time-out is waited for"));
-        vrrp.Add(RouterRequest("take", "Take the addresses now"));
+        vrrp.Add(RouterRequest("yield", "Give up the active (master) role now, so that a backup takes over without waiting for a timeout"));
+        vrrp.Add(RouterRequest("take", "Make this host the active (master) router now"));
     }
 
     private static Option<string> Control() => new("--control")
     {
-        Description = $"The process's socket (default: {DefaultControl})",
+        Description = $"Control socket of the VRRP process (default: {DefaultControl})",
         DefaultValueFactory = _ => DefaultControl,
     };
 
     private static Option<string> Name() =>
-        Arguments.NameOption("--name", "This host's name among the members (default: the host's name)");
+        Arguments.NameOption("--name", "This host's name in the routers' member lists (default: the hostname)");
 
-    private static Argument<string> File() => new("file") { Description = "A file with a vrrp section" };
+    private static Argument<string> File() => new("file") { Description = "Configuration file with a vrrp section" };
 
     private static Command Run()
     {
         var (file, name, control) = (File(), Name(), Control());
-        var debug = new Option<bool>("--debug") { Description = "Log more" };
+        var debug = new Option<bool>("--debug") { Description = "Enable debug logging" };
         var guarded = new Option<string?>("--guarded") { Hidden = true };
-        var command = new ServiceCommand("run", "Run the virtual routers of a file until SIGTERM; SIGHUP reloads it")
+        var command = new ServiceCommand("run", "Run the virtual routers in a file, without a cluster; SIGHUP reloads the file and SIGTERM stops them")
         {
             file, name, control, debug, guarded,
         };
@@ -64,8 +64,8 @@ internal static class VrrpRunCommands
     // The daemon starts this command for each virtual router that the cluster manages.
     private static Command Member()
     {
-        var (file, control) = (new Argument<string>("file") { Description = "Parameters, as the node wrote them" }, Control());
-        var command = new ServiceCommand("member", "The real-time process of a virtual router of the cluster; the node starts it")
+        var (file, control) = (new Argument<string>("file") { Description = "Parameter file written by the ha daemon" }, Control());
+        var command = new ServiceCommand("member", "Run the VRRP process of a cluster resource (started by the ha daemon)")
         {
             file, control,
         };
@@ -77,7 +77,7 @@ internal static class VrrpRunCommands
             {
                 var text = await System.IO.File.ReadAllTextAsync(path, CancellationToken.None);
                 var member = JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpMemberFile)
-                    ?? throw new JsonException("it holds no parameters");
+                    ?? throw new JsonException("the file contains no parameters");
                 var (plan, error) = RouterChild.ResolveConfig(
                     member.Resource, member.Node, ValueMap<string>.Of(member.Parameters));
                 var socket = parsed.GetValue(control)!;
@@ -103,7 +103,7 @@ internal static class VrrpRunCommands
     private static Command Check()
     {
         var (file, name) = (File(), Name());
-        var command = new Command("check", "Check a file against this host; changes nothing") { file, name };
+        var command = new Command("check", "Check a VRRP configuration file against this host, without changing anything") { file, name };
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -117,7 +117,7 @@ internal static class VrrpRunCommands
                     call.Note($"warning {path}: {problem}");
                 }
 
-                call.Note($"{path}: {plan.Routers.Count} virtual routers can run here: "
+                call.Note($"{path} is valid. Virtual routers that can run on this host ({plan.Routers.Count}): "
                     + string.Join(", ", plan.Routers.Select(router => router.Settings.Id)));
             }
 
@@ -155,7 +155,7 @@ internal static class VrrpRunCommands
     private static Command List()
     {
         var control = Control();
-        var command = new Command("ls", "The virtual routers of this host") { control };
+        var command = new Command("ls", "List the virtual routers on this host") { control };
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -173,8 +173,8 @@ internal static class VrrpRunCommands
     private static Command Show()
     {
         var control = Control();
-        var router = new Argument<string?>("router") { Description = "One of them", Arity = ArgumentArity.ZeroOrOne };
-        var command = new Command("show", "All that is known of the virtual routers of this host") { router, control };
+        var router = new Argument<string?>("router") { Description = "Router to show (default: all)", Arity = ArgumentArity.ZeroOrOne };
+        var command = new Command("show", "Show the state, counters and checks of the virtual routers on this host") { router, control };
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -188,8 +188,9 @@ internal static class VrrpRunCommands
             if (shown.Count == 0)
             {
                 return call.Fail(
-                    ExitCode.NoSuchObject, $"there is no virtual router '{id}'; "
-                        + Suggestion.For(id ?? "", reply.Routers.Select(one => one.Id)));
+                    ExitCode.NoSuchObject, $"There is no virtual router '{id}'. "
+                        + (Suggestion.Nearest(id ?? "", reply.Routers.Select(one => one.Id)) is { } nearest
+                        ? $"Did you mean {nearest}?" : "Run 'ha vrrp ls' to list the routers."));
             }
 
             call.Print(
@@ -203,7 +204,7 @@ internal static class VrrpRunCommands
     private static Command RouterRequest(string what, string description)
     {
         var control = Control();
-        var router = new Argument<string>("router") { Description = "Which one" };
+        var router = new Argument<string>("router") { Description = "Name of the virtual router" };
         var command = new Command(what, description) { router, control };
         command.SetAction(parsed =>
         {
@@ -242,12 +243,12 @@ internal static class VrrpRunCommands
                 return line;
             }
 
-            code = call.Fail(ExitCode.ConnectionLost, $"the process behind {control} ended the connection");
+            code = call.Fail(ExitCode.ConnectionLost, $"The VRRP process at {control} closed the connection.");
         }
         catch (Exception e) when (e is SocketException or IOException or ArgumentException)
         {
             code = call.Fail(
-                ExitCode.Unreachable, $"no virtual routers answer at {control} ({e.Message}); start them with: ha vrrp run FILE");
+                ExitCode.Unreachable, $"Cannot reach the VRRP process at {control} ({e.Message}). Start it with 'ha vrrp run FILE'.");
         }
 
         return null;

@@ -22,7 +22,7 @@ internal static class WatchCommands
     public static Command Routers()
     {
         var (device, file) = Sources();
-        var command = new Command("watch", "Who speaks VRRP on a link, who is active, and who fights whom") { device, file };
+        var command = new Command("watch", "Watch VRRP advertisements on an interface, and report active routers, failovers and conflicts") { device, file };
         command.SetAction((parsed, cancel) =>
         {
             var sightings = new RouterSightings();
@@ -39,10 +39,10 @@ internal static class WatchCommands
         var (device, file) = Sources();
         var address = new Argument<string?>("address")
         {
-            Description = "Only this address; also tells when it is asked for and nobody answers",
+            Description = "Watch only this IP address, and also report unanswered requests for it",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var watch = new Command("watch", "Which card has which address on a link, and who fights for one")
+        var watch = new Command("watch", "Watch which MAC address has each IP address, and report moves and conflicts")
         {
             device, address, file,
         };
@@ -55,7 +55,7 @@ internal static class WatchCommands
                 if (!VrrpAddress.TryParse(text, out var given))
                 {
                     return Task.FromResult(call.Fail(
-                        ExitCode.Usage, $"'{UserText.Printable(text)}' is no address; write one such as 10.0.0.100"));
+                        ExitCode.Usage, $"'{UserText.Printable(text)}' is not a valid IP address. Use an address such as 10.0.0.100."));
                 }
 
                 only = given;
@@ -67,12 +67,12 @@ internal static class WatchCommands
                 sightings.CheckTimeouts,
                 cancel);
         });
-        return new Command("arp", "Addresses on a link, as ARP and neighbour discovery show them") { watch };
+        return new Command("arp", "Inspect ARP and IPv6 neighbor discovery traffic") { watch };
     }
 
     private static (Argument<string?> Device, Option<string?> File) Sources() => (
-        new Argument<string?>("interface") { Description = "Where to listen", Arity = ArgumentArity.ZeroOrOne },
-        new Option<string?>("--read") { Description = "Read a capture in place of an interface" });
+        new Argument<string?>("interface") { Description = "Network interface to capture on", Arity = ArgumentArity.ZeroOrOne },
+        new Option<string?>("--read") { Description = "Read packets from a capture file instead of an interface" });
 
     private static async Task<int> Watch(
         Invocation call, string? device, string? file, string filter, Reader onFrame,
@@ -81,7 +81,7 @@ internal static class WatchCommands
     {
         if (device is null == file is null)
         {
-            return call.Fail(ExitCode.Usage, "name an interface (ip -br link lists them), or a capture by --read FILE");
+            return call.Fail(ExitCode.Usage, "Specify either an interface or --read FILE. Run 'ip -br link' to list the interfaces.");
         }
 
         string error;
@@ -94,7 +94,7 @@ internal static class WatchCommands
 
         if (file is null && !call.Quiet)
         {
-            call.Error.WriteLine($"listening on {device}; Ctrl-C ends it");
+            call.Error.WriteLine($"Listening on {device}. Press Ctrl-C to stop.");
         }
 
         // Reading frames blocks, so it runs on a dedicated thread.

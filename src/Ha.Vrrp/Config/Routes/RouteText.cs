@@ -52,13 +52,13 @@ public static class RouteText
 
             if (_route.To.Length < 0)
             {
-                return (null, "it names no network; write one such as 10.1.0.0/16 via 192.0.2.1");
+                return (null, "the destination is missing; write a route such as 10.1.0.0/16 via 192.0.2.1");
             }
 
             var isReached = _route.Kind is "unicast" or "local";
             if (isReached && _hops.Count == 0 && _device.Length == 0)
             {
-                return (null, "it has neither via nor dev");
+                return (null, "a gateway (via) or an interface (dev) is required");
             }
 
             var hops = _hops.Count > 0 || !isReached ? _hops : [new RouteHop(null, "", 1, false)];
@@ -99,7 +99,7 @@ public static class RouteText
                     }
                     else
                     {
-                        words.Fail($"'{scope}' is no scope; write one of {string.Join(", ", s_scopes.Keys)}");
+                        words.Fail($"'{scope}' is not a valid scope; use one of {string.Join(", ", s_scopes.Keys)}");
                     }
 
                     break;
@@ -122,7 +122,7 @@ public static class RouteText
         {
             if (_route.To.Length >= 0)
             {
-                words.Fail($"'{word}' is not known here");
+                words.Fail($"'{word}' is not a supported keyword");
             }
             else if (words.Prefix(word) is { } prefix)
             {

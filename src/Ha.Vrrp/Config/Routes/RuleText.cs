@@ -22,7 +22,7 @@ public static class RuleText
 
         if (words.Problem.Length == 0 && rule.Action == "table" && rule.Table.Length == 0)
         {
-            words.Fail("it names no table; write one such as from 192.0.2.0/24 table 100");
+            words.Fail("the routing table is missing; write a rule such as from 192.0.2.0/24 table 100");
         }
 
         return words.Problem.Length > 0 ? (null, words.Problem) : (rule with { IsIpv6 = words.IsIpv6 ?? false }, "");
@@ -76,7 +76,7 @@ public static class RuleText
                 var name = words.Text(word);
                 if (!s_protocols.TryGetValue(name, out var number) && !byte.TryParse(name, out number))
                 {
-                    words.Fail($"'{name}' is no protocol that is known here; write its number");
+                    words.Fail($"'{name}' is not a known protocol name; use the protocol number");
                 }
 
                 return rule with { Protocol = number };
@@ -89,7 +89,7 @@ public static class RuleText
             case "suppress_prefixlength" or "suppress_prefixlen" or "sup_prefixlen" or "sup_pl":
                 return rule with { SuppressPrefixLength = words.Number(word, 128) };
             default:
-                words.Fail($"'{word}' is not known here");
+                words.Fail($"'{word}' is not a supported keyword");
                 return null;
         }
     }

@@ -41,7 +41,7 @@ internal sealed class WordCursor(string text)
     {
         if (!TryNext(out var word))
         {
-            Fail($"nothing follows '{of}'");
+            Fail($"'{of}' needs a value");
         }
 
         return word;
@@ -53,7 +53,7 @@ internal sealed class WordCursor(string text)
         var name = Text(of);
         if (name.Length > 15 || name.Contains('/', StringComparison.Ordinal))
         {
-            Fail($"'{name}' is no name of an interface");
+            Fail($"'{name}' is not a valid interface name");
         }
 
         return name;
@@ -68,7 +68,7 @@ internal sealed class WordCursor(string text)
             return number;
         }
 
-        Fail($"'{word}' after '{of}' is no number from 0 to {max}");
+        Fail($"'{word}' after '{of}' is not a number from 0 to {max}");
         return 0;
     }
 
@@ -83,7 +83,7 @@ internal sealed class WordCursor(string text)
             return new NumberRange(first, last);
         }
 
-        Fail($"'{word}' after '{of}' is no number or range such as 10-20");
+        Fail($"'{word}' after '{of}' is not a number or a range such as 10-20");
         return new NumberRange(0, 0);
     }
 
@@ -98,7 +98,7 @@ internal sealed class WordCursor(string text)
             return (mark, mask);
         }
 
-        Fail($"'{word}' after '{of}' is no mark such as 0x10 or 0x10/0xff");
+        Fail($"'{word}' after '{of}' is not a firewall mark such as 0x10 or 0x10/0xff");
         return (0, 0);
     }
 
@@ -117,7 +117,7 @@ internal sealed class WordCursor(string text)
             return CheckFamily(address) ? address : null;
         }
 
-        Fail($"'{word}' after '{of}' is no address");
+        Fail($"'{word}' after '{of}' is not a valid IP address");
         return null;
     }
 
@@ -132,7 +132,7 @@ internal sealed class WordCursor(string text)
         var parts = word.Split('/');
         if (parts.Length > 2 || !TryAddress(parts[0], out var address))
         {
-            Fail($"'{word}' is neither a network, such as 10.1.0.0/16, nor a word that is known here");
+            Fail($"'{word}' is neither a network, such as 10.1.0.0/16, nor a supported keyword");
             return null;
         }
 
@@ -142,14 +142,14 @@ internal sealed class WordCursor(string text)
             && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out length)
                 || length > maxLength))
         {
-            Fail($"'{word}' has no right length; write 0 to {maxLength} after the /");
+            Fail($"'{word}' has an invalid prefix length; use 0 to {maxLength} after the /");
             return null;
         }
 
         var network = new IPNetwork(NetworkAddress(address, length), length);
         if (!network.BaseAddress.Equals(address))
         {
-            Fail($"'{word}' is an address in a network; write {network}");
+            Fail($"'{word}' has host bits set; use the network address {network}");
         }
 
         return CheckFamily(address) ? new NetworkPrefix(address, length) : null;
@@ -192,7 +192,7 @@ internal sealed class WordCursor(string text)
         var isIpv6 = address.AddressFamily == AddressFamily.InterNetworkV6;
         if (IsIpv6 is { } known && known != isIpv6)
         {
-            Fail("it has addresses of IPv4 and of IPv6");
+            Fail("IPv4 and IPv6 addresses cannot be mixed");
             return false;
         }
 
