@@ -18,8 +18,8 @@ public sealed class RehearseCommandTests : IDisposable
         var (code, text, error) = await CommandLine.Run(
             null, "rehearse", Example("three-nodes.conf"), "--runs", "20", "--html", page);
         Assert.Equal((0, ""), (code, error));
-        Assert.Contains("nothing ever ran twice", text, StringComparison.Ordinal);
-        Assert.Contains("no weak points that we know of", text, StringComparison.Ordinal);
+        Assert.Contains("No resource ever ran on two nodes at once", text, StringComparison.Ordinal);
+        Assert.Contains("No weak points were found", text, StringComparison.Ordinal);
         Assert.Contains("alpha, then", text, StringComparison.Ordinal);
         var html = await File.ReadAllTextAsync(page);
         Assert.Equal(2, html.Split("<svg").Length - 1);

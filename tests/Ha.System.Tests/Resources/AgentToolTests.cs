@@ -24,11 +24,11 @@ public sealed class AgentToolTests
     [InlineData("--promotion=res -D", "promotion=res delete")]
     [InlineData("--quer -n a", "name=a query")]
     [InlineData("-v -INFINITY -n a", "name=a update=-INFINITY")]
-    [InlineData("-x", "error -x is not known here")]
-    [InlineData("--nope", "error --nope is not known here")]
+    [InlineData("-x", "error option -x is not supported")]
+    [InlineData("--nope", "error option --nope is not supported")]
     [InlineData("--query=1", "error --query takes no value")]
     [InlineData("-n", "error --name needs a value")]
-    [InlineData("word", "error 'word' is no option")]
+    [InlineData("word", "error unexpected argument 'word'")]
     public void Options_are_read_as_getopt_reads_them(string line, string expected)
     {
         var read = ToolOptions.TryParse(line.Split(' '), AttributeTools.Options, out var options, out var error);
@@ -59,9 +59,9 @@ public sealed class AgentToolTests
     [InlineData("crm_node -N 2", "n2")]
     [InlineData("crm_attribute -n rack -N n2 -G -q", "7")]
     [InlineData("crm_attribute -n rack -N n2 --query", "scope=nodes  name=rack value=7")]
-    [InlineData("crm_attribute -n none -N n2 -G -q", "105 crm_attribute: n2 has no attribute none")]
+    [InlineData("crm_attribute -n none -N n2 -G -q", "105 crm_attribute: n2 has no attribute none.")]
     [InlineData("crm_attribute -n none -N n2 -G -q --default=3", "3")]
-    [InlineData("crm_attribute -n x -N nope -G", "105 crm_attribute: there is no node nope")]
+    [InlineData("crm_attribute -n x -N nope -G", "105 crm_attribute: Node nope does not exist.")]
     [InlineData("crm_attribute -n x -N n2 -l reboot -v 5", "set n2 x=5 reboot")]
     [InlineData("crm_attribute -n x -N n2 -l forever -v 5", "set n2 x=5 forever")]
     [InlineData("crm_attribute -n x -N n2 -v 5", "set n2 x=5 forever")]
@@ -80,10 +80,10 @@ public sealed class AgentToolTests
     [InlineData("crm_attribute -t nodes --node n2 -z -n cpu -v 8", "")]
     [InlineData("crm_attribute --quiet -t nodes --node n2 -z -n cpu", "8")]
     [InlineData("crm_attribute --quiet -t nodes --node n2 -z -n memory", "512")]
-    [InlineData("crm_attribute --quiet -t nodes --node n1 -z -n cpu", "105 crm_attribute: n1 has no capacity cpu")]
+    [InlineData("crm_attribute --quiet -t nodes --node n1 -z -n cpu", "105 crm_attribute: n1 has no utilization attribute cpu.")]
     [InlineData("crm_master -l reboot -v 100", "set n1 master-db=100 reboot")]
     [InlineData("crm_master -N n2 -v 100", "set n2 master-db=100 forever")]
-    [InlineData("crm_master -G --quiet", "105 crm_master: n1 has no attribute master-db")]
+    [InlineData("crm_master -G --quiet", "105 crm_master: n1 has no attribute master-db.")]
     [InlineData("attrd_updater -n lsn -v 12345 -p", "set n1 lsn=12345 reboot")]
     [InlineData("attrd_updater -n pingd -B 3000 -d 5s", "set n1 pingd=3000 reboot")]
     [InlineData("attrd_updater -n ping -Q -N n2", "name=\"ping\" host=\"n2\" value=\"100\"")]
@@ -99,7 +99,7 @@ public sealed class AgentToolTests
     [InlineData("crm_resource -r db -g port", "5432")]
     [InlineData("crm_resource -r db --meta --get-parameter notify", "true")]
     [InlineData("crm_resource -r db -m -g none", "105 crm_resource: Attribute 'none' not found for 'db'")]
-    [InlineData("crm_resource -r nope -W", "105 crm_resource: there is no resource nope")]
+    [InlineData("crm_resource -r nope -W", "105 crm_resource: Resource nope does not exist.")]
     [InlineData("crm_resource -r db -W -Q", "n2")]
     [InlineData("crm_resource -r db -W", "resource db is running on: n2 Promoted")]
     [InlineData("crm_resource -W -r dbs", "resource dbs is running on: n2 Promoted")] // of a clone
@@ -120,39 +120,39 @@ public sealed class AgentToolTests
     [InlineData("crm_ticket -L", "site\tgranted")]
     [InlineData("crm_ticket -t site -q", "State XML:\n\n<ticket_state id=\"site\" granted=\"true\" standby=\"false\" />")]
     [InlineData("crm_ticket -t site -G granted --quiet", "true")]
-    [InlineData("crm_ticket -t site -G none", "105 crm_ticket: site has no attribute none")]
-    [InlineData("crm_ticket -t other -q", "105 crm_ticket: No such device or address: there is no ticket other")]
+    [InlineData("crm_ticket -t site -G none", "105 crm_ticket: Ticket site has no attribute none.")]
+    [InlineData("crm_ticket -t other -q", "105 crm_ticket: No such device or address. Ticket other does not exist.")]
     [InlineData("crm_ticket -t other -g --force -S owner -v5 -S term -v 3",
         "ticket other granted=true last-granted=0 owner=5 term=3")]
     [InlineData("crm_ticket -t site -r --force", "ticket site granted=false")]
     [InlineData("crm_ticket -t site -D owner", "ticket site owner=")]
     [InlineData("crm_ticket -t site -r",
-        "4 crm_ticket: what needs site is stopped, or worse, as its loss-policy says; to revoke it all the same: --force")]
+        "4 crm_ticket: Revoking site applies the loss-policy of the resources that depend on it, which can stop them or fence their nodes. Add --force to revoke it anyway.")]
     [InlineData("stonith_admin --tolerance 5s --tag drbd --fence n3", "fence off n3")]
     [InlineData("stonith_admin --reboot=n1 --tag controld", "fence reboot n1")]
     [InlineData("stonith_admin -H *", "")]
-    [InlineData("crm_resource --fail --resource db", "3 crm_resource: a failure is what a monitor finds here: the next one looks")]
+    [InlineData("crm_resource --fail --resource db", "3 crm_resource: --fail is not supported. HaCluster detects a failure when the resource's next monitor runs.")]
     [InlineData("crmadmin -D", "Designated Controller is: n2")]
-    [InlineData("crm_simulate -Z", "error -Z is not known here")]
+    [InlineData("crm_simulate -Z", "error option -Z is not supported")]
     [InlineData("crm_attribute -n hana_ha1_site_srHook_ROT -v SOK -t crm_config -s SAPHanaSR", "option hana_ha1_site_srHook_ROT=SOK")]
     [InlineData("crm_attribute -n hana_ha1_site_srHook_ROT -G -t crm_config -s SAPHanaSR",
-        "105 crm_attribute: the cluster has no option hana_ha1_site_srHook_ROT")]
+        "105 crm_attribute: The cluster option hana_ha1_site_srHook_ROT is not set.")]
     [InlineData("crm_mon -p /run/x -d -i 15 -h /run/x.html",
-        "3 crm_mon: no page is written in the background here (ClusterMon is not needed): see ha status --json")]
+        "3 crm_mon: Background mode is not supported, and ClusterMon is not needed. Use 'ha status --json' instead.")]
     [InlineData("cibadmin -Q --xpath //nvpair[@name='rack']", "<nvpair id=\"n2-rack\" name=\"rack\" value=\"7\" />")]
     [InlineData("cibadmin -Q --xpath //node_state[@crmd='online']//nvpair[@name='none']",
-        "105 cibadmin: No such device or address: nothing is found")]
-    [InlineData("cibadmin -Q --xpath count(//node)", "105 cibadmin: No such device or address: nothing is found")]
+        "105 cibadmin: No such device or address. No element matches.")]
+    [InlineData("cibadmin -Q --xpath count(//node)", "105 cibadmin: No such device or address. No element matches.")]
     [InlineData("cibadmin -Q -e --xpath //nvpair[@name='rack']",
         "/cib/configuration/nodes/node[@id='2']/instance_attributes[@id='n2']/nvpair[@id='n2-rack']")]
     [InlineData("cibadmin -Q -n -o nodes", "<nodes />")]
     [InlineData("cibadmin -Q --xpath //nvpair[@name='rack']/@value", "<nvpair id=\"n2-rack\" name=\"rack\" value=\"7\" />")]
     [InlineData("crmadmin -t 3600ms -S n2", "Controller on n2 in state S_IDLE: ok")]
-    [InlineData("crmadmin -S n3", "124 crmadmin: n3 does not answer: it is no member")]
+    [InlineData("crmadmin -S n3", "124 crmadmin: n3 did not respond, because it is not a cluster member.")]
     [InlineData("crmadmin -t 100ms --version", "Pacemaker 2.1.5")]
     [InlineData("pacemakerd -$", "Pacemaker 2.1.5")]
     [InlineData("pacemakerd --features", "Pacemaker 2.1.5\n Supporting v3.16.1:")]
-    [InlineData("crm_mon -1", "3 crm_mon: for people there is ha status; for programs: crm_mon -1 --output-as=xml")]
+    [InlineData("crm_mon -1", "3 crm_mon: Only XML output is supported. Use 'crm_mon -1 --output-as=xml' in scripts, or 'ha status' for text.")]
     public void A_command_answers_or_changes_one_thing(string line, string expected) =>
         Assert.Equal(expected, Show(line, Decide(line)));
 
@@ -323,8 +323,8 @@ public sealed class AgentToolTests
     [Theory]
     [InlineData("attrd_updater -n a -U 'x y'; attrd_updater -n a -Q", "name=\"a\" host=\"n1\" value=\"x y\"", 0)]
     [InlineData("crm_node -n", "n1", 0)]
-    [InlineData("crm_node --nonsense", "crm_node: --nonsense is not known here", 64)]
-    [InlineData("crm_attribute -N n1 -l reboot -n none -G -q", "crm_attribute: n1 has no attribute none", 105)]
+    [InlineData("crm_node --nonsense", "crm_node: option --nonsense is not supported", 64)]
+    [InlineData("crm_attribute -N n1 -l reboot -n none -G -q", "crm_attribute: n1 has no attribute none.", 105)]
     public async Task A_command_is_carried_out_by_the_running_node(string line, string expected, int code)
     {
         await using var node = await TestNode.Start();
@@ -484,7 +484,7 @@ public sealed class AgentToolTests
     {
         var text = $"<cib>{string.Concat(Enumerable.Repeat("<a><b x=\"1\">text</b></a>", 2_000))}</cib>";
         var fail = Assert.IsType<ToolOutcome.Fail>(CibQuery.Find(text, path, 5_000_000));
-        Assert.Contains("it takes too many steps", fail.Text, StringComparison.Ordinal);
+        Assert.Contains("the expression is too expensive", fail.Text, StringComparison.Ordinal);
         Assert.IsType<ToolOutcome.Print>(CibQuery.Find(text, "//b[@x='1'][1]", 5_000_000));
     }
 }

@@ -50,7 +50,7 @@ public sealed class CapturedFramesTests
     }
 
     [Theory]
-    [InlineData("vrrp { }", "no virtual router has it as a member")]
+    [InlineData("vrrp { }", "is not a member of any virtual router")]
     [InlineData("cluster { name = c }", "the file has no vrrp section")]
     [InlineData("vrrp.routers.r { vrid = 0, interface = e, addresses = [x], members { a { } } }", "vrrp.routers.r.vrid is '0'")]
     public async Task A_configuration_that_is_wrong_is_refused_with_its_place(string text, string expected)
@@ -83,11 +83,11 @@ public sealed class CapturedFramesTests
     }
 
     [Theory]
-    [InlineData("0a0d0d0a1c0000004d3c2b1a", "is a pcapng file; write it anew with: tcpdump -r FILE -w NEW.pcap")]
-    [InlineData("", "is no capture file; write one with: tcpdump -w FILE 'ip proto 112 or ip6 proto 112 or arp'")]
+    [InlineData("0a0d0d0a1c0000004d3c2b1a", "is a pcapng file. Convert it with 'tcpdump -r FILE -w NEW.pcap'.")]
+    [InlineData("", "is not a packet capture. Create one with: tcpdump -w FILE 'ip proto 112 or ip6 proto 112 or arp'")]
     [InlineData(
         "d4c3b2a1020004000000000000000000ffff000065000000",
-        "has frames of link type 101, which is neither Ethernet (1) nor Linux cooked (113, 276)")]
+        "has the unsupported link type 101. Only Ethernet (1) and Linux cooked captures (113, 276) are supported.")]
     public void What_is_no_capture_is_said_to_be_none(string hex, string expected)
     {
         var (capture, error) = Ha.Vrrp.Capture.PacketCapture.Read(Convert.FromHexString(hex));
@@ -103,10 +103,10 @@ public sealed class CapturedFramesTests
         using var output = new StringWriter();
         using var error = new StringWriter();
         Assert.Equal(65, await CommandTree.Run(["vrrp", "decode", path], output, error));
-        Assert.Contains("frame 1 at octet 24 is cut off", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains("frame 1 at byte 24 is truncated", error.ToString(), StringComparison.Ordinal);
         File.Delete(path);
         Assert.Equal(65, await CommandTree.Run(["vrrp", "decode", path], output, error));
-        Assert.Contains($"there is no file {path}", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"{path} does not exist", error.ToString(), StringComparison.Ordinal);
     }
 
     [Theory] // The same advert behind one tag, behind two, and in both cooked forms.

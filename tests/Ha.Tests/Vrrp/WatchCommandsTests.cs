@@ -33,9 +33,9 @@ public sealed class WatchCommandsTests
     }
 
     [Theory]
-    [InlineData("vrrp watch", 64, "name an interface")]
-    [InlineData("vrrp watch none0", 69, "there is no interface 'none0'")]
-    [InlineData("arp watch lo 10.0.0", 64, "'10.0.0' is no address")]
+    [InlineData("vrrp watch", 64, "Specify either an interface")]
+    [InlineData("vrrp watch none0", 69, "Interface 'none0' does not exist")]
+    [InlineData("arp watch lo 10.0.0", 64, "'10.0.0' is not a valid IP address")]
     [InlineData("arp watch --read /nowhere/x.pcap", 65, "/nowhere/x.pcap")]
     public async Task What_cannot_be_watched_is_refused_in_a_sentence(string command, int code, string expected)
     {

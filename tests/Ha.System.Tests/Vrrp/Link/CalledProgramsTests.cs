@@ -79,8 +79,8 @@ public sealed class CalledProgramsTests
     [InlineData("nobody:nogroup", 65534, "")]
     [InlineData("", 0, "")]
     [InlineData("root", 0, "")]
-    [InlineData("root", 65534, "it does not run as root, since FOLDER can be changed by user 65534")]
-    [InlineData("no-such-user", 0, "there is no account 'no-such-user' on this host")]
+    [InlineData("root", 65534, "refusing to run the script as root, because FOLDER can be modified by user 65534")]
+    [InlineData("no-such-user", 0, "the user 'no-such-user' does not exist on this host")]
     public async Task A_check_runs_as_its_account(string user, int owner, string refusal)
     {
         var folder = Directory.CreateTempSubdirectory().FullName;

@@ -64,24 +64,24 @@ public sealed class HeldRouteTests
     }
 
     [Theory]
-    [InlineData("10.1.0.0/16", "it has neither via nor dev")]
-    [InlineData("via 10.0.0.1", "it names no network; write one such as 10.1.0.0/16 via 192.0.2.1")]
-    [InlineData("10.1.0.1/16 via 10.0.0.1", "'10.1.0.1/16' is an address in a network; write 10.1.0.0/16")]
-    [InlineData("10.1.0.0/33 via 10.0.0.1", "'10.1.0.0/33' has no right length; write 0 to 32 after the /")]
-    [InlineData("10.1/16 via 10.0.0.1", "'10.1/16' is neither a network, such as 10.1.0.0/16, nor a word that is known here")]
-    [InlineData("10.1.0.0/16 via fe80::1", "it has addresses of IPv4 and of IPv6")]
-    [InlineData("10.1.0.0/16 via", "nothing follows 'via'")]
-    [InlineData("10.1.0.0/16 dev eth0 metric x", "'x' after 'metric' is no number from 0 to 4294967295")]
-    [InlineData("10.1.0.0/16 dev eth0 vrf blue", "'vrf' is not known here")]
-    [InlineData("10.1.0.0/16 dev eth0 scope far", "'far' is no scope; write one of global, site, link, host, nowhere")]
+    [InlineData("10.1.0.0/16", "a gateway (via) or an interface (dev) is required")]
+    [InlineData("via 10.0.0.1", "the destination is missing; write a route such as 10.1.0.0/16 via 192.0.2.1")]
+    [InlineData("10.1.0.1/16 via 10.0.0.1", "'10.1.0.1/16' has host bits set; use the network address 10.1.0.0/16")]
+    [InlineData("10.1.0.0/33 via 10.0.0.1", "'10.1.0.0/33' has an invalid prefix length; use 0 to 32 after the /")]
+    [InlineData("10.1/16 via 10.0.0.1", "'10.1/16' is neither a network, such as 10.1.0.0/16, nor a supported keyword")]
+    [InlineData("10.1.0.0/16 via fe80::1", "IPv4 and IPv6 addresses cannot be mixed")]
+    [InlineData("10.1.0.0/16 via", "'via' needs a value")]
+    [InlineData("10.1.0.0/16 dev eth0 metric x", "'x' after 'metric' is not a number from 0 to 4294967295")]
+    [InlineData("10.1.0.0/16 dev eth0 vrf blue", "'vrf' is not a supported keyword")]
+    [InlineData("10.1.0.0/16 dev eth0 scope far", "'far' is not a valid scope; use one of global, site, link, host, nowhere")]
     public void What_is_no_route_is_said(string text, string problem) =>
         Assert.Equal((null, problem), RouteText.Read(text));
 
     [Theory]
-    [InlineData("from 10.0.0.0/8", "it names no table; write one such as from 192.0.2.0/24 table 100")]
-    [InlineData("from 10.0.0./8 table 1", "'10.0.0./8' is neither a network, such as 10.1.0.0/16, nor a word that is known here")]
-    [InlineData("from 10.0.0.0/8 table 1 l3mdev", "'l3mdev' is not known here")]
-    [InlineData("dport 90-80 table 1", "'90-80' after 'dport' is no number or range such as 10-20")]
+    [InlineData("from 10.0.0.0/8", "the routing table is missing; write a rule such as from 192.0.2.0/24 table 100")]
+    [InlineData("from 10.0.0./8 table 1", "'10.0.0./8' is neither a network, such as 10.1.0.0/16, nor a supported keyword")]
+    [InlineData("from 10.0.0.0/8 table 1 l3mdev", "'l3mdev' is not a supported keyword")]
+    [InlineData("dport 90-80 table 1", "'90-80' after 'dport' is not a number or a range such as 10-20")]
     public void What_is_no_rule_is_said(string text, string problem) =>
         Assert.Equal((null, problem), RuleText.Read(text));
 

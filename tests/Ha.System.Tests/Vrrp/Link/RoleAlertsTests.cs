@@ -35,7 +35,7 @@ public sealed class RoleAlertsTests
             await told.WaitAsync(TimeSpan.FromMinutes(1));
         }
 
-        Assert.Equal(5, problems.Count(text => text.StartsWith("the mail was not told in 1 s: router", StringComparison.Ordinal)));
+        Assert.Equal(5, problems.Count(text => text.StartsWith("Sending a mail alert timed out after 1 s: router", StringComparison.Ordinal)));
         Assert.Equal(5, problems.Count);
     }
 
@@ -67,7 +67,7 @@ public sealed class RoleAlertsTests
         }
 
         await sent.WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(["the mail was not told: the mail server says more than 4096 letters in a line"], problems);
+        Assert.Equal(["Cannot send a mail alert: the mail server sent a line longer than 4096 characters"], problems);
     }
 
     // How many bytes were taken of the last answer.

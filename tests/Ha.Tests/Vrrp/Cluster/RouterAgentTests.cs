@@ -26,8 +26,8 @@ public sealed class RouterAgentTests
     }
 
     [Theory]
-    [InlineData(0, true, "nobody granted it")]
-    [InlineData(42, false, "needs fencing")]
+    [InlineData(0, true, "requires a promotion by the cluster")]
+    [InlineData(42, false, "requires fencing")]
     public async Task Fenced_without_a_grant_or_without_fencing_nobody_is_promoted(
         long intendedAt, bool isFencing, string reason)
     {
@@ -75,7 +75,7 @@ public sealed class RouterAgentTests
         await world.Run("start");
         world.Process.Become(VirtualRouterRole.Active, RoleCause.Silence);
         await world.Until("the cluster to know", () => world.Taken.Count == 1);
-        Assert.Equal("the active router was silent", world.Taken[0]);
+        Assert.Equal("the active router stopped advertising", world.Taken[0]);
         Assert.Equal(0, (await world.Run("monitor", recurring: true, expected: 0)).ExitCode);
         Assert.Equal(8, (await world.Run("monitor", recurring: true, expected: 8)).ExitCode);
         Assert.Equal(8, (await world.Run("monitor")).ExitCode);

@@ -36,28 +36,28 @@ public sealed class RouterFileTests
     [Theory] // what is written instead of what; the place and the words of the one error
     [InlineData("vrid = 51", "vrid = 0", "6:14", "vrid is '0'", "1 to 255")]
     [InlineData("vrid = 51,", "", "4:5", "vrid is missing", "1 to 255")]
-    [InlineData("\"192.0.2.100/24\"", "\"192.0.2.100/33\"", "7:7", "length of its network", "1 to 32")]
-    [InlineData("\"192.0.2.100/24\"", "\"192.0.2/24 eth0\"", "7:7", "is no address", "192.0.2.1/24")]
+    [InlineData("\"192.0.2.100/24\"", "\"192.0.2.100/33\"", "7:7", "invalid prefix length", "1 to 32")]
+    [InlineData("\"192.0.2.100/24\"", "\"192.0.2/24 eth0\"", "7:7", "is not a valid IP address", "192.0.2.1/24")]
     [InlineData("\"192.0.2.100/24\"", "\"192.0.2.1, 192.0.2.1\"", "7:7", "twice", "remove one")]
     [InlineData("\"192.0.2.100/24\"", "\"fd00::1/64\"", "7:7", "link-local", "fe80::10/64")]
     [InlineData("class = free", "class = fencd", "8:7", "class is 'fencd'", "free, bound or fenced")]
-    [InlineData("class = free", "class = bound", "8:7", "needs the resource", "bound_to = RESOURCE")]
-    [InlineData("class = free", "class = free, bound_to = db", "8:21", "bound to nothing", "class = bound")]
+    [InlineData("class = free", "class = bound", "8:7", "requires bound_to", "bound_to = RESOURCE")]
+    [InlineData("class = free", "class = free, bound_to = db", "8:21", "cannot be used with class = free", "class = bound")]
     [InlineData("class = free", "class = bound, bound_to = dx", "8:22", "no such resource", "")]
     [InlineData("class = free", "track_resources = \"dx\"", "8:7", "no such resource", "")]
-    [InlineData("class = free", "track_resources = \"db:5\"", "8:7", "no resource with a weight", "-50")]
-    [InlineData("class = free", "class = fenced, foreign = true", "8:23", "class free alone", "class = free")]
-    [InlineData("class = free", "preempt = true", "8:7", "policy engine decides", "location constraint")]
+    [InlineData("class = free", "track_resources = \"db:5\"", "8:7", "not a resource name with an optional weight", "-50")]
+    [InlineData("class = free", "class = fenced, foreign = true", "8:23", "only with class = free", "class = free")]
+    [InlineData("class = free", "preempt = true", "8:7", "the scheduler chooses", "location constraint")]
     [InlineData("class = free", "advertise_interval = 5ms", "8:7", "advertise_interval is '5ms'", "10ms")]
-    [InlineData("class = free", "advertise_interval = 15ms", "8:7", "whole centiseconds", "")]
+    [InlineData("class = free", "advertise_interval = 15ms", "8:7", "multiples of 10ms", "")]
     [InlineData("class = free", "version = 2, advertise_interval = 500ms", "8:20", "whole seconds", "version = 3")]
-    [InlineData("class = free", "password = \"secret://x\"", "8:7", "version 3 has none", "secret")]
-    [InlineData("class = free", "unicast = \"192.0.2.1\"", "8:7", "names one address", "all routers")]
+    [InlineData("class = free", "password = \"secret://x\"", "8:7", "version 3 does not support passwords", "secret")]
+    [InlineData("class = free", "unicast = \"192.0.2.1\"", "8:7", "at least two addresses", "all routers")]
     [InlineData("class = free", "grant_length = 0.5s", "8:7", "grant_length", "1s")]
     [InlineData("class = free", "without_quorum = stop", "8:7", "without_quorum is 'stop'", "keep or yield")]
     [InlineData("meta { promotable = true }", "meta { promotable = false }", "4:5", "promotable clone", "promotable = true")]
     [InlineData(
-        "fencing { p { agent = fence_x, targets = [a] } }", "resources.r.params.class = fenced", "14:20", "needs fencing", "fencing devices")]
+        "fencing { p { agent = fence_x, targets = [a] } }", "resources.r.params.class = fenced", "14:20", "requires fencing", "fence devices")]
     public void A_mistake_gets_one_error_with_its_place(
         string written, string instead, string place, string what, string hint)
     {
@@ -76,7 +76,7 @@ public sealed class RouterFileTests
             resources.r2 = ${resources.r}
             clones.c2 { of = r2, meta { promotable = true } }
             """;
-        Assert.Contains("both number 51 on eth0", Assert.Single(Errors(text)), StringComparison.Ordinal);
+        Assert.Contains("both use VRID 51 on eth0", Assert.Single(Errors(text)), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -28,12 +28,12 @@ public sealed class CarriedFileTests
     [Theory]
     [InlineData("virtual_ipaddress {\n192.0.2.100/24 label eth0:1 home\n}",
         "5: 192.0.2.100/24 was imported without home")]
-    [InlineData("virtual_ipaddress {\n192.0.2.100/24\n192.0.2.100\n}", "6: 192.0.2.100 was left out: this router has it already")]
+    [InlineData("virtual_ipaddress {\n192.0.2.100/24\n192.0.2.100\n}", "6: 192.0.2.100 was skipped, because the router already has this address")]
     [InlineData("unicast_peer {\n192.0.2.6 min_ttl 254 max_ttl 254\n192.0.2.7 min_ttl 255\n}",
-        "5: 192.0.2.6 stands without max_ttl|6: 192.0.2.7 has min_ttl 254 now: it is one for all peers")]
-    [InlineData("virtual_routes {\n10.2.0.0/16 proto bird\n}", "5: 10.2.0.0/16 stands without proto bird")]
-    [InlineData("}\nvrrp_script c {\ninterval 2", "5: vrrp_script c was left out: it does not say what it looks at")]
-    [InlineData("lvs_sync_daemon_interface eth1", "4: lvs_sync_daemon_interface was left out")]
+        "5: 192.0.2.6 was imported without max_ttl|6: 192.0.2.7 now uses min_ttl 254, because one value applies to all peers")]
+    [InlineData("virtual_routes {\n10.2.0.0/16 proto bird\n}", "5: 10.2.0.0/16 was imported without proto bird")]
+    [InlineData("}\nvrrp_script c {\ninterval 2", "5: vrrp_script c was skipped, because it specifies no script, process or file")]
+    [InlineData("lvs_sync_daemon_interface eth1", "4: lvs_sync_daemon_interface was skipped")]
     public void Each_thing_that_is_left_out_is_said(string lines, string notes) =>
         Assert.Equal(notes, string.Join('|', KeepalivedImport.Of(Text(lines), "lb1").Notes));
 
@@ -70,7 +70,7 @@ public sealed class CarriedFileTests
             Routers = [section.Routers[0] with { Members = [section.Routers[0].Members[0] with { Priority = 255 }] }],
         };
         var (_, mistakes) = VrrpConfigResolver.Of(owner, "lb1", _ => [AddressOf("192.0.2.5")]);
-        Assert.Contains("priority 255 is for the host whose own address it is", Assert.Single(mistakes), StringComparison.Ordinal);
+        Assert.Contains("priority 255 is reserved for the address owner", Assert.Single(mistakes), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -148,30 +148,30 @@ public sealed class KeepalivedImportTests
 
     // Everything that is not carried is said, with its line.
     [Theory]
-    [InlineData("12: script looks for the process haproxy itself, without a program")]
-    [InlineData("17: script needs a shell, and names it now")]
-    [InlineData("34: vrrp_unicast_bind is the spelling of an old patched version; today it is unicast_src_ip")]
-    [InlineData("36: vrrp_unicast_peer is the spelling of an old patched version; today it is unicast_peer")]
-    [InlineData("41: chk_haproxy was left out: it has a weight, and its router is in a group")]
-    [InlineData("44: eth1 has no weight: its router is in a group")]
-    [InlineData("56: auth_pass is longer than 8 letters; the first 8 count, as with keepalived")]
-    [InlineData("59: 10.3.0.1/16 stands without no_track: what somebody takes away is set again")]
+    [InlineData("12: script was converted to a built-in check for the process haproxy")]
+    [InlineData("17: script uses shell syntax, so it now runs through /bin/sh -c")]
+    [InlineData("34: vrrp_unicast_bind is an obsolete keyword from a patched keepalived, and was imported as unicast_src_ip")]
+    [InlineData("36: vrrp_unicast_peer is an obsolete keyword from a patched keepalived, and was imported as unicast_peer")]
+    [InlineData("41: chk_haproxy was skipped, because weighted checks do not apply to a router in a sync group")]
+    [InlineData("44: eth1 was imported without its weight, because the router is in a sync group")]
+    [InlineData("56: auth_pass was truncated to 8 characters, as keepalived does")]
+    [InlineData("59: 10.3.0.1/16 was imported without no_track, so ha restores the entry if it is deleted")]
     public void What_is_not_carried_is_said(string expected) => Assert.Contains(
         KeepalivedImport.Of(Tutorial, "lb1").Notes, note => note.StartsWith(expected, StringComparison.Ordinal));
 
     [Theory]
-    [InlineData("", "1: there is no vrrp_instance in it")]
-    [InlineData("vrrp_instance A { virtual_router_id 0 }", "1: virtual_router_id is '0'; write a number from 1 to 255")]
-    [InlineData("vrrp_instance A { priority x }", "1: priority is 'x'; write a number from 1 to 255")]
-    [InlineData("vrrp_instance A { advert_int soon }", "1: advert_int is 'soon'; write a number of seconds")]
+    [InlineData("", "1: the file contains no vrrp_instance")]
+    [InlineData("vrrp_instance A { virtual_router_id 0 }", "1: virtual_router_id is '0'; use a number from 1 to 255")]
+    [InlineData("vrrp_instance A { priority x }", "1: priority is 'x'; use a number from 1 to 255")]
+    [InlineData("vrrp_instance A { advert_int soon }", "1: advert_int is 'soon'; use a number of seconds")]
     [InlineData("vrrp_instance A {\n interface e\n}", "1: vrrp_instance A has no vrid")]
-    [InlineData("vrrp_instance A {", "1: the block vrrp_instance A has no }")]
-    [InlineData("include other.conf", "1: the included file was not read; import it by itself: other.conf")]
+    [InlineData("vrrp_instance A {", "1: the block vrrp_instance A has no closing }")]
+    [InlineData("include other.conf", "1: the included file other.conf was not read; import it separately")]
     public void What_must_be_mended_is_said(string text, string expected) =>
         Assert.Contains(expected, KeepalivedImport.Of(text, "n").Problems);
 
     [Theory]
-    [InlineData("}", "1: there is a } too many")]
+    [InlineData("}", "1: unexpected closing }")]
     public void A_file_of_another_form_is_no_crash(string text, string expected) => Assert.Contains(
         KeepalivedImport.Of(text, "n").Notes, note => note.StartsWith(expected, StringComparison.Ordinal));
 
@@ -222,7 +222,7 @@ public sealed class KeepalivedImportTests
         Assert.Empty(diagnostics);
         Assert.Equal(["own app:web", "chk nobody"], section!.Checks.Select(check => $"{check.Id} {check.User}"));
         Assert.Equal("nobody", section.Routers[0].NotifyUser);
-        Assert.Contains(result.Notes, note => note.StartsWith("3: enable_script_security holds always", StringComparison.Ordinal));
+        Assert.Contains(result.Notes, note => note.StartsWith("3: enable_script_security is always in effect", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -240,7 +240,7 @@ public sealed class KeepalivedImportTests
         text.Append($"vrrp_instance V {{\n interface $V{count - 1}\n virtual_router_id 5\n virtual_ipaddress {{ 10.0.0.5/24 }}\n}}\n");
         var result = KeepalivedImport.Of(text.ToString(), "a");
         Assert.Equal(isFine, result.Text.Length > 0);
-        Assert.Equal(isFine ? [] : [$"{count + 2}: variables in variables make more than 4194304 letters"], result.Problems);
+        Assert.Equal(isFine ? [] : [$"{count + 2}: nested variables expand to more than 4194304 characters"], result.Problems);
     }
 
     [Fact]

@@ -11,23 +11,23 @@ public sealed class VrrpFileTests
         "vrid = 51, interface = eth0, addresses = [\"10.0.0.100/24\"], members { a { priority = 200 }, b { } }";
 
     [Theory]
-    [InlineData("vrid = 0", "vrrp.routers.web.vrid is '0'; write a number from 1 to 255")]
-    [InlineData("vrid = 256", "vrrp.routers.web.vrid is '256'; write a number from 1 to 255")]
+    [InlineData("vrid = 0", "vrrp.routers.web.vrid is '0'; use a number from 1 to 255")]
+    [InlineData("vrid = 256", "vrrp.routers.web.vrid is '256'; use a number from 1 to 255")]
     [InlineData(
         "version = 2, advertise-interval = 100ms",
-        "vrrp.routers.web.advertise-interval is '100ms': version 2 can say whole seconds, 1s to 255s; or use version = 3")]
+        "vrrp.routers.web.advertise-interval is '100ms', but VRRP version 2 supports only whole seconds from 1s to 255s; change the interval, or set version = 3")]
     [InlineData(
         "advertise-interval = 15ms",
-        "vrrp.routers.web.advertise-interval is '15ms': version 3 can say whole centiseconds, 10ms to 40950ms")]
+        "vrrp.routers.web.advertise-interval is '15ms', but VRRP version 3 supports only multiples of 10ms, up to 40950ms")]
     [InlineData(
         "version = 2, password = longer-than-8",
-        "vrrp.routers.web.password is longer than 8 octets; shorten it on all members")]
-    [InlineData("password = x", "vrrp.routers.web has a password, and version 3 has none; use version = 2, or a key")]
-    [InlineData("key = short", "vrrp.routers.web.key is shorter than 16 octets; take a long random text")]
-    [InlineData("peers = [10.0.0.9]", "vrrp.routers.web has peers, and its transport is multicast; write transport = unicast")]
-    [InlineData("notify = [tell]", "vrrp.routers.web.notify begins with 'tell'; write the whole path of the program")]
-    [InlineData("members.a.priority = 300", "vrrp.routers.web.members.a.priority is '300'; write a number from 1 to 255")]
-    [InlineData("down-after = 1", "vrrp.routers.web.down-after is '1'; write a number from 2 to 255")]
+        "vrrp.routers.web.password is longer than 8 bytes; shorten it on all members")]
+    [InlineData("password = x", "vrrp.routers.web has a password, which VRRP version 3 does not support; set version = 2, or use key instead")]
+    [InlineData("key = short", "vrrp.routers.web.key is shorter than 16 bytes; use a long random string")]
+    [InlineData("peers = [10.0.0.9]", "vrrp.routers.web has peers, but its transport is multicast; set transport = unicast")]
+    [InlineData("notify = [tell]", "vrrp.routers.web.notify starts with 'tell', which is not an absolute path; use the program's absolute path")]
+    [InlineData("members.a.priority = 300", "vrrp.routers.web.members.a.priority is '300'; use a number from 1 to 255")]
+    [InlineData("down-after = 1", "vrrp.routers.web.down-after is '1'; use a number from 2 to 255")]
     [InlineData("prioritty = 5", "unknown key prioritty in vrrp.routers.web")]
     [InlineData("track.checks = [none]", "vrrp.routers.web.track.checks: there is no check 'none'")]
     public void A_mistake_in_the_text_is_one_error_with_its_place(string more, string expected)
@@ -41,19 +41,19 @@ public sealed class VrrpFileTests
     }
 
     [Theory]
-    [InlineData("addresses = [nonsense]", "'nonsense' is no address that a host can have")]
-    [InlineData("addresses = [\"10.0.0.100/33\"]", "'10.0.0.100/33' has no right length of its network; write 1 to 32")]
-    [InlineData("addresses = [\"224.0.0.18/24\"]", "'224.0.0.18/24' is no address that a host can have")]
-    [InlineData("addresses = [\"10.0.0.100/24\", \"10.0.0.100/24\"]", "10.0.0.100 is there twice; remove one")]
-    [InlineData("addresses = [\"10.0.0.100/24 eth1\"]", "'10.0.0.100/24 eth1' is no address")]
-    [InlineData("addresses = [\"2001:db8::1/64\"]", "the first IPv6 address of router 'web' must be a link-local one")]
-    [InlineData("version = 2, addresses = [\"fe80::9/64\"]", "router 'web' has IPv6 addresses, and version 2 is IPv4's")]
-    [InlineData("members.a.priority = 255", "eth0 does not have 10.0.0.100: nobody would have it; write 254 or less")]
-    [InlineData("addresses = [\"10.0.0.1/24\"]", "10.0.0.1 is this host's own address on eth0, which must not move")]
-    [InlineData("interface = none0", "there is no interface none0 on this host")]
-    [InlineData("interface = \"../x\"", "'../x' is no name of an interface")]
-    [InlineData("transport = unicast, members.b.address = x", "member 'a' of router 'web' needs address = ...")]
-    [InlineData("members = null, members.c { }", "this host is 'a', and no virtual router has it as a member")]
+    [InlineData("addresses = [nonsense]", "'nonsense' is not a valid host address")]
+    [InlineData("addresses = [\"10.0.0.100/33\"]", "'10.0.0.100/33' has an invalid prefix length; use 1 to 32")]
+    [InlineData("addresses = [\"224.0.0.18/24\"]", "'224.0.0.18/24' is not a valid host address")]
+    [InlineData("addresses = [\"10.0.0.100/24\", \"10.0.0.100/24\"]", "10.0.0.100 is listed twice; remove one")]
+    [InlineData("addresses = [\"10.0.0.100/24 eth1\"]", "'10.0.0.100/24 eth1' is not a valid address")]
+    [InlineData("addresses = [\"2001:db8::1/64\"]", "the first IPv6 address of router 'web' must be link-local")]
+    [InlineData("version = 2, addresses = [\"fe80::9/64\"]", "router 'web' has IPv6 addresses, which VRRP version 2 does not support")]
+    [InlineData("members.a.priority = 255", "eth0 does not have 10.0.0.100 as a permanent address; use a priority of 254 or less")]
+    [InlineData("addresses = [\"10.0.0.1/24\"]", "10.0.0.1 is a permanent address of this host on eth0 and cannot fail over")]
+    [InlineData("interface = none0", "interface none0 does not exist on this host")]
+    [InlineData("interface = \"../x\"", "'../x' is not a valid interface name")]
+    [InlineData("transport = unicast, members.b.address = x", "member 'a' of router 'web' must set 'address'")]
+    [InlineData("members = null, members.c { }", "this host ('a') is not a member of any virtual router")]
     public void A_mistake_that_only_this_host_can_see_says_what_and_where(string more, string expected)
     {
         var (plan, mistakes) = Plan($"vrrp.routers.web {{ {Right} }}\nvrrp.routers.web {{ {more} }}");
@@ -70,7 +70,7 @@ public sealed class VrrpFileTests
     }
 
     [Theory]
-    [InlineData("weight = -20", "addresses stay on a host")]
+    [InlineData("weight = -20", "does not cause a failover")]
     [InlineData("on-fail = fault", "")]
     public void Who_does_not_preempt_is_told_that_weights_move_nothing(string check, string warning)
     {
@@ -85,7 +85,7 @@ public sealed class VrrpFileTests
     public void Two_routers_with_one_number_on_one_interface_are_refused()
     {
         var (_, mistakes) = Plan($"vrrp.routers.web {{ {Right} }}\nvrrp.routers.other {{ {Right} }}");
-        Assert.Contains("are both number 51 on eth0", Assert.Single(mistakes), StringComparison.Ordinal);
+        Assert.Contains("both use VRID 51 on eth0", Assert.Single(mistakes), StringComparison.Ordinal);
     }
 
     [Fact]
