@@ -21,7 +21,7 @@ internal static class RehearsalText
             $"{path}: {subject.Hosts.Count} nodes, {subject.Resources.Count} resources; {report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours, in {took.TotalSeconds:0.0} s");
         text.AppendLine(CultureInfo.InvariantCulture,
             $"Assumptions: a node failure is detected after {FormatDuration(subject.DetectionTime)}, and a normal start or stop takes up to {FormatDuration(subject.OperationTime)}.");
-        text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on two nodes at once." : "A SAFETY CHECK FAILED. This is a bug in HaCluster; please report it.");
+        text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on more nodes than allowed." : "A SAFETY CHECK FAILED. This is a bug in HaCluster; please report it.");
         foreach (var problem in report.Problems)
         {
             text.AppendLine(CultureInfo.InvariantCulture, $"  --seed {problem.Schedule.Seed}: {problem.Problem}");

@@ -18,7 +18,7 @@ public sealed class RehearseCommandTests : IDisposable
         var (code, text, error) = await CommandLine.Run(
             null, "rehearse", Example("three-nodes.conf"), "--runs", "20", "--html", page);
         Assert.Equal((0, ""), (code, error));
-        Assert.Contains("No resource ever ran on two nodes at once", text, StringComparison.Ordinal);
+        Assert.Contains("No resource ever ran on more nodes than allowed", text, StringComparison.Ordinal);
         Assert.Contains("No weak points were found", text, StringComparison.Ordinal);
         Assert.Contains("alpha, then", text, StringComparison.Ordinal);
         var html = await File.ReadAllTextAsync(page);
