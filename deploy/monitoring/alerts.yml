@@ -1,5 +1,5 @@
-# Alert rules for Prometheus over what `metrics { listen = ... }` in node.conf offers. Every node tells the same of the
-# cluster, so each rule takes the nodes together. `next` is the command that says more; run it on any node.
+# Prometheus alert rules for the metrics that `metrics { listen = ... }` in node.conf enables. Every node reports the
+# whole cluster, so the rules aggregate over the nodes. The `next` annotation names commands that you can run on any node.
 groups:
   - name: hacluster
     rules:
@@ -9,8 +9,8 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.cluster }}: something that is wanted runs nowhere"
-          next: "ha status names it; ha why NAME"
+          summary: "{{ $labels.cluster }}: a resource that should be running is down"
+          next: "Run 'ha status' to find the resource, then 'ha why NAME'."
 
       # This includes ha_peer_problem, such as a broken redundant link.
       - alert: HaDegraded
@@ -18,8 +18,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }} works, and something needs a person"
-          next: "ha status says what; ha why NAME"
+          summary: "{{ $labels.cluster }} is degraded and needs attention"
+          next: "Run 'ha status' to find the problem, then 'ha why NAME'."
 
       - alert: HaNoQuorum
         expr: max by (cluster) (ha_quorate) == 0
@@ -34,15 +34,15 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: the node at {{ $labels.instance }} is in no epoch, and knows nothing of the others"
-          next: "ha status there; ha why NODE on another one"
+          summary: "{{ $labels.cluster }}: the node at {{ $labels.instance }} has no quorum or is waiting for fencing"
+          next: "Run 'ha status' on that node, and 'ha why NODE' on another node."
 
       - alert: HaNodeGone
         expr: max by (cluster, node) (ha_member_up) == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.node }} is no member"
+          summary: "{{ $labels.cluster }}: {{ $labels.node }} is not a cluster member"
           next: "ha why {{ $labels.node }}"
 
       - alert: HaNodeUnclean
@@ -50,7 +50,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.node }} must be fenced; what ran there starts nowhere else before"
+          summary: "{{ $labels.cluster }}: {{ $labels.node }} is unclean and must be fenced before its resources can fail over"
           next: "ha why {{ $labels.node }}"
 
       - alert: HaFencingFailed
@@ -67,8 +67,8 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: fencing is switched off; a split can destroy data"
-          next: "ha status; ha why NODE says what fencing would be for"
+          summary: "{{ $labels.cluster }}: fencing is disabled, so a split brain can corrupt data"
+          next: "Enable fencing in cluster.conf. Check the nodes with 'ha status' and 'ha why NODE'."
 
       - alert: HaResourceDown
         expr: >-
@@ -77,7 +77,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.resource }} is wanted, and runs nowhere"
+          summary: "{{ $labels.cluster }}: {{ $labels.resource }} should be running but is down"
           next: "ha why {{ $labels.resource }}"
 
       - alert: HaNoSpareNode
@@ -85,21 +85,21 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: no other node can take over {{ $labels.resource }}: the next failure is an outage"
+          summary: "{{ $labels.cluster }}: {{ $labels.resource }} has no node to fail over to"
           next: "ha why {{ $labels.resource }}"
 
       - alert: HaFailover
         expr: sum by (cluster, resource) (max by (cluster, resource, cause) (increase(ha_moves_total{cause!="admin"}[10m]))) > 0
         labels: { severity: info }
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.resource }} moved by itself"
+          summary: "{{ $labels.cluster }}: {{ $labels.resource }} moved to another node automatically"
           next: "ha why {{ $labels.resource }}; ha events --since 15m"
 
       - alert: HaFlapping
         expr: sum by (cluster, resource) (max by (cluster, resource, cause) (increase(ha_moves_total{cause!="admin"}[1h]))) > 3
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.resource }} moves again and again"
+          summary: "{{ $labels.cluster }}: {{ $labels.resource }} moved more than three times in the last hour"
           next: "ha why {{ $labels.resource }}; ha events --resource {{ $labels.resource }} --since 1h"
 
       - alert: HaPausedTooLong
@@ -107,53 +107,53 @@ groups:
         for: 4h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }} is paused: nothing is started, stopped or watched"
-          next: "ha resume; ha why NAME says what would follow"
+          summary: "{{ $labels.cluster }} has been in maintenance mode for 4 hours, so resources are not monitored or recovered"
+          next: "Check the resources with 'ha why NAME', then run 'ha resume'."
 
       - alert: HaDrainedTooLong
         expr: max by (cluster, node) (ha_node_drained) == 1
         for: 4h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.node }} is drained"
+          summary: "{{ $labels.cluster }}: {{ $labels.node }} has been drained for 4 hours"
           next: "ha why {{ $labels.node }}; ha node undrain {{ $labels.node }}"
 
-      # Longer than two scrapes: in between, a router that moved is still active in what was read before.
+      # The wait is longer than two scrapes, because a router that has moved still appears active in the older sample.
       - alert: HaSplitRouter
         expr: count by (cluster, router) (ha_vrrp_state{state="active"}) > 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.cluster }}: virtual router {{ $labels.router }} is active on several hosts"
-          next: "ha why {{ $labels.router }}; ha vrrp watch IFACE shows who speaks"
+          next: "Run 'ha why {{ $labels.router }}'. 'ha vrrp watch IFACE' shows which hosts send advertisements."
 
       - alert: HaVersionMixed
         expr: count by (cluster) (count by (cluster, version) (ha_node_info{version!=""})) > 1
         for: 24h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: nodes run different builds since yesterday"
-          next: "ha version; ha why NODE for one that was left out"
+          summary: "{{ $labels.cluster }}: the nodes have been running different versions of ha for 24 hours"
+          next: "Run 'ha version' to find the nodes to upgrade, and 'ha why NODE' if one is offline."
 
       - alert: HaSlowStop
         expr: max by (cluster, resource) (ha_operation_timeout_ratio{op="stop"}) > 0.8
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: the stop of {{ $labels.resource }} took {{ $value | humanizePercentage }} of its time-out; beyond it, its node is fenced"
-          next: "ha why {{ $labels.resource }}; then a longer op.stop.timeout"
+          summary: "{{ $labels.cluster }}: the stop of {{ $labels.resource }} took {{ $value | humanizePercentage }} of its timeout. If a stop times out, the node is fenced."
+          next: "Run 'ha why {{ $labels.resource }}', then increase op.stop.timeout."
 
       - alert: HaAlertsWaiting
         expr: max by (cluster, alert) (ha_alerts_waiting) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: the receiver of {{ $labels.alert }} takes no alerts; nobody hears of what happens"
-          next: "ha alerts test {{ $labels.alert }}; ha why NAME for what it did not hear of"
+          summary: "{{ $labels.cluster }}: alerts cannot be delivered to a recipient of {{ $labels.alert }}"
+          next: "Run 'ha alerts test {{ $labels.alert }}'. Use 'ha events' and 'ha why NAME' to see what the recipient missed."
 
       - alert: HaExporterSilent
         expr: max by (cluster, node) (ha_member_up) == 1 unless on (cluster, node) ha_build_info or absent(ha_build_info)
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }}: {{ $labels.node }} is a member, and Prometheus does not hear from it"
-          next: "ha why {{ $labels.node }}; metrics.listen in its node.conf"
+          summary: "{{ $labels.cluster }}: {{ $labels.node }} is a cluster member, but Prometheus gets no metrics from it"
+          next: "Run 'ha why {{ $labels.node }}', and check metrics.listen in that node's node.conf."

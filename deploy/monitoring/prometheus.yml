@@ -1,4 +1,4 @@
-# What to add to Prometheus' own configuration, for the nodes of one cluster.
+# Add these settings to the Prometheus configuration to monitor one cluster.
 rule_files:
   - /usr/share/ha/monitoring/alerts.yml
 
@@ -7,7 +7,7 @@ scrape_configs:
     static_configs:
       - targets: ["n1.example:9664", "n2.example:9664"]
 
-  # The same nodes under the names of ha_cluster_exporter, where its dashboards are in use.
+  # If you use the dashboards of ha_cluster_exporter, also scrape the nodes with its metric names.
   # - job_name: pacemaker
   #   params: { format: [ha_cluster_exporter] }
   #   static_configs:

@@ -60,13 +60,13 @@ tests:
         eval_time: 14m
         exp_alerts:
           - exp_labels: { severity: critical, cluster: web, resource: vip }
-            exp_annotations: { summary: "web: vip is wanted, and runs nowhere", next: "ha why vip" }
+            exp_annotations: { summary: "web: vip should be running but is down", next: "ha why vip" }
       - alertname: HaNodeUnclean
         eval_time: 14m
         exp_alerts:
           - exp_labels: { severity: critical, cluster: web, node: n3 }
             exp_annotations:
-              summary: "web: n3 must be fenced; what ran there starts nowhere else before"
+              summary: "web: n3 is unclean and must be fenced before its resources can fail over"
               next: "ha why n3"
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
