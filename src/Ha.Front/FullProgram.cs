@@ -30,7 +30,7 @@ internal static partial class FullProgram
         _ = Signal(BrokenPipe, 0);
         _ = Execute(path, [name, .. args, null]);
         var reason = Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
-        Console.Error.WriteLine($"{name}: {path} cannot be started: {reason}");
+        Console.Error.WriteLine($"{name}: Cannot run {path} ({reason}).");
         return CannotStart;
     }
 

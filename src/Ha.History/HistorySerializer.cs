@@ -19,7 +19,7 @@ internal static class ItemCodec
         PastEvent => Event,
         PastRevision => Revision,
         PastStep => Step,
-        _ => throw new ArgumentException($"{item.GetType().Name} is not kept", nameof(item)),
+        _ => throw new ArgumentException($"Cannot store a history item of type {item.GetType().Name}.", nameof(item)),
     };
 
     /// <summary>Encodes an item as a single line of JSON.</summary>
@@ -28,7 +28,7 @@ internal static class ItemCodec
         PastEvent one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastEvent),
         PastRevision one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastRevision),
         PastStep one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastStep),
-        _ => throw new ArgumentException($"{item.GetType().Name} is not kept", nameof(item)),
+        _ => throw new ArgumentException($"Cannot store a history item of type {item.GetType().Name}.", nameof(item)),
     };
 
     /// <summary>Decodes an item.</summary>
@@ -68,7 +68,7 @@ public sealed class HistorySerializer(ExtendedActorSystem system) : SerializerWi
 
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest) =>
-        ItemCodec.Decode(manifest, bytes) ?? throw new ArgumentException($"'{manifest}' cannot be read", nameof(manifest));
+        ItemCodec.Decode(manifest, bytes) ?? throw new ArgumentException($"Cannot read a history item in the format '{manifest}'.", nameof(manifest));
 }
 
 /// <summary>The source-generated JSON context for history data.</summary>

@@ -36,11 +36,11 @@ public sealed record HistoryServer(Uri Address, string Owner)
         !Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Scheme is not (Postgres or MariaDb)
             || address.Host.Length == 0 || address.UserInfo.Length == 0 || address.AbsolutePath.Trim('/').Length == 0
             || address.AbsolutePath.Count(letter => letter == '/') != 1 || address.Fragment.Length > 0
-            ? "is no address of a database; write none, or such as postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE"
+            ? "is not a database URL. Use none, postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE"
         : address.UserInfo.Contains(':', StringComparison.Ordinal)
-            ? "has a password in it; keep that with ha secret set NAME, and write history-password = \"secret://NAME\""
+            ? "must not contain a password. Store the password with 'ha secret set NAME', and set history-password = \"secret://NAME\""
         : address.Query.Length > 0 && !s_sslModes.Any(mode => address.Query == ModeKey + mode)
-            ? $"ends in '{address.Query}'; write {ModeKey} and one of {string.Join(", ", s_sslModes)}, or nothing"
+            ? $"has the unsupported query '{address.Query}'. Remove it, or use {ModeKey} followed by one of {string.Join(", ", s_sslModes)}"
         : null;
 
     /// <summary>Returns the connection string.</summary>

@@ -70,7 +70,7 @@ public sealed class HistoryStore : IDisposable
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            error = $"{Location} is not read within {_settings.AnswerTimeout.TotalSeconds:0} s";
+            error = $"reading {Location} timed out after {_settings.AnswerTimeout.TotalSeconds:0} s";
         }
         catch (Exception e) when (HistoryErrors.IsRetryable(e))
         {
@@ -247,7 +247,7 @@ public sealed class HistoryStore : IDisposable
         _last.Clear();
         _marks.Set(_last);
         var place = Database().SetAside([.. _streams.Select(stream => stream.Name)]);
-        _report(new HistoryStatusMessage(IsError: false, $"the history of an earlier cluster is kept as {place}; a new one begins"));
+        _report(new HistoryStatusMessage(IsError: false, $"The history belongs to an earlier cluster and was moved to {place}. Starting a new history."));
     }
 
     private void ReportStatus(string error)
@@ -256,11 +256,11 @@ public sealed class HistoryStore : IDisposable
         _error = error;
         if (error.Length > 0 && before.Length == 0)
         {
-            _report(new HistoryStatusMessage(IsError: true, $"the history cannot be written: {error}; it is tried again until it can"));
+            _report(new HistoryStatusMessage(IsError: true, $"Cannot write the history ({error}). Retrying until it succeeds."));
         }
         else if (error.Length == 0 && before.Length > 0)
         {
-            _report(new HistoryStatusMessage(IsError: false, "the history can be written again"));
+            _report(new HistoryStatusMessage(IsError: false, "The history is writable again."));
         }
     }
 }

@@ -48,7 +48,7 @@ internal static class HistorySyncCodec
             HistorySyncMessage.Answer { Asked: var ask } answer => new HistorySyncPayload(
                 ask.Asker, ask.Stream, ask.Above, ask.Below, answer.From, answer.IsWhole,
                 [.. answer.Items.Select(LineOf)]),
-            _ => throw new InvalidOperationException($"no bytes for {message.GetType().Name}"),
+            _ => throw new InvalidOperationException($"Cannot encode a message of type {message.GetType().Name}"),
         };
         using var bytes = new MemoryStream();
         using (var packed = new BrotliStream(bytes, CompressionLevel.Fastest))

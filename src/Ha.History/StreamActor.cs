@@ -13,7 +13,7 @@ internal sealed class StreamActor(string stream, long limit, IReadOnlyList<Histo
 {
     private const int MaxItemsAtOnce = 500;
 
-    private string _error = "its actor ended";
+    private string _error = "the history writer stopped unexpectedly";
     private int _written;
 
     /// <inheritdoc/>

@@ -1,6 +1,7 @@
 using Akka.Event;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
+using Ha.Actors.Replication;
 using Ha.Resources.Agents;
 using Ha.Simulation.Fakes;
 
@@ -61,12 +62,12 @@ public sealed partial class SimulatedCluster
     private void Log(string name, LogEvent line)
     {
         var text = $"{line.Message}{(line.Cause is { } cause ? $" ({cause})" : "")}";
-        if (line.LogLevel() != LogLevel.DebugLevel)
+        if (line.LogLevel() != LogLevel.DebugLevel || text.StartsWith("epoch ", StringComparison.Ordinal))
         {
             Record(name, text);
         }
 
-        if (line.LogLevel() == LogLevel.ErrorLevel && !(HasCorruptedEntry && IsAboutAltered(text)))
+        if (line.LogLevel() == LogLevel.ErrorLevel && !(HasCorruptedEntry && DivergenceErrors.IsReportedBy(text)))
         {
             Violate($"an error was logged: {name}: {text}");
         }
@@ -85,11 +86,6 @@ public sealed partial class SimulatedCluster
             Violate($"S29: a {lost.Message.GetType().Name} for {lost.Recipient.Path} on {name} was not handled");
         }
     }
-
-    // Matches the errors that replicas are expected to log when one replica's log differs from the others.
-    private static bool IsAboutAltered(string text) =>
-        text.Contains("differs between this node", StringComparison.Ordinal)
-        || text.StartsWith("a majority differs from this node", StringComparison.Ordinal);
 
     private sealed class AgentPort(SimulatedCluster cluster) : IAgentWitness
     {

@@ -58,7 +58,8 @@ public sealed class MixedVersionTests : IDisposable
 
         // The released build does not know the member list, and shows its first commit as an ordinary option.
         AwaitSame("events", host => string.Join('\n', lab.Events(host).Split('\n')
-            .Where(line => !line.Contains(" set cluster-members to ", StringComparison.Ordinal))));
+            .Where(line => !line.Contains(" set cluster-members to ", StringComparison.Ordinal))
+            .Select(EventWording.Normalized)));
         AwaitSame("CIB", host => lab.Ha(host, "config", "export") is (0, var xml) ? xml : "");
     }
 

@@ -293,15 +293,16 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
             _isSettled = isSettled;
             if (isSettled)
             {
-                _log.Info($"T{_transition} settled at {view.CommitIndex}");
+                _log.Info("The cluster is idle.");
+                _log.Debug($"T{_transition} settled at {view.CommitIndex}");
             }
             else
             {
                 foreach (var action in graph.Actions.Where(action => action.Kind != ActionKind.Pseudo))
                 {
                     _log.Info(
-                        $"T{_transition} plans {action.Key} on {action.Node}"
-                        + (action.Reason.Length > 0 ? $": {action.Reason}" : ""));
+                        $"Scheduled {action.Key} on {action.Node}"
+                        + (action.Reason.Length > 0 ? $" ({action.Reason})." : "."));
                 }
             }
         }

@@ -105,7 +105,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
             case ExecutorMessage.StopEverything stop:
                 _stopReason = stop.Reason;
-                _log.Warning($"stopping everything: {stop.Reason}");
+                _log.Warning($"Stopping all resources on this node because {stop.Reason}.");
                 StopLocally();
                 break;
             case ExecutorMessage.Leave leave when _leave is null || leave.KeepsResources:
@@ -343,7 +343,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _running.Add(intent.Id, intent);
         if (intent.Entry.Interval == TimeSpan.Zero && intent.Entry.Operation != OperationName.Monitor)
         {
-            _log.Info($"{ResultRules.Describe(intent)} begins");
+            _log.Info($"Running {ResultRules.Describe(intent)}.");
         }
 
         var request = new AgentRequest

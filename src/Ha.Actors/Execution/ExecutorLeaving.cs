@@ -26,7 +26,7 @@ public sealed partial class ExecutorActor
             case LeaveStep.RequestShutdown:
                 Propose(new CibChange.SetAttribute(
                     _self, LeaveMachine.Attribute, Now.ToString(CultureInfo.InvariantCulture), IsPermanent: false,
-                    "the node is stopping"));
+                    LeavingReason));
                 break;
             case LeaveStep.StopLocally:
                 _stopReason = LeavingReason;
@@ -59,8 +59,8 @@ public sealed partial class ExecutorActor
         if (_localCib is null)
         {
             _log.Warning(_stopReason.Length > 0
-                ? "stops what runs here"
-                : "no quorum: stops what runs here, as no-quorum-policy says");
+                ? "Stopping this node's resources without waiting for the coordinator."
+                : "This node has no quorum. Stopping or demoting its resources as no-quorum-policy requires.");
             _localCib = LocalStopRules.AloneWithoutQuorum(
                 _view.Cib, _self, _stopReason.Length > 0, _results.Values.Select(result => result.Change));
             _queued.Clear();

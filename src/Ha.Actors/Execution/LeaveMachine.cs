@@ -109,8 +109,9 @@ public static class LeaveMachine
         {
             return new LeaveStep.End(
                 IsClean: false,
-                (managed.Count > 0 ? $"{Names(managed)} may still run here" : "the cluster does not answer")
-                + "; nothing of it starts elsewhere before this host is fenced or its program is back");
+                (managed.Count > 0 ? $"Shutdown timed out. These resources may still be running here: {Names(managed)}."
+                    : "Shutdown timed out because the cluster did not respond.")
+                + " This node's resources cannot fail over until it is fenced or ha is started on it again.");
         }
 
         if (inputs.LocalCib is not null && managed.Count == 0)
@@ -141,7 +142,7 @@ public static class LeaveMachine
             ? new LeaveStep.Wait()
             : new LeaveStep.End(
                 IsClean: true,
-                $"{text} Other nodes rely on this host's watchdog, so it resets the host unless ha is started again. Run ha pause first to avoid that.");
+                $"{text} Other nodes rely on this host's watchdog, so it resets the host unless ha is started again. To avoid that, run 'ha pause' before stopping ha.");
     }
 
     /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>

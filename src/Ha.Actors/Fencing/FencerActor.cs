@@ -212,7 +212,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             if (!cib.Status.Fencing.Any(record =>
                 record.Id == work.Id && record.State == FencingState.Pending && record.Executor == _self))
             {
-                _log.Info($"fencing of {target} is called off");
+                _log.Info($"Fencing of {target} was canceled.");
                 _jobs.Remove(target);
                 if (_busy.Contains(target))
                 {
@@ -259,7 +259,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
                 continue;
             }
 
-            _log.Warning($"fencing {record.Target} ({record.Action}): {record.Reason}");
+            _log.Warning($"Fencing {record.Target} ({record.Action}): {record.Reason}");
             Start(
                 new FencingJob(
                     record.Id, record, IsForEpoch: false, Plan(view.Cib, record.Target, record.Action)),
@@ -311,7 +311,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             return;
         }
 
-        _log.Info($"delaying the fencing of {work.Target} by {delay.TotalSeconds:0.###} s, to avoid a fence race or a fence loop");
+        _log.Info($"Delaying the fencing of {work.Target} by {delay.TotalSeconds:0.###} s {DelayReason(_view!, work)}.");
         After(delay, new StartJob(work.Target, work.Id));
     }
 
@@ -337,11 +337,11 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
                 break;
             case FencingNext.Succeeded succeeded:
-                _log.Warning($"{work.Target} is fenced, by {succeeded.Devices}");
+                _log.Warning($"Fencing of {work.Target} succeeded using {succeeded.Devices}.");
                 End(work, FencingState.Succeeded, succeeded.Devices, "");
                 break;
             case FencingNext.Failed failed:
-                _log.Warning($"fencing of {work.Target} failed: {failed.Error}");
+                _log.Warning($"Fencing of {work.Target} failed: {failed.Error}");
                 End(work, FencingState.Failed, "", failed.Error);
                 break;
         }

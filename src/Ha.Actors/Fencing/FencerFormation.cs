@@ -58,7 +58,7 @@ public sealed partial class FencerActor
                 RequestedAt = Now,
             };
         record = record with { Executor = _self };
-        _log.Warning($"fencing {target} ({record.Action}): {record.Reason}");
+        _log.Warning($"Fencing {target} ({record.Action}): {record.Reason}");
         SetUnlogged(_unlogged.With(record));
         Start(
             new FencingJob($"epoch-{_requests++}", record, IsForEpoch: true, PlanForEpoch(view.Cib, record))
@@ -107,7 +107,7 @@ public sealed partial class FencerActor
     {
         foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch && isDropped(pair.Value)).ToList())
         {
-            _log.Info($"fencing of {target} is canceled, because the membership has changed");
+            _log.Info($"Fencing of {target} was canceled because the membership changed.");
             _jobs.Remove(target);
             SetUnlogged(_unlogged.WithoutPending(work.Record.Id));
             if (_busy.Contains(target))
@@ -209,6 +209,15 @@ public sealed partial class FencerActor
         FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now)
             ?? (FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) ? TimeSpan.Zero
                 : s_yieldDelay * ((ShouldLoseFenceRace(view.Cib, target) ? 1 : 0) + (ports.HasCarrier() ? 0 : 2)));
+
+    // Explains a job's delay for the journal. The cases follow Start and DelayFor.
+    private string DelayReason(ReplicaView view, FencingJob work) =>
+        work.WaitedForBoot ? "because it was just fenced and may still be booting"
+        : FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, work.Target, Now) is not null
+            ? "because of priority-fencing-delay"
+        : ShouldLoseFenceRace(view.Cib, work.Target)
+            ? "to avoid a fence race, because it runs at least as many resources as this node"
+        : "to avoid a fence race, because this node's network links are down";
 
     // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and
     // its name sorts later.

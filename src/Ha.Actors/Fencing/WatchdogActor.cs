@@ -213,7 +213,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         var wanted = WatchdogPromise.Desired(cib, watchdog.Feeder.Timeout, out var whyNot);
         if (whyNot.Length > 0 && whyNot != _whyNot)
         {
-            _log.Warning($"the others cannot count on this host's watchdog: {whyNot}");
+            _log.Warning($"Watchdog fencing is not available for this node: {whyNot}");
         }
 
         _whyNot = whyNot;
@@ -227,20 +227,20 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             var isLost = !watchdog.Feeder.TryFeed(view);
             if (isLost && !_isStarving)
             {
-                _log.Warning($"this host restarts in {watchdog.Feeder.Timeout.TotalSeconds:0} s at the latest: " + (
-                    view is { Promise: not null, IsBeingFenced: true } ? "it is being fenced"
-                    : "it has lost the others, and something still runs here"));
+                _log.Warning($"The watchdog will reset this host within {watchdog.Feeder.Timeout.TotalSeconds:0} s because " + (
+                    view is { Promise: not null, IsBeingFenced: true } ? "the node is being fenced."
+                    : "the node has lost contact with the cluster and may still be running resources."));
             }
             else if (_isStarving && !isLost)
             {
-                _log.Info("the others are there again: this host does not restart");
+                _log.Info("Feeding the watchdog again. This host will not be reset.");
             }
 
             _isStarving = isLost;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _log.Error($"the watchdog cannot be patted, and will restart this host: {e.Message}");
+            _log.Error($"Cannot feed the watchdog, so it will reset this host: {e.Message}");
         }
     }
 

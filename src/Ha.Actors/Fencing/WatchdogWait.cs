@@ -73,13 +73,13 @@ public static class WatchdogWait
     {
         if (WatchdogPromise.ConfiguredTimeout(view.Cib.Configuration) is not { } asked)
         {
-            return new WatchdogNext.Never($"{WatchdogPromise.Option} is 0 now");
+            return new WatchdogNext.Never($"watchdog fencing is disabled ({WatchdogPromise.Option} is 0)");
         }
 
         if (WatchdogPromise.Of(view.Cib.Status.Find(target)) is not { } promise)
         {
             return new WatchdogNext.Never(
-                $"{target} had not said that its watchdog restarts it when it has lost the others");
+                $"{target} had not reported a working watchdog before it became unreachable");
         }
 
         // A target that is still a member stops feeding its watchdog when it sees the request, and soon drops out.

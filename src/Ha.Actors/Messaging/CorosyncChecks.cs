@@ -15,7 +15,7 @@ public static class CorosyncChecks
     {
         if (nodes.FirstOrDefault(node => node.NodeId == id) is not { } own)
         {
-            return $"corosync.conf has no node with nodeid {id}, which this host has: write it into the nodelist on all hosts";
+            return $"This host has nodeid {id}, which is missing from the nodelist in corosync.conf. Add it on all hosts.";
         }
 
         if (own.Name == self || (own.Name.Length == 0 && self == $"node{id}"))
@@ -23,11 +23,11 @@ public static class CorosyncChecks
             return "";
         }
 
-        var reload = "on all hosts, and run corosync-cfgtool -R";
+        var reload = "on all hosts and run 'corosync-cfgtool -R'.";
         return own.Name.Length == 0
-            ? $"corosync.conf has no name for this host: write name: {self} into its node {{ }} of the nodelist, {reload}"
-            : $"corosync.conf calls this host '{own.Name}', and its own name is '{self}': write name = {own.Name} into "
-                + $"/etc/ha/node.conf and restart ha, or name: {self} into the nodelist, {reload}";
+            ? $"corosync.conf has no name for this host. Add 'name: {self}' to its nodelist entry {reload}"
+            : $"This node is named '{self}', but corosync.conf names it '{own.Name}'. Either set 'name = {own.Name}' in "
+                + $"/etc/ha/node.conf and restart ha, or set 'name: {self}' in the nodelist {reload}";
     }
 
     /// <summary>Checks that corosync has a quorum provider. Without one, it counts no votes and never reports quorum.
@@ -35,8 +35,8 @@ public static class CorosyncChecks
     /// <param name="type">The quorum type: 0 for no provider, 1 if one is set.</param>
     /// <returns>An error message; empty if the node may join.</returns>
     public static string RefusalOfQuorum(uint type) => type != Corosync.NoQuorumProvider ? ""
-        : "corosync counts no votes: write provider: corosync_votequorum into the quorum section of corosync.conf on all hosts, "
-            + "and restart corosync";
+        : "corosync has no quorum provider. Add 'provider: corosync_votequorum' to the quorum section of corosync.conf on all hosts, "
+            + "then restart corosync.";
 
     /// <summary>Returns true if ring traffic is encrypted. Source: corosync.conf(5). <c>secauth: on</c> implies aes256
     /// and sha256 if crypto_cipher and crypto_hash are not set.</summary>

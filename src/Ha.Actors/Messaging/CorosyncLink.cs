@@ -112,12 +112,12 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
             }
             catch (DllNotFoundException e)
             {
-                why = $"corosync's libraries are not installed: {e.Message}";
+                why = $"The corosync libraries are not installed: {e.Message}";
                 retryMs = MaxRetryMs;
             }
             catch (EntryPointNotFoundException e)
             {
-                why = $"corosync's libraries are too old: install corosync 3.1 or a later one ({e.Message})";
+                why = $"The corosync libraries are too old ({e.Message}). Install corosync 3.1 or later.";
                 retryMs = MaxRetryMs;
             }
 
@@ -144,10 +144,10 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
             return null;
         }
 
-        why = read.Nodes.IsEmpty ? "corosync.conf has no nodelist; where it has one now, restart corosync"
+        why = read.Nodes.IsEmpty ? "corosync is running without a nodelist. Add one to corosync.conf if it is missing, then restart corosync."
             : read.IsEncrypted || allowPlaintext ? ""
-            : "the ring is not encrypted: set crypto_cipher and crypto_hash in corosync.conf, and restart corosync, "
-                + "which goes on with what it read at its start; or allow-plaintext-ring = true in node.conf";
+            : "corosync traffic is not encrypted. Set crypto_cipher and crypto_hash in corosync.conf and restart corosync "
+                + "(a reload is not enough), or set 'allow-plaintext-ring = true' in node.conf.";
         return why.Length == 0 ? read : null;
     }
 
@@ -240,14 +240,14 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
                 Corosync.DispatchAll) is var cpg and not Corosync.Ok
                 and not Corosync.TryAgain)
             {
-                return Explain("corosync is gone: cpg_dispatch", cpg);
+                return Explain("cpg_dispatch", cpg);
             }
 
             if (entries[1].ReturnedEvents != 0
                 && Corosync.QuorumDispatch(_quorum, Corosync.DispatchAll) is var quorum and not Corosync.Ok
                 and not Corosync.TryAgain)
             {
-                return Explain("corosync is gone: quorum_dispatch", quorum);
+                return Explain("quorum_dispatch", quorum);
             }
         }
 
@@ -324,10 +324,10 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
 
     private static string Explain(string call, int code) => code switch
     {
-        2 => $"{call}: corosync is not running, or its connection broke",
-        6 => $"{call}: corosync is busy",
-        11 => $"{call}: no permission; run as root, or list this user in /etc/corosync/uidgid.d",
-        _ => $"{call}: error {code}",
+        2 => $"corosync is not running, or the connection to it was lost ({call}).",
+        6 => $"corosync is busy ({call}).",
+        11 => $"corosync denied access ({call}). Run ha as root, or add its user to /etc/corosync/uidgid.d.",
+        _ => $"The connection to corosync failed with error {code} ({call}).",
     };
 
     private static CorosyncLink LinkOf(nint context) => (CorosyncLink)GCHandle.FromIntPtr(context).Target!;

@@ -65,7 +65,7 @@ public sealed class PartCollector
         if (bytes.Length is < MessageParts.HeaderBytes or > MessageParts.HeaderBytes + MessageParts.MaxPartBytes
             || BinaryPrimitives.ReadUInt16BigEndian(bytes) != MessageParts.Magic)
         {
-            return "no part of a message";
+            return "not a message fragment";
         }
 
         var number = BinaryPrimitives.ReadUInt32BigEndian(bytes[2..]);
@@ -74,7 +74,7 @@ public sealed class PartCollector
         var body = part[MessageParts.HeaderBytes..];
         if (count is 0 or > MessageParts.MaxParts || index >= count)
         {
-            return "a part that cannot be";
+            return "invalid fragment number";
         }
 
         if (count == 1)
@@ -92,7 +92,7 @@ public sealed class PartCollector
             || begun.Parts.Count != index)
         {
             _unfinished.Remove(sender);
-            return "a part without those before it";
+            return "earlier fragments are missing";
         }
 
         var parts = _unfinished[sender].Parts;

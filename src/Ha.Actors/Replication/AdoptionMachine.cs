@@ -82,7 +82,7 @@ internal static class AdoptionMachine
         var next = state with { Phase = received };
         return !message.IsLast ? next
             : message.SnapshotBytes == soFar.SnapshotBytes ? VerifyAndAdopt(step, next, received, soFar)
-            : DiscardTransfer(step, next, received, "a part of the snapshot that was sent got lost");
+            : DiscardTransfer(step, next, received, "part of the snapshot is missing");
     }
 
     /// <summary>Announces the adoption to the other members once the base is on disk.</summary>
@@ -121,7 +121,7 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} adopted another base than epoch {message.Epoch} has");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} synchronized to a different cluster log than the members agreed on.");
                     return state;
                 }
 
@@ -174,7 +174,7 @@ internal static class AdoptionMachine
         if (before is null || last != adopting.Base.Hash
             || ReplicaLog.FirstBroken(before.Value, received.After, entries) is not null)
         {
-            return DiscardTransfer(step, state, adopting, "the base that was sent does not fit this node's log");
+            return DiscardTransfer(step, state, adopting, "the received entries do not match this node's log");
         }
 
         return Adopt(step, state, adopting, received.After, snapshot, entries);
@@ -197,7 +197,7 @@ internal static class AdoptionMachine
             LogLevel.WarningLevel,
             $"The log of {state.NameOf(adopting.BaseNode)} lacks changes that this node had committed, probably because a disk was restored "
             + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" ({reason})" : "")}, and now "
-            + "takes the cluster's log. Compare the configuration with ha history on this node, and apply lost changes again.");
+            + "replaces its log with the cluster's. Run 'ha history' on this node to find the lost changes, and apply them again.");
         return CommitMachine.DiscardLog(step, state, adopting.View);
     }
 
@@ -206,7 +206,7 @@ internal static class AdoptionMachine
     private static ReplicaState DiscardTransfer(
         StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting, string reason)
     {
-        step.Log(LogLevel.WarningLevel, $"{reason}; it will be sent again when the next epoch forms");
+        step.Log(LogLevel.WarningLevel, $"Synchronization of the cluster log failed because {reason}. It will be retried.");
         return state with { Phase = adopting with { Received = null } };
     }
 
@@ -229,7 +229,7 @@ internal static class AdoptionMachine
         {
             if (!SnapshotCodec.TryDecode(snapshot, out var read, out var error))
             {
-                step.Log(LogLevel.ErrorLevel, $"the snapshot that was sent cannot be read: {error}");
+                step.Log(LogLevel.ErrorLevel, $"Cannot read the snapshot of the cluster state that another node sent: {error}");
                 return state with { Phase = adopting with { Received = null } };
             }
 
@@ -241,7 +241,7 @@ internal static class AdoptionMachine
         {
             step.Log(
                 LogLevel.InfoLevel,
-                $"{log.LastIndex - keepThrough} unacknowledged changes of this node are not in epoch {adopting.Epoch}; set aside");
+                $"Setting aside {log.LastIndex - keepThrough} uncommitted changes in this node's log, because the rest of the cluster does not have them.");
             log = log.Truncate(keepThrough);
         }
 

@@ -50,7 +50,7 @@ internal static class ClientProposals
             return false;
         }
 
-        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("its epoch is over") { IsLate = true });
+        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("the membership changed before the change was committed") { IsLate = true });
         return true;
     }
 
@@ -74,5 +74,5 @@ internal static class ClientProposals
     }
 
     public static string WhyNot(ReplicaState state) =>
-        state.Epoch is EpochState.Inactive inactive ? $"no change can be committed here: {inactive.Reason}" : "too late";
+        state.Epoch is EpochState.Inactive inactive ? $"this node cannot commit changes. {inactive.Reason}" : "the change was not committed in time";
 }

@@ -60,7 +60,7 @@ public static class ClusterMessageCodec
             ClusterMessage.Heartbeat heartbeat => writer.Kind(14).Number(heartbeat.Epoch).Number(heartbeat.Number),
             ClusterMessage.HeartbeatAck ack => writer.Kind(15).Number(ack.Epoch).List(
                 ack.Heartbeats, static (to, call) => to.Number(call.Node).Number(call.Number)),
-            _ => throw new InvalidOperationException($"no bytes for {message.GetType().Name}"),
+            _ => throw new InvalidOperationException($"Cannot encode a message of type {message.GetType().Name}"),
         };
         return AddHeader(writer.Written);
     }
@@ -84,8 +84,8 @@ public static class ClusterMessageCodec
         message = null;
         error = bytes.Length < HeaderBytes ? "too short"
             : bytes.Length > MaxBytes ? "too long"
-            : BinaryPrimitives.ReadUInt32BigEndian(bytes) != Magic ? "not ours"
-            : BinaryPrimitives.ReadUInt32BigEndian(bytes[4..]) != Version ? "of another protocol version"
+            : BinaryPrimitives.ReadUInt32BigEndian(bytes) != Magic ? "not an HaCluster message"
+            : BinaryPrimitives.ReadUInt32BigEndian(bytes[4..]) != Version ? "unsupported protocol version"
             : BinaryPrimitives.ReadUInt32BigEndian(bytes[8..]) != bytes.Length - HeaderBytes ? "wrong length"
             : !HasValidChecksum(bytes[HeaderBytes..], bytes[12..HeaderBytes]) ? "wrong checksum"
             : "";
@@ -174,7 +174,7 @@ public static class ClusterMessageCodec
                 return new ClusterMessage.HeartbeatAck(from.Number(), from.List(
                     static (ref WireReader item) => new AckedHeartbeat(item.Node(), item.Number())));
             default:
-                from.Fail("of a kind that is not known");
+                from.Fail("unknown message type");
                 return null;
         }
     }
@@ -206,7 +206,7 @@ public static class ClusterMessageCodec
         var disk = from.Kind();
         if (disk > (byte)DiskState.Failed)
         {
-            from.Fail("a disk's state that is not known");
+            from.Fail("unknown disk state");
         }
 
         return (DiskState)disk;

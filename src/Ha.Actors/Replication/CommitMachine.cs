@@ -96,7 +96,7 @@ internal static class CommitMachine
         // a new epoch.
         if (message.Index != ready.Log.LastIndex + 1 || message.Before != ready.Log.LastHash.Hex)
         {
-            step.Log(LogLevel.InfoLevel, $"entry {ready.Log.LastIndex + 1} was missed: the members compare their logs");
+            step.Log(LogLevel.InfoLevel, "This node missed a change. Resynchronizing the cluster log.");
             return FormationMachine.Gather(step, ready, working.View);
         }
 
@@ -104,11 +104,11 @@ internal static class CommitMachine
         var entry = SharedWork.Of(message, (object?)null, s_entryOf);
         if (!entry.TryRead(out var change, out var error))
         {
-            step.Log(LogLevel.ErrorLevel, $"a change of {message.Principal} cannot be read ({error}): this node stops voting");
+            step.Log(LogLevel.ErrorLevel, $"Cannot decode a change from {message.Principal} ({error}). This node stops voting. Check that all nodes run compatible versions with 'ha version'.");
             return ready with
             {
                 Disk = DiskState.Failed,
-                Phase = new ReplicaPhase.Unstable($"a change cannot be read: {error}", step.Now),
+                Phase = new ReplicaPhase.Unstable($"This node cannot decode a change ({error}).", step.Now),
             };
         }
 
@@ -209,7 +209,7 @@ internal static class CommitMachine
             return message.Index > state.Log.CommitIndex ? Commit(step, next) : next;
         }
 
-        step.Log(LogLevel.ErrorLevel, $"entry {message.Index} differs between this node and {state.NameOf(sender)}");
+        step.Log(LogLevel.ErrorLevel, $"{DivergenceErrors.OfLog} {state.NameOf(sender)}.");
         var others = ((ReplicaPhase.Working)next.Phase).Persisted
             .Where(persisted => !Agrees(state.Log, persisted.Value))
             .Select(persisted => persisted.Key);
@@ -225,7 +225,7 @@ internal static class CommitMachine
     // which votes again after it has adopted the majority's log.
     private static ReplicaState DiscardDivergedLog(StepContext step, ReplicaState state, LinkView view)
     {
-        step.Log(LogLevel.ErrorLevel, "a majority differs from this node: it acts no more until it has taken their log");
+        step.Log(LogLevel.ErrorLevel, DivergenceErrors.FromMajority);
         return DiscardLog(step, state, view);
     }
 
@@ -255,7 +255,7 @@ internal static class CommitMachine
         }
 
         step.Log(
-            LogLevel.ErrorLevel, $"the state at {message.Index} differs between this node and {state.NameOf(sender)}");
+            LogLevel.ErrorLevel, $"{DivergenceErrors.OfState} {state.NameOf(sender)}.");
         var others = compared.Others.SetItem(sender, message.Value);
         var alike = others.Where(other => other.Value == message.Value).Select(other => other.Key);
         return VoteChecks.Votes(state, alike) >= VoteChecks.Quorum(state)
@@ -376,11 +376,11 @@ internal static class CommitMachine
             var entry = log.Entries[(int)(index - log.SnapshotIndex - 1)];
             if (!entry.TryRead(out var change, out var error))
             {
-                step.Log(LogLevel.ErrorLevel, $"entry {index} cannot be read ({error}): this node stops voting");
+                step.Log(LogLevel.ErrorLevel, $"Cannot decode a committed change ({error}). This node stops voting. Check that all nodes run compatible versions with 'ha version'.");
                 return state with
                 {
                     Disk = DiskState.Failed,
-                    Phase = new ReplicaPhase.Unstable($"entry {index} cannot be read", step.Now),
+                    Phase = new ReplicaPhase.Unstable("This node cannot decode a committed change.", step.Now),
                 };
             }
 
@@ -397,10 +397,8 @@ internal static class CommitMachine
             if (change is CibChange.StartEpoch started && started.Epoch == working.Epoch)
             {
                 working = working with { Start = started };
-                step.Log(
-                    LogLevel.InfoLevel,
-                    $"epoch {started.Epoch} with {string.Join(", ", started.Members.Select(member => member.Node))}; "
-                    + $"{started.Coordinator} coordinates");
+                step.Log(LogLevel.InfoLevel, EpochReasons.Started(started));
+                step.Log(LogLevel.DebugLevel, $"epoch {started.Epoch} starts at index {index}");
             }
         }
 
@@ -443,7 +441,7 @@ internal static class CommitMachine
             return next with { Phase = new ReplicaPhase.Unstable(reason, step.Now) };
         }
 
-        step.Log(LogLevel.InfoLevel, $"epoch {working.Epoch} began without this node; it wants to be in the next one");
+        step.Log(LogLevel.InfoLevel, EpochReasons.LeftOut);
         return FormationMachine.Gather(step, next, working.View);
     }
 

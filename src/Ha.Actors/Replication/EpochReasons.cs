@@ -2,18 +2,21 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
-/// <summary>Builds the status messages that explain why no epoch is active. They include the next step, because the
-/// reader is usually dealing with an outage.</summary>
+/// <summary>Builds the status messages that explain why no epoch is active. They are whole sentences and include the
+/// next step, because the reader is usually dealing with an outage.</summary>
 internal static class EpochReasons
 {
+    /// <summary>The journal line of a node that the others left out of an epoch.</summary>
+    public const string LeftOut = "The other nodes formed a membership without this node. Trying to rejoin.";
+
     /// <summary>Explains why the engine has no quorum.</summary>
     public static string WithoutQuorum(ReplicaState state)
     {
         var present = state.Members.Select(member => member.NodeId).Distinct().ToList();
         var (missing, votes) = (VoteChecks.Missing(state, present, []), VoteChecks.Votes(state, present));
         return state is { IsTwoNode: false, Nodes.Count: 2, Members.Count: > 0 } && missing.Count == 1
-            ? $"no quorum: {TwoNodeAdvice}; or, if {missing[0]} is surely off: ha node confirm-off {missing[0]}"
-            : missing.IsEmpty ? "no quorum"
+            ? $"No quorum. {TwoNodeAdvice} If you have verified that {missing[0]} is powered off, run 'ha node confirm-off {missing[0]}'."
+            : missing.IsEmpty ? "No quorum."
             : votes * 2 == VoteChecks.Voters(state).Values.Sum() ? WithoutVotes(
                 state with { WasActive = false }, present, [])
             : NoQuorum(state, votes, missing);
@@ -21,8 +24,8 @@ internal static class EpochReasons
 
     /// <summary>The advice for a two-node cluster whose corosync.conf lacks <c>two_node: 1</c>.</summary>
     public static string TwoNodeAdvice =>
-        "corosync.conf has two nodes and no two_node: 1 in its quorum section, so one of them alone may do nothing; "
-        + "write it on both hosts, and run corosync-cfgtool -R";
+        "corosync.conf lists two nodes but does not set two_node, so neither node has quorum without the other. "
+        + "Add 'two_node: 1' to its quorum section on both hosts, then run 'corosync-cfgtool -R'.";
 
     /// <summary>Explains why the members have too few votes although the engine reports quorum.</summary>
     /// <param name="state">The replica's state.</param>
@@ -39,21 +42,32 @@ internal static class EpochReasons
             return NoQuorum(state, votes, missing.IsEmpty ? VoteChecks.Missing(state, answered, []) : missing);
         }
 
-        var confirm = string.Join("; ", missing.Select(name => $"ha node confirm-off {name}"));
+        var (verb, its, itIs) = missing.Count == 1 ? ("is", "its", "it is") : ("are", "their", "they are");
+        var isConnected = state.Members.Any(member => missing.Contains(state.NameOf(member.NodeId)));
+        var confirm = string.Join(" and ", missing.Select(name => $"'ha node confirm-off {name}'"));
         var cib = CommitMachine.CibWithUncommitted(state);
-        var next = !state.WasActive ? "start ha there"
+        var problem = !state.WasActive ? $"The cluster cannot continue without {names}. Start ha on {names}, or repair the network."
             : missing.Select(name => FormationChecks.WhyNotFenced(state, cib, name))
-                .FirstOrDefault(why => why.Length > 0) is { } why ? $"{why}, so start ha there"
-            : "it must be fenced first";
-        return $"the cluster cannot continue without {names}: {next}. If you are sure that it is off, run {confirm}";
+                .FirstOrDefault(why => why.Length > 0) is { } why
+            ? $"The cluster cannot continue without {names}, which will not be fenced because {why}. Start ha on {names}."
+            : $"{names} {verb} {(isConnected ? "not voting" : "unreachable")} and must be fenced before {its} resources can fail over.";
+        return $"{problem} If you have verified that {itIs} powered off, run {confirm}.";
     }
 
-    private static string NoQuorum(ReplicaState state, int votes, ValueList<string> away) =>
-        $"no quorum: {votes} of {VoteChecks.Voters(state).Values.Sum()} votes present, {VoteChecks.Quorum(state)} needed. "
-        + $"Start ha on {string.Join(", ", away)}, or repair the network. If those hosts are destroyed, see ha cluster recover --help";
+    private static string NoQuorum(ReplicaState state, int votes, ValueList<string> away)
+    {
+        var required = VoteChecks.Quorum(state);
+        return $"No quorum: {votes} of {VoteChecks.Voters(state).Values.Sum()} votes, {required} required. "
+            + $"Start ha on {string.Join(required - votes == 1 ? " or " : ", ", away)}, or repair the network. "
+            + "If the missing hosts are permanently lost, see 'ha cluster recover --help'.";
+    }
 
     /// <summary>Explains that the other hosts use a different node name for this host than it does itself.</summary>
     public static string OtherName(string self, string theirs) =>
-        $"the other hosts know this one as '{theirs}', and its own name is '{self}': corosync.conf must say name: {self} for it on "
-        + "all hosts; then run corosync-cfgtool -R, and restart ha on those that go on without it";
+        $"This node is named '{self}', but the other nodes know it as '{theirs}'. Set 'name: {self}' for it in corosync.conf on "
+        + "all hosts, run 'corosync-cfgtool -R', then restart ha on the other nodes.";
+
+    /// <summary>Returns the journal line for the start of an epoch.</summary>
+    public static string Started(CibChange.StartEpoch start) =>
+        $"The cluster has quorum. Members: {string.Join(", ", start.Members.Select(member => member.Node))} (coordinator {start.Coordinator}).";
 }

@@ -59,7 +59,7 @@ internal static class FormationChecks
             : !cib.Configuration.IsFencingEnabled ? "fencing is disabled"
             : BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
                 || (isHostUp && MaintenanceRules.IsNodeInMaintenance(cib, node))
-                ? "it is not fenced in maintenance mode" : "";
+                ? "maintenance mode is on" : "";
     }
 
     // Returns how long the first epoch after a full cluster restart waits for missing nodes. Administrators raise

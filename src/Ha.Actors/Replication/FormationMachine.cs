@@ -86,8 +86,8 @@ internal static class FormationMachine
         {
             step.Log(
                 LogLevel.WarningLevel,
-                $"{state.NameOf(sender)} belongs to another cluster ({message.ClusterId}); this one is {state.Log.Meta.ClusterId}. "
-                + "If it was moved here on purpose, empty its /var/lib/ha");
+                $"{state.NameOf(sender)} belongs to a different cluster (ID {message.ClusterId}, expected {state.Log.Meta.ClusterId}). "
+                + "To add it to this cluster, stop ha on it, move the contents of its /var/lib/ha aside, and start ha again.");
             return state;
         }
 
@@ -123,7 +123,7 @@ internal static class FormationMachine
             {
                 HasStoppedAll = true,
                 WasActive = false,
-                Phase = new ReplicaPhase.Unstable("the log cannot be written; everything here was stopped", step.Now),
+                Phase = new ReplicaPhase.Unstable("This node cannot write its log and has stopped all its resources.", step.Now),
             };
         }
 
@@ -264,7 +264,7 @@ internal static class FormationMachine
             && message.Epoch > epoch)
         {
             // The other members formed a later epoch without this node, so its current epoch is over.
-            step.Log(LogLevel.InfoLevel, $"epoch {message.Epoch} follows without this node; it wants to be in the next one");
+            step.Log(LogLevel.InfoLevel, EpochReasons.LeftOut);
             return Gather(step, state, view);
         }
 
@@ -280,7 +280,7 @@ internal static class FormationMachine
         if (!message.Promises.Any(promise => promise.Node == state.Local!.Value.NodeId
             && promise.Incarnation == step.Config.Incarnation && promise.Log.Hash == state.Log.LastHash.Hex))
         {
-            step.Log(LogLevel.InfoLevel, $"epoch {message.Epoch} was closed without this node; it wants to be in the next one");
+            step.Log(LogLevel.InfoLevel, EpochReasons.LeftOut);
             return Gather(step, state, current.View);
         }
 
@@ -293,7 +293,7 @@ internal static class FormationMachine
         };
         if (!FormationChecks.MayClose(state, promising))
         {
-            step.Log(LogLevel.WarningLevel, $"epoch {promising.Epoch} was closed without enough promises; trying again");
+            step.Log(LogLevel.WarningLevel, "The leader election ended without enough votes. Retrying.");
             return Gather(step, state, promising.View);
         }
 
@@ -477,8 +477,8 @@ internal static class FormationMachine
         {
             step.Log(
                 LogLevel.WarningLevel,
-                $"{state.NameOf(sender)} wants a new epoch again and again: the others go on without it for a while. Does its ha "
-                + "have the name that corosync.conf has for it?");
+                $"{state.NameOf(sender)} keeps failing to join, so the cluster ignores it for a while. If you use corosync, check that "
+                + "the node's name matches its name in corosync.conf.");
         }
 
         var requests = state.EpochRequests.SetItem(sender, new EpochRequestLimit(view.Key, count + 1, step.Now));

@@ -182,7 +182,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         var (log, damage) = ReplicaLog.Read(opening);
         if (damage.Length > 0)
         {
-            _log.Warning($"the log is damaged: {damage}; this node gives no votes until it has a peer's log");
+            _log.Warning($"This node's log is damaged ({damage}). The node does not vote until it has copied the log from another node.");
         }
 
         _state = ReplicaMachine.Start(log, damage, Context.Now);
@@ -283,7 +283,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     {
         if (_state is null)
         {
-            Answer(Sender, propose, new ChangeOutcome.Fail("the node is still reading its log"));
+            Answer(Sender, propose, new ChangeOutcome.Fail("the ha daemon is still starting"));
             return;
         }
 
@@ -291,7 +291,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         if (change.Length > CibCodec.MaxChangeBytes)
         {
             Answer(Sender, propose, new ChangeOutcome.Fail(
-                $"the change has {change.Length} bytes; at most {CibCodec.MaxChangeBytes} are taken"));
+                $"the change is too large ({change.Length} bytes, limit {CibCodec.MaxChangeBytes})"));
             return;
         }
 
@@ -325,7 +325,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         if (!_hasLoggedDrop)
         {
             _hasLoggedDrop = true;
-            _log.Warning($"a message of node {delivered.Sender.NodeId} was dropped ({error}); further ones are counted only");
+            _log.Warning($"Dropped an invalid message from node {delivered.Sender.NodeId} ({error}). Further invalid messages are not logged.");
         }
     }
 
@@ -409,7 +409,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 _log.Log(note.Level, null, note.Text);
                 break;
             default:
-                throw new InvalidOperationException($"no way to carry out {effect.GetType().Name}");
+                throw new InvalidOperationException($"Unknown replica effect {effect.GetType().Name}.");
         }
     }
 
@@ -462,7 +462,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             StoreWrite.AdoptBase adopt =>
                 store.Adopt(adopt.KeepThrough, adopt.Snapshot, adopt.Entries, adopt.Meta, cancel),
             StoreWrite.CompactTo compact => store.Compact(compact.Snapshot, cancel),
-            _ => throw new InvalidOperationException($"no way to write {write.GetType().Name}"),
+            _ => throw new InvalidOperationException($"Unknown log write {write.GetType().Name}."),
         });
         return write;
     }

@@ -268,12 +268,12 @@ public sealed record ReplicaLog
         {
             if (entry.Index != beforeIndex + 1)
             {
-                return (beforeIndex + 1, $"entry {beforeIndex + 1} is missing; {entry.Index} follows {beforeIndex}");
+                return (beforeIndex + 1, $"entry {beforeIndex + 1} is missing, and the next entry is {entry.Index}");
             }
 
             if (SharedWork.Of(entry, before.Hex, s_hashAfter) != entry.Hash.Hex)
             {
-                return (entry.Index, $"entry {entry.Index} does not continue the chain");
+                return (entry.Index, $"entry {entry.Index} has the wrong checksum");
             }
 
             (before, beforeIndex) = (entry.Hash, entry.Index);

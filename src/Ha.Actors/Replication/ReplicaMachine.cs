@@ -39,7 +39,7 @@ public static class ReplicaMachine
         Log = log,
         InactiveSince = now,
         Disk = damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
-        Phase = new ReplicaPhase.Unstable("not connected to the cluster engine yet", now),
+        Phase = new ReplicaPhase.Unstable("This node is not connected to the cluster yet.", now),
     };
 
     /// <summary>Processes one input and returns the new state and the effects, which the caller must perform in
@@ -169,7 +169,7 @@ public static class ReplicaMachine
         {
             return state.Phase is ReplicaPhase.Unstable
                 ? state
-                : state with { Phase = new ReplicaPhase.Unstable("the cluster engine delivers no messages", step.Now) };
+                : state with { Phase = new ReplicaPhase.Unstable("Cluster communication has stalled. Check the network between the nodes.", step.Now) };
         }
 
         if (state.Local is not { } local || state.Ring is not { } ring || state.Quorum is not { } quorum
@@ -177,7 +177,7 @@ public static class ReplicaMachine
         {
             return state.Phase is ReplicaPhase.Unstable
                 ? state
-                : state with { Phase = new ReplicaPhase.Unstable("the membership is changing", step.Now) };
+                : state with { Phase = new ReplicaPhase.Unstable("The membership is changing.", step.Now) };
         }
 
         // Count only processes on hosts that the quorum service lists too. Corosync can keep a dead node's process in
@@ -195,8 +195,8 @@ public static class ReplicaMachine
         {
             step.Log(
                 LogLevel.WarningLevel,
-                $"node {member.NodeId} is there, and this host's corosync.conf has no such node: it is left out until its nodelist "
-                + "names it on all hosts; then run corosync-cfgtool -R");
+                $"Ignoring node {member.NodeId}, which is connected but is not in this host's corosync.conf. Add it to the nodelist "
+                + "on all hosts, then run 'corosync-cfgtool -R'.");
         }
 
         return isQuorate
@@ -241,7 +241,7 @@ public static class ReplicaMachine
 
     private static ReplicaState OnStoreFailed(StepContext step, ReplicaState state, ReplicaInput.StoreFailed failed)
     {
-        step.Log(LogLevel.WarningLevel, $"the log cannot be written ({failed.Reason}): this node gives no votes until it can");
+        step.Log(LogLevel.WarningLevel, $"This node cannot write its log ({failed.Reason}). It does not vote until the log is writable again.");
         if (state.Phase.CurrentView is { IsQuorate: true } view)
         {
             // Report the failure, so that the other members form an epoch without this node.
@@ -253,7 +253,7 @@ public static class ReplicaMachine
         {
             Disk = DiskState.Failed,
             IsAppending = false,
-            Phase = new ReplicaPhase.Unstable($"the log cannot be written: {failed.Reason}", step.Now),
+            Phase = new ReplicaPhase.Unstable($"This node cannot write its log ({failed.Reason}).", step.Now),
         };
     }
 
@@ -264,8 +264,8 @@ public static class ReplicaMachine
         step.Log(
             LogLevel.WarningLevel,
             reopened.Damage.Length == 0
-                ? "the log can be written again"
-                : $"the log can be written again; it was damaged ({reopened.Damage}), and is taken from the others");
+                ? "The log is writable again."
+                : $"The log is writable again, but it was damaged ({reopened.Damage}). It will be copied from another node.");
         var next = state with
         {
             Log = reopened.Damage.Length > 0 ? reopened.Log.CommitTo(state.Log.CommitIndex, out _)
@@ -273,7 +273,7 @@ public static class ReplicaMachine
             Disk = reopened.Damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
             HasStoppedAll = false,
             IsAppending = false,
-            Phase = new ReplicaPhase.Unstable("the log was opened again", step.Now),
+            Phase = new ReplicaPhase.Unstable("This node has reopened its log and is rejoining the cluster.", step.Now),
         };
         return UpdateView(step, next);
     }

@@ -33,7 +33,7 @@ public sealed partial class ReplicaActor
 
         if (!state.IsSilent && Context.Now - _selfDeliveredAt >= _config.SilenceTimeout)
         {
-            _log.Warning($"the cluster engine has not delivered this node's own messages for {_config.SilenceTimeout.TotalSeconds:0} s");
+            _log.Warning($"Cluster communication has stalled. This node's messages have not been delivered for {_config.SilenceTimeout.TotalSeconds:0} s.");
             Step(new ReplicaInput.Silence(IsSilent: true));
         }
 

@@ -287,9 +287,9 @@ public sealed record ReplicaState
     public EpochState Epoch => (Phase, Disk) switch
     {
         (not ReplicaPhase.Working, DiskState.Failed) => new EpochState.Inactive(
-            "this node's log cannot be written, so it gives no vote", IsQuorateNow, InactiveSince),
+            "This node cannot write its log, so it does not vote. Check the disk of /var/lib/ha and the ha journal.", IsQuorateNow, InactiveSince),
         (not ReplicaPhase.Working, DiskState.Lost) => new EpochState.Inactive(
-            "this node's log was damaged or lost, so it gives no vote before it has taken a peer's", IsQuorateNow,
+            "This node's log was damaged or lost. The node does not vote until it has copied the log from another node.", IsQuorateNow,
             InactiveSince),
         _ => PhaseEpoch is var epoch && epoch is EpochState.Inactive { IsQuorate: true } inactive
             ? inactive with { HasVotes = HasVotes } : epoch,
@@ -315,7 +315,7 @@ public sealed record ReplicaState
         ReplicaPhase.Minority => new EpochState.Inactive(EpochReasons.WithoutQuorum(this), false, InactiveSince),
         ReplicaPhase.Gathering { Obstacle: { Length: > 0 } obstacle } =>
             new EpochState.Inactive(obstacle, true, InactiveSince),
-        _ => new EpochState.Inactive("an epoch is forming", true, InactiveSince),
+        _ => new EpochState.Inactive("The nodes are electing a leader.", true, InactiveSince),
     };
 
     /// <summary>Returns true if the node is in the engine's node list.</summary>

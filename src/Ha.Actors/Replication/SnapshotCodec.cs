@@ -61,7 +61,7 @@ public static class SnapshotCodec
 
         if (requests is null || requests.Any(static mark => mark?.RequestId is null))
         {
-            error = "a mark is empty";
+            error = "a request ID is missing";
             return false;
         }
 

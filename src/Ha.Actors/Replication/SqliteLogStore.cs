@@ -82,12 +82,12 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
 
             Connect();
             return Read() is LogOpening.Opened
-                ? new LogOpening.Damaged($"{reason}; set aside as {path}.damaged-{number}")
+                ? new LogOpening.Damaged($"{reason}; the file was moved to {path}.damaged-{number}")
                 : new LogOpening.Unusable(reason);
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            return new LogOpening.Unusable($"{reason}; and {e.Message}");
+            return new LogOpening.Unusable($"{reason}; replacing the file failed: {e.Message}");
         }
     }
 
@@ -208,7 +208,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         var version = Convert.ToInt64(Scalar("PRAGMA user_version"), CultureInfo.InvariantCulture);
         if (version > SchemaVersion)
         {
-            return new LogOpening.Unusable($"{path} was written by a newer version ({version}; this one knows {SchemaVersion})");
+            return new LogOpening.Unusable($"{path} was written by a newer version of ha (format {version}, but this version supports up to {SchemaVersion})");
         }
 
         Execute(

@@ -93,7 +93,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         var number = Number();
         if (number is < 0 or > uint.MaxValue)
         {
-            Fail("a node's number that cannot be");
+            Fail("invalid node ID");
             return 0;
         }
 
@@ -105,7 +105,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         var flag = Kind();
         if (flag > 1)
         {
-            Fail("neither yes nor no");
+            Fail("invalid boolean");
         }
 
         return flag == 1;
@@ -116,7 +116,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         var text = Take(Length());
         if (!Utf8.IsValid(text))
         {
-            Fail("a text that is not UTF-8");
+            Fail("invalid UTF-8");
             return "";
         }
 
@@ -144,7 +144,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
     {
         if (!_left.IsEmpty)
         {
-            Fail("more than there should be");
+            Fail("unexpected trailing bytes");
         }
     }
 
@@ -160,7 +160,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         var length = Take(4) is { Length: 4 } bytes ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
         if (length < 0 || length > _left.Length)
         {
-            Fail("a length beyond the end");
+            Fail("a length exceeds the message size");
             return 0;
         }
 

@@ -25,5 +25,5 @@ public sealed class RefusingSerializer(ExtendedActorSystem system) : Serializer(
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, Type type) => throw Refusal();
 
-    private static NotSupportedException Refusal() => new("no message of the cluster is written by it");
+    private static NotSupportedException Refusal() => new("Akka.NET's JSON serializer is disabled and must not be used for cluster messages.");
 }

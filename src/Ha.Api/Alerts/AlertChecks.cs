@@ -37,7 +37,7 @@ internal static class AlertChecks
             is { } record =>
             [OfFencing(record, done.State == FencingState.Succeeded, done.Error)],
         CibChange.ConfirmOff confirm => [new AlertEvent("fencing", confirm.Node, Map(
-            ("task", "off"), ("rc", "0"), ("desc", $"{confirm.Person} vouches that {confirm.Node} is off")))],
+            ("task", "off"), ("rc", "0"), ("desc", TextOf(confirm))))],
         CibChange.RecordResult result when !IsExpectedMonitor(result) => [OfResult(result)],
         // Attributes whose names start with # are internal.
         CibChange.SetAttribute set when !set.Name.StartsWith('#') => [new AlertEvent("attribute", set.Node, Map(
@@ -53,6 +53,10 @@ internal static class AlertChecks
         "fencing" => alert.Events.IsEmpty || alert.Events.Contains("fencing"),
         var kind => alert.Events.IsEmpty || alert.Events.Contains(kind + "s"),
     };
+
+    /// <summary>Describes a manual confirmation, for its alert and its event.</summary>
+    public static string TextOf(CibChange.ConfirmOff confirm) =>
+        $"{confirm.Person} manually confirmed that {confirm.Node} is powered off";
 
     internal static AlertEvent OfNode(string node, string state) => new("node", node, Map(("desc", state)));
 

@@ -31,7 +31,7 @@ internal static class OutageEvents
         LocalEvent.FencingEnded { Record: var record } => new OutageEvent(
             "fence", record.Target, "",
             record.State == FencingState.Succeeded
-                ? $"fencing of {record.Target} done by {record.Device}"
+                ? $"fencing of {record.Target} succeeded using {record.Device}"
                 : $"fencing of {record.Target} failed: {record.Error}",
             AlertChecks.OfFencing(record, record.State == FencingState.Succeeded, record.Error)),
         LocalEvent.OperationEnded { Result: var result } => OfResult(result),
@@ -39,7 +39,7 @@ internal static class OutageEvents
             OfNode(problem.Node, CodeOf(problem.Kind), problem.Text),
         LocalEvent.PeerProblemChanged { Problem: var problem } => OfNode(
             problem.Node, $"{CodeOf(problem.Kind)}-resolved",
-            $"the problem {CodeOf(problem.Kind)} of {$"{problem.Node} {problem.Address}".TrimEnd()} is resolved"),
+            $"the {CodeOf(problem.Kind)} problem with {$"{problem.Node} {problem.Address}".TrimEnd()} is resolved"),
         _ => throw new ArgumentOutOfRangeException(nameof(observed)),
     };
 

@@ -14,6 +14,10 @@ internal sealed record LocalFacts
     /// only the failures that are not committed yet.</summary>
     public ValueList<CibChange.RecordResult> Results { get; init; }
 
+    /// <summary>When this node reported each currently unreachable node as lost, in Unix seconds. Empty in an
+    /// epoch.</summary>
+    public ValueMap<long> LostAt { get; init; }
+
     /// <summary>Returns when a resource (first argument) last changed its state on a node, in Unix seconds. Unlike the
     /// CIB, this is not reset by the probes after a daemon restart. Null if unknown.</summary>
     public Func<string, string, long?> ChangedAt { get; init; } = static (_, _) => null;

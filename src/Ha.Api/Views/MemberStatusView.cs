@@ -19,7 +19,7 @@ internal static class MemberStatusView
         {
             var hasJoined = cib.Status.Find(member.Name) is { Expected: not null };
             var note = member.IsLeaving ? "being removed"
-                : member.IsLearner ? "learner, no vote until it has joined"
+                : member.IsLearner ? "has no vote until it joins"
                 : hasJoined ? "" : "has never joined";
             var at = nodes.FindIndex(node => node.Name == member.Name);
             if (at < 0)
@@ -36,7 +36,7 @@ internal static class MemberStatusView
             if (!view.LinkMembers.Contains(member.Name) && !member.IsLeaving && (member.IsLearner || !hasJoined))
             {
                 attention.Add(new AttentionReply(
-                    $"{member.Name} has not joined the cluster yet. Run ha cluster join on it, or remove it with ha node remove {member.Name}",
+                    $"{member.Name} has not joined the cluster yet. Run 'ha cluster join' on it, or remove it with 'ha node remove {member.Name}'.",
                     $"ha node add {member.Name}"));
             }
         }
@@ -57,7 +57,7 @@ internal static class MemberStatusView
         if (list is not null)
         {
             return MembershipRules.Unlisted(configuration, list).Select(node => new AttentionReply(
-                $"{node.Name} is in the configuration but not in nodes.conf, so it can never join. Remove it, or add it with ha node add {node.Name}=ADDRESS",
+                $"{node.Name} is in the configuration but not in nodes.conf, so it can never join. Remove it, or add it with 'ha node add {node.Name}=ADDRESS'.",
                 $"ha node remove {node.Name}"));
         }
 
@@ -68,8 +68,8 @@ internal static class MemberStatusView
         return view.IsActive || view.EngineNodes.IsEmpty || unknown.Count == 0 ? [] :
         [
             new AttentionReply(
-                $"The configuration gives votes to {string.Join(", ", unknown)}, but the engine's nodes are "
-                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If no quorum is possible, recover the cluster from one node",
+                $"The configuration gives votes to {string.Join(", ", unknown)}, but the cluster's node list contains "
+                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If no quorum is possible, recover the cluster from one node.",
                 "ha cluster recover --help"),
         ];
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
@@ -23,7 +24,7 @@ internal static class StatusView
         var resources = cib.Configuration.Resources
             .Select(resource => ResourceOf(resource, plan, view, local, now)).ToList();
         var attention = Attention(view, plan).ToList();
-        var nodes = NodesOf(view, plan, coordinator);
+        var nodes = NodesOf(view, plan, coordinator, local);
         return new StatusReply
         {
             Cluster = cib.Configuration.ClusterName,
@@ -42,7 +43,7 @@ internal static class StatusView
             Databases = view.IsActive && DatabaseView.All(cib).SelectMany(
                 one => one.Servers()).ToList() is [_, ..] servers
                 ? servers : null,
-            Transition = view.Epoch is EpochState.Inactive ? "no epoch: the state below may be out of date"
+            Transition = view.Epoch is EpochState.Inactive ? "this status may be out of date"
                 : plan.IsSettled && plan.Resources.All(resource => resource.InFlight.Length == 0) ? "settled"
                 : "in transition",
             Token = TokenOf(view, local),
@@ -58,7 +59,7 @@ internal static class StatusView
     }
         + string.Concat(view.PeerProblems.Select(problem => $"-{problem.Node}{problem.Kind}{problem.Address}"))
         + (view.UnloggedFencing is [.., var last] ? $"-{last.Id}{last.State}" : "")
-        + (view.IsActive ? "" : $"-{view.LinkMembers.Count}-{local?.Results.Sum(one => one.At) ?? 0}");
+        + (view.IsActive ? "" : $"-{view.LinkMembers.Count}-{local?.Results.Sum(one => one.At) ?? 0}-{local?.LostAt.Count ?? 0}");
 
     /// <summary>Filters a status to the named nodes and resources. An empty list keeps everything.</summary>
     public static StatusReply Filter(StatusReply status, IReadOnlyList<string> names) => names.Count == 0
@@ -116,8 +117,8 @@ internal static class StatusView
         foreach (var failed in HealthRules.FailedFencing(view, plan))
         {
             yield return new AttentionReply(
-                $"fencing of {failed.Target} failed: {failed.Error}",
-                $"power {failed.Target} off, verify that it is off, then: ha node confirm-off {failed.Target}");
+                $"Fencing of {failed.Target} failed: {failed.Error}",
+                $"Power off {failed.Target}, verify that it is off, then run 'ha node confirm-off {failed.Target}'.");
         }
 
         // A problem with a peer comes first, because it is usually the cause of the lost quorum.
@@ -138,13 +139,13 @@ internal static class StatusView
         if (!cib.Configuration.IsFencingEnabled)
         {
             yield return new AttentionReply(
-                "fencing is switched off: after a split, data may be destroyed", "set fencing-enabled = true");
+                "Fencing is disabled, so a split brain can corrupt data.", "Set 'fencing-enabled = true' in cluster.conf.");
         }
 
         var isPaused = IsInMaintenance(cib);
         if (isPaused)
         {
-            yield return new AttentionReply("the cluster is paused: nothing is started, stopped or watched", "ha resume");
+            yield return new AttentionReply("The cluster is in maintenance mode. Resources are not started, stopped or monitored.", "ha resume");
         }
 
         foreach (var node in plan.Nodes.Where(node => !node.IsOnline || node.IsUnclean || node.IsStandby
@@ -153,14 +154,14 @@ internal static class StatusView
             yield return node.Code == Cause.OnFailStandby
                 ? new AttentionReply($"{node.Name} is in standby: {node.Reason}", FeasibilityView.CleanupCommand(cib, node.Name))
                 : new AttentionReply(
-                    $"{node.Name} is {(node.IsMaintenance ? "in maintenance" : NodeState(node))}{ReasonSuffix(node)}", SuggestedCommand(node));
+                    $"{node.Name} is {(node.IsMaintenance ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}", SuggestedCommand(node));
         }
 
         foreach (var name in plan.Nodes.Where(node => node is { IsOnline: true, IsUnclean: false })
             .Select(node => node.Name).Where(name => IsWithoutFencing(cib, name)))
         {
             yield return new AttentionReply(
-                $"{name} has not said that its watchdog restarts it when it loses the others, and no device reaches it", "ha check on that host");
+                $"{name} cannot be fenced. It has no fence device and has not reported a working watchdog.", $"ha check  (on {name})");
         }
 
         foreach (var resource in RestartRequests.Of(cib.Configuration))
@@ -204,7 +205,8 @@ internal static class StatusView
         BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"));
 
     // Lists the configured nodes or, if none is configured yet, the cluster engine's members.
-    private static List<NodeReply> NodesOf(ReplicaView view, Plan plan, string coordinator) => plan.Nodes.IsEmpty
+    private static List<NodeReply> NodesOf(
+        ReplicaView view, Plan plan, string coordinator, LocalFacts local) => plan.Nodes.IsEmpty
         ?
         [
             .. view.LinkMembers.Select(name => new NodeReply
@@ -221,11 +223,15 @@ internal static class StatusView
             .. plan.Nodes.Select(node => WithVersion(NodeOf(node, plan, coordinator), view)).Select(node =>
                 view.IsActive || view.LinkMembers.Contains(node.Name)
                     ? node
-                    : node with { State = "unseen", Note = $"unreachable from {view.Self}" })
+                    : node with { State = "unseen", Note = $"unreachable from {view.Self}{LostSince(node.Name, local)}" })
                 .Select(node => view.PeerProblems.FirstOrDefault(problem =>
                     problem.Node == node.Name && problem.Kind != PeerProblemKind.LinkDown) is { } problem
                     ? node with { Note = problem.Text } : node),
         ];
+
+    private static string LostSince(string node, LocalFacts local) => local.LostAt.TryGetValue(node, out var at)
+        ? DateTimeOffset.FromUnixTimeSeconds(at).ToString("' since 'yyyy-MM-dd HH:mm:ss' UTC'", CultureInfo.InvariantCulture)
+        : "";
 
     // Adds the node's ha version. The version also appears in the note column while the nodes run different versions,
     // as during a rolling upgrade.
@@ -234,7 +240,7 @@ internal static class StatusView
         var build = NodeBuild.Of(view.Cib.Status.Find(node.Name));
         var isOther = build.Length > 0 && view.Cib.Status.Nodes.Select(NodeBuild.Of)
             .Any(other => other.Length > 0 && other != build);
-        return node with { Version = build, Note = isOther && node.Note.Length == 0 ? $"runs {build}" : node.Note };
+        return node with { Version = build, Note = isOther && node.Note.Length == 0 ? $"runs ha {build}" : node.Note };
     }
 
     private static NodeReply NodeOf(NodePlan node, Plan plan, string coordinator) => new()

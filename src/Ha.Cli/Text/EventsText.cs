@@ -12,18 +12,19 @@ internal static class EventsText
 
     /// <summary>Formats events.</summary>
     /// <param name="events">The events.</param>
-    /// <param name="withCause">True to append each event's cause.</param>
+    /// <param name="withCause">True to show each event's transition and cause.</param>
     /// <param name="today">The current time. Events from other days also show their date and time zone.</param>
     public static string Of(EventsReply events, bool withCause, DateTimeOffset today)
     {
         var text = new StringBuilder();
         var date = today.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-        foreach (var item in events.Events)
+        foreach (var item in MembershipText.Visible(events.Events))
         {
             var time = item.At.Length < 23 ? item.At
                 : item.At.StartsWith(date, StringComparison.Ordinal) ? item.At.Substring(DateLength + 1, 12)
                 : $"{item.At[..DateLength]} {item.At[(DateLength + 1)..]}";
-            var line = string.Create(CultureInfo.InvariantCulture, $"{time}  {item.Transition,-6} {item.Kind,-8} {item.Text}");
+            var transition = withCause ? $"{item.Transition,-6} " : "";
+            var line = string.Create(CultureInfo.InvariantCulture, $"{time}  {transition}{item.Kind,-8} {item.Text}");
             // Keep each event on one line, even if its text contains line breaks.
             text.Append(PlainText.Line(withCause && item.Cause.Length > 0 ? $"{line,-80} ← {item.Cause}" : line))
                 .Append('\n');

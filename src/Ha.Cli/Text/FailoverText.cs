@@ -50,15 +50,15 @@ internal static class FailoverText
         Line($"rows       {reply.Acknowledged} acknowledged, {reply.Unknown} unknown, {reply.Failed} failed, in {reply.LengthMs / 1000:0.0} s");
         Line($"lost       {reply.Lost}");
         Line($"duplicates {reply.Duplicates}");
-        Line($"foreign    {reply.Foreign}");
-        Line($"two servers at once: {reply.LateTimelines} acknowledgements of a timeline that was over");
-        Line($"reads      {reply.Reads}, {reply.BackwardReads} of them went back");
+        Line($"unexpected {reply.Foreign} (rows that no test client wrote)");
+        Line($"split brain: {reply.LateTimelines} writes acknowledged by an old primary after a failover");
+        Line($"reads      {reply.Reads}, of which {reply.BackwardReads} missed rows that an earlier read had returned");
         if (reply.EarlyReads > 0)
         {
-            Line($"           {reply.EarlyReads} came after reads of rows that nobody had acknowledged: PostgreSQL shows them once its first process is killed, Redis always");
+            Line($"           {reply.EarlyReads} missed only unacknowledged rows that a failover discarded. Redis always exposes such rows, and PostgreSQL does if its postmaster is killed.");
         }
 
-        Line($"longest gap of a writer {reply.LongestGapMs:0} ms, from {reply.GapBeganMs / 1000:0.000} s on; of all writers together {reply.LongestSilenceMs:0} ms");
+        Line($"longest write outage: {reply.LongestGapMs:0} ms for one client (starting at {reply.GapBeganMs / 1000:0.000} s), {reply.LongestSilenceMs:0} ms for all clients at once");
         Line($"timelines  {string.Join(" → ", reply.Timelines)}");
         foreach (var error in reply.Errors.Take(MaxNamed))
         {

@@ -13,14 +13,14 @@ internal static class FenceText
         var text = new StringBuilder();
         if (!reply.FencingEnabled)
         {
-            text.Append("Fencing is OFF: nothing that a lost node had may be started elsewhere safely.\n");
+            text.Append("Fencing is disabled. The resources of an unreachable node cannot fail over safely.\n");
         }
 
         foreach (var target in reply.Targets)
         {
             text.Append(target.Attempts.Count == 0
-                ? $"✘ {target.Node}   no device can reach it: nothing it had is started elsewhere while it is lost\n"
-                : $"✔ {target.Node}   {Count(target.Attempts.Count, "attempt")}, at most {Seconds(target.LongestSeconds)} in all\n");
+                ? $"✘ {target.Node}   no fence device can fence this node, so its resources cannot fail over if it becomes unreachable\n"
+                : $"✔ {target.Node}   {Count(target.Attempts.Count, "fencing method")}, at most {Seconds(target.LongestSeconds)} in total\n");
             foreach (var attempt in target.Attempts)
             {
                 var level = attempt.Level is { } index ? string.Create(CultureInfo.InvariantCulture, $"level {index}  ") : "";
@@ -29,7 +29,7 @@ internal static class FenceText
             }
         }
 
-        return text.Append(reply.Covered ? "Does it work: ha fence test\n" : "").ToString();
+        return text.Append(reply.Covered ? "Run 'ha fence test' to test the devices.\n" : "").ToString();
     }
 
     /// <summary>Formats the fencing levels.</summary>
@@ -38,15 +38,16 @@ internal static class FenceText
         var text = new StringBuilder();
         foreach (var level in reply.Levels)
         {
-            var missing = level.Missing.Count > 0 ? $"   skipped: there is no device {string.Join(", ", level.Missing)}" : "";
-            var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   for no node"
+            var missing = level.Missing.Count > 0 ? $"   skipped: unknown device {string.Join(", ", level.Missing)}" : "";
+            var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   matches no node"
                 : $"   for {string.Join(", ", level.Nodes)}";
             text.Append(CultureInfo.InvariantCulture, $"{level.Target,-16} level {level.Index}  {string.Join(" and ", level.Devices)}{nodes}{missing}\n");
         }
 
         if (reply.WithoutLevels.Count > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $"No levels for {string.Join(", ", reply.WithoutLevels)}: each device that knows the node is tried, by its name.      ha fence targets\n");
+            text.Append(CultureInfo.InvariantCulture, $"No fencing levels are configured for {string.Join(", ", reply.WithoutLevels)}. ");
+            text.Append("The devices that can fence the node are tried in name order. Run 'ha fence targets' to list them.\n");
         }
 
         return text.ToString();
@@ -57,18 +58,18 @@ internal static class FenceText
     {
         if (reply.Records.Count == 0)
         {
-            return "Nothing was fenced.\n";
+            return "The fencing history is empty.\n";
         }
 
         var text = new StringBuilder();
         foreach (var record in reply.Records)
         {
-            var took = record.Seconds is { } seconds ? $"after {StatusText.FormatAge(seconds)}" : "under way";
+            var took = record.Seconds is { } seconds ? $"after {StatusText.FormatAge(seconds)}" : "(in progress)";
             var by = record.By.Length == 0 ? "" : $" by {record.By}";
             var device = record.Device.Length == 0 ? "" : $" with {record.Device}";
             var symbol = record.State switch { "succeeded" => "✔", "pending" => "…", _ => "✘" };
             text.Append($"{symbol} {record.At}  {record.Action} {record.Node}  {record.State} {took}{by}{device}\n");
-            text.Append($"    {record.Reason}{(record.Origin.Length == 0 ? "" : $" (asked for by {record.Origin})")}\n");
+            text.Append($"    {record.Reason}{(record.Origin.Length == 0 ? "" : $" (requested by {record.Origin})")}\n");
             text.Append(record.Error.Length == 0 ? "" : $"    {record.Error}\n");
         }
 
@@ -81,9 +82,9 @@ internal static class FenceText
         var text = new StringBuilder();
         var failed = reply.Probes.Count(probe => probe.State == "failed");
         text.Append(reply.Probes.Count == 0
-            ? "There is no fencing device.\n"
-            : reply.Good ? $"All devices answer {reply.From}. Nothing was switched.\n"
-            : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "question")} failed, asked from {reply.From}" : $"Asked from {reply.From}")}. Nothing was switched.\n");
+            ? "No fence device is configured.\n"
+            : reply.Good ? $"All fence devices responded to {reply.From}. No node was fenced.\n"
+            : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "check")} failed on {reply.From}" : $"Tested from {reply.From}")}. No node was fenced.\n");
         foreach (var finding in reply.Findings)
         {
             text.Append($"  ! {finding}\n");
@@ -94,22 +95,27 @@ internal static class FenceText
             var symbol = probe.State switch { "failed" => "✘", "unasked" => "‖", _ => "✔" };
             var subject = probe.Node.Length == 0 ? $"{probe.Device}  {probe.Agent}"
                 : $"  {probe.Node}{(probe.Plug == probe.Node ? "" : $" (plug {probe.Plug})")}";
-            var result = probe.State is "failed" or "unasked" ? $"{probe.State}: {probe.Text}" : probe.State;
+            var result = probe.State switch
+            {
+                "failed" => $"failed: {probe.Text}",
+                "unasked" => $"not tested: {probe.Text}",
+                _ => probe.State,
+            };
             text.Append(CultureInfo.InvariantCulture, $"{symbol} {subject,-36} {result}   {probe.Ms:0} ms\n");
         }
 
         if (reply.Good)
         {
-            text.Append("On each other host, too: ha fence test. Then the proof, while there is nothing to lose: ha node fence NODE\n");
+            text.Append("Run 'ha fence test' on every other node too. Then, before the cluster is in production, test real fencing with 'ha node fence NODE'.\n");
         }
 
         return text.ToString();
     }
 
     private static string DeviceText(FenceDeviceReply use) =>
-        $"{use.Id} ({use.Agent}, plug {use.Plug}, {Seconds(use.TimeoutSeconds)}"
-        + string.Create(CultureInfo.InvariantCulture, $"{(use.Tries > 1 ? $" for up to {use.Tries} tries" : "")}")
-        + (use.DelaySeconds > 0 ? $", begins after {Seconds(use.DelaySeconds)})" : ")");
+        $"{use.Id} ({use.Agent}, plug {use.Plug}, timeout {Seconds(use.TimeoutSeconds)}"
+        + string.Create(CultureInfo.InvariantCulture, $"{(use.Tries > 1 ? $", up to {use.Tries} tries" : "")}")
+        + (use.DelaySeconds > 0 ? $", delay {Seconds(use.DelaySeconds)})" : ")");
 
     private static string Seconds(double seconds) => string.Create(CultureInfo.InvariantCulture, $"{seconds:0.###} s");
 

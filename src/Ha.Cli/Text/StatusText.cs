@@ -52,12 +52,12 @@ internal static class StatusText
             return;
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"\n{"NODES",-NameWidth}  {"state",-13} {"tasks",5}  note\n");
+        text.Append(CultureInfo.InvariantCulture, $"\n{"NODES",-NameWidth}  {"state",-13} {"resources",9}  note\n");
         foreach (var node in status.Nodes)
         {
             var state = node.State + (node.Coordinator ? " *" : "");
             var note = string.Join("; ", new[] { node.Coordinator ? "* coordinator" : "", node.Note }.Where(part => part.Length > 0));
-            text.Append($"{SymbolOf(node.State)} {node.Name,-(NameWidth - 2)}  {state,-13} {node.Tasks,5}  {note}".TrimEnd()).Append('\n');
+            text.Append($"{SymbolOf(node.State)} {node.Name,-(NameWidth - 2)}  {state,-13} {node.Tasks,9}  {note}".TrimEnd()).Append('\n');
         }
     }
 
@@ -65,7 +65,7 @@ internal static class StatusText
     {
         if (status.Resources.Count == 0)
         {
-            text.Append(status.Revision == 0 ? "\nNothing is configured yet.      ha check FILE, then ha apply FILE\n" : "");
+            text.Append(status.Revision == 0 ? "\nNo resources are configured yet. Run 'ha check FILE', then 'ha apply FILE'.\n" : "");
             return;
         }
 
@@ -92,7 +92,7 @@ internal static class StatusText
             text.Append(CultureInfo.InvariantCulture,
                 $"{indent}    on {usage.On}: {usage.Processes} {(usage.Processes == 1 ? "process" : "processes")}, ");
             text.Append(CultureInfo.InvariantCulture,
-                $"{usage.MemoryBytes / 1e6:0.0} MB, {usage.ProcessorSeconds:0.0} s of processor time in {FormatAge((long)usage.AgeSeconds)}\n");
+                $"{usage.MemoryBytes / 1e6:0.0} MB, {usage.ProcessorSeconds:0.0} s of CPU time in {FormatAge((long)usage.AgeSeconds)}\n");
         }
 
         foreach (var member in resource.Members)

@@ -75,7 +75,7 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return new DeliveryResult($"no answer for {notification.Alert.Timeout.TotalSeconds:0.###} s", IsFinal: false);
+            return new DeliveryResult($"no response within {notification.Alert.Timeout.TotalSeconds:0.###} s", IsFinal: false);
         }
     }
 

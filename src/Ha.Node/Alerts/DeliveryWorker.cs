@@ -97,7 +97,7 @@ internal sealed class DeliveryWorker
         var page = await _ports.Backlog.ReadAfter(Handled, _closed.Token);
         if (!page.IsComplete)
         {
-            RecordLoss("this node's history lacks events that may not have been told; see: ha events");
+            RecordLoss("some alerts may not have been sent, because events are missing from this node's history. Run 'ha events' on another node to see them.");
         }
 
         foreach (var entry in page.Entries)
@@ -132,7 +132,7 @@ internal sealed class DeliveryWorker
                 _ports.Count(new AlertCounts(alert.Id, Delivered: 1, Lost: 0, Waiting: 0));
                 if (delay > s_firstDelay)
                 {
-                    Log("its receiver takes what waited");
+                    Log("delivery succeeded after retrying");
                 }
 
                 return;
@@ -140,13 +140,13 @@ internal sealed class DeliveryWorker
 
             if (answer.IsFinal || _ports.Time.GetElapsedTime(began) + delay > alert.RetryFor)
             {
-                RecordLoss($"{answer.Error}; it was about: {AlertText.Of(entry.Event)}");
+                RecordLoss($"delivery failed ({answer.Error}). Giving up on this alert: {AlertText.Of(entry.Event)}");
                 return;
             }
 
             if (delay == s_firstDelay)
             {
-                Log($"{answer.Error}; it is tried again for {alert.RetryFor.TotalMinutes:0.#} min");
+                Log($"delivery failed ({answer.Error}). Retrying for up to {alert.RetryFor.TotalMinutes:0.#} min.");
             }
 
             await Task.Delay(delay, _ports.Time, _closed.Token);

@@ -25,7 +25,7 @@ internal sealed class MailReceiver : IAlertReceiver
             || !MailboxAddress.TryParse(
                 Setting("from") is { Length: > 0 } own ? own : $"ha@{Environment.MachineName}", out var from))
         {
-            return new DeliveryResult("its sender or its recipient is no address of mail", IsFinal: true);
+            return new DeliveryResult("the sender or the recipient is not a valid email address", IsFinal: true);
         }
 
         using var client = new SmtpClient { CheckCertificateRevocation = false };
@@ -53,7 +53,7 @@ internal sealed class MailReceiver : IAlertReceiver
         }
         catch (SmtpCommandException e)
         {
-            return new DeliveryResult($"{host} says: {e.Message}", IsFinal: (int)e.StatusCode >= 500);
+            return new DeliveryResult($"{host} rejected the mail: {e.Message}", IsFinal: (int)e.StatusCode >= 500);
         }
         catch (Exception e) when (e is IOException or SocketException or ProtocolException or AuthenticationException
             or SslHandshakeException or NotSupportedException or ServiceNotAuthenticatedException)
@@ -85,7 +85,7 @@ internal sealed class MailReceiver : IAlertReceiver
             text.Append(CultureInfo.InvariantCulture, $"{name,-16} {PlainText.Line(value)}\n");
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"\nWhat now:  ha status;  {AlertText.NextCommand(notification.Event)}\n");
+        text.Append(CultureInfo.InvariantCulture, $"\nFor details, run 'ha status' and '{AlertText.NextCommand(notification.Event)}'.\n");
         var cluster = PlainText.Line(notification.Cluster);
         return new MimeMessage([from], [to], $"[ha{(cluster.Length > 0 ? $" {cluster}" : "")}] {what}", new TextPart("plain")
         {

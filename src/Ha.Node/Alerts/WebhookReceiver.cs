@@ -19,13 +19,13 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
     /// Idempotency-Key header lets the server detect duplicates.</remarks>
     public async Task<DeliveryResult> Send(AlertNotification notification, CancellationToken cancel) =>
         await TryPost(notification, cancel) ?? await TryPost(notification, cancel)
-            ?? new DeliveryResult("it ends the connection without an answer", IsFinal: false);
+            ?? new DeliveryResult("the server closed the connection without a response", IsFinal: false);
 
     private async Task<DeliveryResult?> TryPost(AlertNotification notification, CancellationToken cancel)
     {
         if (!Uri.TryCreate(notification.Recipient, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
         {
-            return new DeliveryResult("its recipient is no address of the web", IsFinal: true);
+            return new DeliveryResult("the recipient is not an http or https URL", IsFinal: true);
         }
 
         using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(
@@ -54,7 +54,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
             }
             catch (Exception e) when (e is FormatException or InvalidOperationException)
             {
-                return new DeliveryResult("its header cannot be sent: name or secret has letters that no header has", IsFinal: true);
+                return new DeliveryResult("the header name or the secret contains characters that are not allowed in an HTTP header", IsFinal: true);
             }
         }
 
@@ -64,7 +64,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
             using var answer = await _client.Value.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
             var code = (int)answer.StatusCode;
             return answer.IsSuccessStatusCode ? DeliveryResult.Delivered
-                : new DeliveryResult($"{address.Host} answers {code}", IsFinal: code is < 500 and not (408 or 425 or 429));
+                : new DeliveryResult($"{address.Host} returned HTTP status {code}", IsFinal: code is < 500 and not (408 or 425 or 429));
         }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ResponseEnded)
         {

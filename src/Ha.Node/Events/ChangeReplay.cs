@@ -45,7 +45,7 @@ internal sealed class ChangeReplay
         }
         else
         {
-            Error = $"the state of that time cannot be read: {error}";
+            Error = $"cannot read the cluster state stored for that time: {error}";
         }
 
         return null;
@@ -55,7 +55,7 @@ internal sealed class ChangeReplay
     {
         if (!CibCodec.TryDecode(HistoryCompression.Decompress(step.Content), out CibChange? change, out var error))
         {
-            Error = $"a change of that time cannot be read: {error}";
+            Error = $"cannot read a change stored for that time: {error}";
             return null;
         }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Actors.Replication;
+using Ha.Api.Alerts;
 using Ha.Api.Replies;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
@@ -40,7 +41,7 @@ internal sealed class EventLog
 
     /// <summary>Returns a one-line description of a user's change, for the journal.</summary>
     public static string Describe(string principal, CibChange change) =>
-        EventsOf(new CommittedChange(0, 0, "", principal, change, "")).FirstOrDefault()?.Text
+        EventsOf(new CommittedChange(0, 0, "", principal, change, ""), "a node").FirstOrDefault()?.Text
             ?? $"{principal}: {(change is CibChange.SetAttribute set ? Describe(set) : change.GetType().Name)}";
 
     /// <summary>Adds the events of committed changes.</summary>
@@ -65,7 +66,8 @@ internal sealed class EventLog
                     continue;
                 }
 
-                var items = EventsOf(committed)
+                var items = EventsOf(committed, FencingTargetOf(committed.Change, changes, before))
+                    .Concat(_members.SummaryOf(committed.Change).Select(text => New("member", text)))
                     .Concat(_members.Of(committed.Change).Select(news => New("member", news.Text) with { Node = news.Node }));
                 foreach (var item in items.Take((int)NumbersPerChange))
                 {
@@ -150,7 +152,14 @@ internal sealed class EventLog
     private static string Shown(ValueList<NameValue> attributes) =>
         string.Join(", ", attributes.Select(pair => $"{pair.Name} = {pair.Value ?? "none"}"));
 
-    private static IEnumerable<EventReply> EventsOf(CommittedChange committed) => committed.Change switch
+    // Names the node that a fencing result is about. The result itself has only the ID of its request.
+    private static string FencingTargetOf(CibChange change, ValueList<CommittedChange> batch, Status? before) =>
+        change is not CibChange.RecordFencing done ? ""
+        : batch.Select(one => one.Change).OfType<CibChange.RequestFencing>().Select(request => request.Record)
+            .Concat((before ?? Status.Empty).Fencing).FirstOrDefault(record => record.Id == done.RequestId)?.Target
+            ?? $"a node (request {done.RequestId})";
+
+    private static IEnumerable<EventReply> EventsOf(CommittedChange committed, string fenced) => committed.Change switch
     {
         CibChange.SetConfiguration set => [New("config", $"{committed.Principal} applied a configuration{ReasonSuffix(set.Reason)}")],
         CibChange.SetAttribute set when set.IsPermanent =>
@@ -170,25 +179,23 @@ internal sealed class EventLog
         CibChange.SetProperty set =>
             [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")],
         CibChange.SetTicket set =>
-            [New("config", $"{committed.Principal} set of ticket {set.Id}: {Shown(set.Attributes)}{ReasonSuffix(set.Reason)}")],
+            [New("config", $"{committed.Principal} changed ticket {set.Id}: {Shown(set.Attributes)}{ReasonSuffix(set.Reason)}")],
         CibChange.RequestMove move =>
-            [New("config", $"{committed.Principal} moves {move.ResourceId}{(move.ToNode is null ? " away" : $" to {move.ToNode}")}{ReasonSuffix(move.Reason)}")
+            [New("config", $"{committed.Principal} requested a move of {move.ResourceId}{(move.ToNode is null ? " to another node" : $" to {move.ToNode}")}{ReasonSuffix(move.Reason)}")
                 with { Resource = move.ResourceId }],
         CibChange.Cleanup cleanup =>
             [New("config", $"{committed.Principal} cleaned up {cleanup.ResourceId ?? "all failures"}{ReasonSuffix(cleanup.Reason)}")
                 with { Resource = cleanup.ResourceId ?? "" }],
         CibChange.ForgetFailures forget => [OfForgotten(forget)],
-        CibChange.StartEpoch start =>
-            [New("member", $"epoch {start.Epoch}: {string.Join(", ", start.Members.Select(member => member.Node))}; coordinator {start.Coordinator}")],
-        CibChange.ReportNode => [],
+        CibChange.StartEpoch or CibChange.ReportNode => [],
         CibChange.LeaveNode leave => [New("member", $"{leave.Node} left cleanly") with { Node = leave.Node }],
         CibChange.RequestFencing request =>
             [New("fence", $"fencing of {request.Record.Target} requested: {request.Record.Reason}") with { Node = request.Record.Target }],
         CibChange.RecordFencing { State: FencingState.Succeeded } done =>
-            [New("fence", $"fencing done by {done.Device} ({done.RequestId})")],
-        CibChange.RecordFencing done => [New("fence", $"fencing failed: {done.Error} ({done.RequestId})")],
+            [New("fence", $"fencing of {fenced} succeeded using {done.Device}")],
+        CibChange.RecordFencing done => [New("fence", $"fencing of {fenced} failed: {done.Error}")],
         CibChange.ConfirmOff confirm =>
-            [New("fence", $"{confirm.Person} vouches that {confirm.Node} is off") with { Node = confirm.Node }],
+            [New("fence", AlertChecks.TextOf(confirm)) with { Node = confirm.Node }],
         _ => OfOperations(committed.Change),
     };
 
@@ -239,7 +246,7 @@ internal sealed class EventLog
             }],
         CibChange.RecordResult result when IsReportable(result) => [OfResult(result)],
         CibChange.TakeRole take =>
-            [New("op", $"{take.ResourceId} became active on {take.Node} by itself: {take.Reason}") with
+            [New("op", $"{take.ResourceId} became active on {take.Node} through VRRP: {take.Reason}") with
             {
                 Node = take.Node,
                 Resource = take.ResourceId,
@@ -248,7 +255,7 @@ internal sealed class EventLog
     };
 
     private static EventReply OfForgotten(CibChange.ForgetFailures forget) =>
-        New("op", $"earlier failures of {forget.ResourceId} on {forget.Node} count no more") with
+        New("op", $"the fail count of {forget.ResourceId} on {forget.Node} was cleared") with
         {
             Node = forget.Node,
             Resource = forget.ResourceId,
@@ -258,9 +265,10 @@ internal sealed class EventLog
     {
         ("standby", null) => $"undrained {set.Node}",
         ("standby", _) => $"drained {set.Node}",
-        ("maintenance", null) => $"ended maintenance of {set.Node}",
-        ("maintenance", _) => $"put {set.Node} into maintenance",
-        _ => $"set {set.Name} of {set.Node} to {Shown(set.Name, set.Value) ?? "nothing"}",
+        ("maintenance", null) => $"took {set.Node} out of maintenance mode",
+        ("maintenance", _) => $"put {set.Node} into maintenance mode",
+        (_, null) => $"removed the attribute {set.Name} of {set.Node}",
+        _ => $"set {set.Name} of {set.Node} to {Shown(set.Name, set.Value)}",
     };
 
     private static string? Shown(string name, string? value) =>

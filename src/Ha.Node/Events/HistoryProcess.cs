@@ -60,7 +60,7 @@ internal static class HistoryProcess
         var limits = words.Skip(2).Select(word => word.Split('=')).ToList();
         if (words.Length < 3 || limits.Any(pair => pair.Length != 2 || !long.TryParse(pair[1], out _)))
         {
-            error.WriteLine($"ha: {Verb} is what a node calls, with DATABASE FILE STREAM=LIMIT...");
+            error.WriteLine($"ha: '{Verb}' is an internal command of the ha daemon. Its arguments are DATABASE FILE STREAM=LIMIT...");
             return ExitCode.Usage;
         }
 
@@ -91,12 +91,12 @@ internal static class HistoryProcess
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            return new HistoryWriteResult("the node ends before it; it goes on by itself", "");
+            return new HistoryWriteResult("the ha daemon is exiting, and the history writer continues in the background", "");
         }
         catch (OperationCanceledException)
         {
             process.Kill();
-            return new HistoryWriteResult($"it was not done within {s_timeout.TotalMinutes:0} minutes", "");
+            return new HistoryWriteResult($"the history writer did not finish within {s_timeout.TotalMinutes:0} minutes", "");
         }
     }
 
@@ -116,5 +116,5 @@ internal static class HistoryProcess
 
     private static string ErrorMessageOf(string text, int exitCode) => text.Trim() is { Length: > 0 } trimmed
         ? trimmed.Split('\n')[0]
-        : string.Create(CultureInfo.InvariantCulture, $"its process ended with {exitCode}");
+        : string.Create(CultureInfo.InvariantCulture, $"the history writer exited with status {exitCode}");
 }

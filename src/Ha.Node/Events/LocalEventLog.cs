@@ -88,9 +88,14 @@ internal sealed class LocalEventLog : IDisposable
                 };
             }
 
+            if (observed is LocalEvent.NodeLost lost && !view.IsActive)
+            {
+                Facts = Facts with { LostAt = Facts.LostAt.SetItem(lost.Node, _time.GetUtcNow().ToUnixTimeSeconds()) };
+            }
+
             if (_pending.Count >= Limit)
             {
-                _warn($"{Limit} local events are pending, so this one is not recorded: {text}");
+                _warn($"{Limit} events are already waiting for quorum or alert delivery, so this event is not recorded: {text}");
                 return;
             }
 
@@ -121,6 +126,11 @@ internal sealed class LocalEventLog : IDisposable
                     WasActive = true,
                     Results = Facts.Results.Where(one => HealthRules.IsUncommittedFailure(view.Cib, one)).ToValueList(),
                 };
+            }
+
+            foreach (var node in Facts.LostAt.Keys.Where(name => view.IsActive || view.Hosts.Contains(name)).ToList())
+            {
+                Facts = Facts with { LostAt = Facts.LostAt.Remove(node) };
             }
 
             StartLoops(view);
@@ -169,7 +179,7 @@ internal sealed class LocalEventLog : IDisposable
             }
             catch (Exception e) when (!_end.IsCancellationRequested)
             {
-                _warn($"a local event could not be processed and will be retried: {e.Message}");
+                _warn($"Recording an event or sending its alert failed and will be retried: {e.Message}");
             }
 
             if (isDone)
@@ -215,7 +225,7 @@ internal sealed class LocalEventLog : IDisposable
         var isOver = isSent || answer.IsFinal || _time.GetUtcNow() - record.At > alert.RetryFor;
         if (!isSent && (isOver || !isRetry))
         {
-            _warn($"alert {alert.Id}: {answer.Error}; {(isOver ? "giving up on" : "will retry")}: {record.Text}");
+            _warn($"alert {alert.Id}: delivery failed ({answer.Error}). {(isOver ? "Giving up on" : "Will retry")} this alert: {record.Text}");
         }
 
         lock (_gate)

@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
@@ -11,6 +12,9 @@ internal sealed class MembershipEvents
     // The members of the last epoch, sorted so that all nodes produce events in the same order. Null until an epoch is
     // known.
     private List<string>? _members;
+
+    // The coordinator of the last epoch. Null until an epoch is known.
+    private string? _coordinator;
 
     // The log index of the last processed change.
     private long _index = -1;
@@ -33,6 +37,8 @@ internal sealed class MembershipEvents
             var isSettled = hosts.Any(node => node.IsProcessUp == true);
             var members = hosts.Where(node => !isSettled || node.Join != "pending").ToList();
             _members = hosts.Count == 0 ? null : [.. members.Select(node => node.Name).Order(StringComparer.Ordinal)];
+            _coordinator = before.Nodes
+                .FirstOrDefault(node => node.Id == before.CoordinatorId || node.Name == before.CoordinatorId)?.Name;
 
             // These nodes have shut down cleanly, but no epoch without them has started yet.
             _left.Clear();
@@ -40,6 +46,25 @@ internal sealed class MembershipEvents
         }
 
         _index = changes[changes.Count - 1].Index;
+    }
+
+    /// <summary>Returns the text that summarizes a new epoch, or nothing for any other change. Call it before
+    /// <see cref="Of"/>, which replaces the previous epoch's members.</summary>
+    public IReadOnlyList<string> SummaryOf(CibChange change)
+    {
+        if (change is not CibChange.StartEpoch start)
+        {
+            return [];
+        }
+
+        var nodes = start.Members.Select(member => member.Node).ToList();
+        var names = string.Join(", ", nodes);
+        var isSame = _left.Count == 0 && _members is not null
+            && _members.SequenceEqual(nodes.Order(StringComparer.Ordinal), StringComparer.Ordinal);
+        var text = !isSame ? MembershipText.Changed(names, start.Coordinator)
+            : _coordinator != start.Coordinator ? MembershipText.CoordinatorChanged(names, start.Coordinator)
+            : MembershipText.Unchanged(names, start.Coordinator);
+        return [text];
     }
 
     /// <summary>Returns the join and loss events that a change causes, each as a node name and a description.</summary>
@@ -61,7 +86,7 @@ internal sealed class MembershipEvents
             (node, start.Ring.Contains(node) ? $"the daemon on {node} left the membership, but its host is up" : $"{node} was lost"));
         var came = now.Except(before, StringComparer.Ordinal).Select(node => (node, $"{node} joined"));
         IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came];
-        _members = now;
+        (_members, _coordinator) = (now, start.Coordinator);
         _left.Clear();
         return news;
     }

@@ -30,8 +30,8 @@ internal sealed record PastState(Cib? Cib, string Error)
         {
             return new PastState(null, found.Error.Length > 0
                 ? found.Error
-                : $"the history of {node.View.Self} does not go back to {ReplyTime.Of(moment)}; ask another node, "
-                    + "which may have been there");
+                : $"the history of {node.View.Self} does not go back to {ReplyTime.Of(moment)}. Try another node, "
+                    + "whose history may be longer");
         }
 
         var changes = await node.QueryHistory(

@@ -18,7 +18,7 @@ internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<str
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            warn($"{path} cannot be read and is ignored: {e.Message}");
+            warn($"Ignoring {path}, which cannot be read: {e.Message}");
             return new T();
         }
     }
@@ -41,7 +41,7 @@ internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<str
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                warn($"{path} cannot be written: {e.Message}");
+                warn($"Cannot write {path}: {e.Message}");
             }
         }
     }

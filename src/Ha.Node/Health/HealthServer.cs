@@ -40,14 +40,14 @@ internal sealed class HealthServer : IAsyncDisposable
             try
             {
                 await app.StartAsync(_end.Token);
-                log(false, $"health checks are answered at http://{address}/");
+                log(false, $"Serving health checks at http://{address}/");
                 await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token);
             }
             catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
             {
                 if (isFirst)
                 {
-                    log(true, $"cannot listen on {address} (health.listen): {e.Message}. Retrying every {s_retryInterval.TotalSeconds:0} s");
+                    log(true, $"Cannot listen on {address} (health.listen): {e.Message.TrimEnd('.')}. Retrying every {s_retryInterval.TotalSeconds:0} s.");
                 }
 
                 await Task.Delay(s_retryInterval, time, _end.Token);

@@ -64,6 +64,6 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
         {
             ChangeOutcome.Ok => "",
             ChangeOutcome.Fail fail => fail.Reason,
-            _ => "it is not known whether it was committed",
+            _ => "the change may or may not have been committed",
         };
 }

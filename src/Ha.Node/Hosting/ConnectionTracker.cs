@@ -81,7 +81,7 @@ internal sealed class ConnectionTracker : IDisposable
 
         if (clients is { Count: > 0 })
         {
-            _log($"{clients.Count} clients of {address} are told that their connection is gone");
+            _log($"Sending TCP tickle ACKs to {clients.Count} clients of {address}, so that they reconnect.");
             _ = SendTickles(clients);
         }
     }

@@ -15,7 +15,7 @@ namespace Ha.Node.Hosting;
 internal sealed class EngineFiles(string nodes, string key, Invitations invitations) : IEngineFiles
 {
     private const string NoCluster =
-        "this host is in no cluster yet: make one (ha cluster make NAME=ADDRESS ...), or join one (ha cluster join TOKEN)";
+        "This host is not in a cluster yet. Create one with 'ha cluster make NAME=ADDRESS ...', or join one with 'ha cluster join TOKEN'.";
 
     /// <summary>Returns the committed member list, which decides whether a join token is still valid.</summary>
     public Func<MemberList?> Committed { get; init; } = static () => null;
@@ -51,14 +51,14 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
     {
         if (!File.Exists(key))
         {
-            error = $"{key} is missing: copy it from another node, or join again (there: ha node add NAME; here: ha cluster join TOKEN)";
+            error = $"{key} is missing. Copy it from another node, or rejoin by running 'ha node add NAME' on another node and 'ha cluster join TOKEN' on this one.";
             return null;
         }
 
         if (FileStat.Of(key) is { Kind: FileKind.File } facts
             && (facts.Mode & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) != 0)
         {
-            error = $"{key} is open to everybody on this host, and whoever has it can command the cluster: chmod 600 {key}";
+            error = $"{key} is accessible to all users of this host, and it gives full control of the cluster. Run 'chmod 600 {key}'.";
             return null;
         }
 

@@ -30,14 +30,14 @@ internal static class HostWatchdog
         if (settings.Watchdog is null)
         {
             diagnostics.Warning(
-                "HA2147", at, $"{settings.Name} has no watchdog in {NodeFile.DefaultPath}: when it is lost, {option.Name} frees nothing of it",
-                "write watchdog = /dev/watchdog there, or take a fencing device that reaches it");
+                "HA2147", at, $"{settings.Name} has no watchdog set in {NodeFile.DefaultPath}, so {option.Name} has no effect for this node",
+                "set 'watchdog = /dev/watchdog' in that file, or configure a fence device for this node");
         }
         else if (WatchdogPromise.Desired(
             Cib.Empty with { Configuration = configuration }, settings.WatchdogTimeout, out var why) is null)
         {
             diagnostics.Warning(
-                "HA2148", at, $"{settings.Name} cannot promise to be off in time: {why}",
+                "HA2148", at, $"the watchdog of {settings.Name} cannot be used for fencing: {why}",
                 $"raise {option.Name}, or lower watchdog-timeout in {NodeFile.DefaultPath}");
         }
 
@@ -50,7 +50,7 @@ internal static class HostWatchdog
         settings?.Watchdog is { } device && !File.Exists(device)
             ? [new Diagnostic(
                 Severity.Warning, "HA3104", new Position(Path.GetFileName(file), 1, 1), $"the watchdog device {device} does not exist, so ha cannot start",
-                "load its driver (for example: modprobe softdog), or correct the setting watchdog")]
+                "load its driver (for example, with 'modprobe softdog'), or correct the 'watchdog' setting")]
             : [];
 
     /// <summary>Opens the watchdog configured in node.conf. Returns null if none is configured.</summary>
@@ -80,8 +80,8 @@ internal static class HostWatchdog
             {
                 throw new IOException(
                     e is FileNotFoundException or DirectoryNotFoundException
-                        ? $"the watchdog device {device} does not exist. Load its driver (for example: modprobe softdog), or correct the setting watchdog in node.conf"
-                        : $"{e.Message.TrimEnd('.')}. Correct the setting watchdog or watchdog-timeout in node.conf",
+                        ? $"The watchdog device {device} does not exist. Load its driver (for example, with 'modprobe softdog'), or correct the 'watchdog' setting in node.conf."
+                        : $"{e.Message.TrimEnd('.')}. Correct the 'watchdog' or 'watchdog-timeout' setting in node.conf.",
                     e);
             }
         }

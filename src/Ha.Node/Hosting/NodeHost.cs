@@ -102,7 +102,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
         _link = EngineChoice.LinkOf(settings, this, Log);
         View = new ReplicaView(
-            settings.Name, Cib.Empty, new EpochState.Inactive("the node is starting", false, TimeSpan.Zero), 0, []);
+            settings.Name, Cib.Empty, new EpochState.Inactive("The ha daemon is starting.", false, TimeSpan.Zero), 0, []);
         var secrets = settings.OpenSecrets();
         _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
         _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text));
@@ -145,7 +145,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         { Addresses = _addresses, Reloads = new(settings.OcfRoot) };
         Subscribe<EverythingStopped>(OnEverythingStopped);
         Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
-        Subscribe<UnhandledMessage>(lost => _log.Error($"nobody knows a {lost.Message.GetType().Name}"));
+        Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}."));
         var ports = new NodePorts(config, _link, _store, agents, fenceAgents)
         {
             Watcher = new CallbackRef(_system, OnReplica),
@@ -198,8 +198,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var keepsResources = Interlocked.Exchange(ref _isLeaveRequested, true) || await OwnUnit.Job(
             _settings.RunDirectory, _engine is null ? null : EngineUnit) == OwnUnitJob.Restart;
         _log.Info(keepsResources
-            ? "the program is started anew: what runs here goes on"
-            : "the node is stopping: what runs here goes elsewhere first");
+            ? "The ha daemon is restarting. Resources keep running."
+            : "The ha daemon is shutting down. Moving resources off this node first.");
         _node.Tell(new ExecutorMessage.Leave(keepsResources, _settings.LeaveTimeout));
     }
 
@@ -312,7 +312,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     // this node before they take its resources over.
     private void Exit(string reason)
     {
-        _log.Error($"the node ends: {reason}");
+        _log.Error($"The ha daemon is exiting: {reason}");
         _end.TrySetResult(1);
     }
 
@@ -321,7 +321,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         await _node.WatchAsync();
         if (!_end.Task.IsCompleted)
         {
-            Exit("its actors are gone");
+            Exit("its internal components stopped unexpectedly");
         }
     }
 

@@ -124,7 +124,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
         {
             ChangeOutcome.Ok => "",
             ChangeOutcome.Fail fail => fail.Reason,
-            _ => "it is not known whether it was committed",
+            _ => "the change may or may not have been committed",
         };
 
     private sealed record Orders(ValueMap<ValueList<string>> Of, Cib Source);

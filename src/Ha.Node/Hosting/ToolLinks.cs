@@ -22,7 +22,7 @@ internal static class ToolLinks
         {
             if (!File.Exists(program))
             {
-                return $"{program} is not there: agents that call helper commands will not find them";
+                return $"{program} is missing, so resource agents cannot run Pacemaker tools such as crm_attribute.";
             }
 
             Directory.CreateDirectory(directory);
@@ -41,7 +41,7 @@ internal static class ToolLinks
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"agents will not find their helper commands: {e.Message}";
+            return $"Cannot create the links through which resource agents run Pacemaker tools such as crm_attribute: {e.Message}";
         }
     }
 }

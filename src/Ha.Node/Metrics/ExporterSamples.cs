@@ -11,31 +11,31 @@ namespace Ha.Node.Metrics;
 internal static class ExporterSamples
 {
     private static readonly Metric s_nodes = new(
-        "ha_cluster_pacemaker_nodes", "1 for each status that a node is in, 0 for the others");
+        "ha_cluster_pacemaker_nodes", "1 if the node has this status, otherwise 0");
 
-    private static readonly Metric s_attributes = new("ha_cluster_pacemaker_node_attributes", "1 for each attribute");
+    private static readonly Metric s_attributes = new("ha_cluster_pacemaker_node_attributes", "Node attributes, as labels (always 1)");
 
     private static readonly Metric s_resources = new(
-        "ha_cluster_pacemaker_resources", "1 for each status that a resource is in, 0 for the others");
+        "ha_cluster_pacemaker_resources", "1 if the resource has this status, otherwise 0");
 
-    private static readonly Metric s_failCounts = new("ha_cluster_pacemaker_fail_count", "Failures that count");
+    private static readonly Metric s_failCounts = new("ha_cluster_pacemaker_fail_count", "Fail count of a resource on a node");
 
     private static readonly Metric s_thresholds = new(
-        "ha_cluster_pacemaker_migration_threshold", "After so many failures a node is banned");
+        "ha_cluster_pacemaker_migration_threshold", "Number of failures after which a resource is banned from a node");
 
     private static readonly Metric s_constraints = new(
-        "ha_cluster_pacemaker_location_constraints", "Their scores");
+        "ha_cluster_pacemaker_location_constraints", "Score of each location constraint");
 
     private static readonly Metric s_changed = new(
-        "ha_cluster_pacemaker_config_last_change", "When the configuration changed, in seconds since 1970");
+        "ha_cluster_pacemaker_config_last_change", "Unix time of the last configuration change");
 
     private static readonly Metric s_fencing = new(
-        "ha_cluster_pacemaker_stonith_enabled", "1 where nodes may be fenced");
+        "ha_cluster_pacemaker_stonith_enabled", "1 if fencing is enabled");
 
     private static readonly Metric s_maintenance = new(
-        "ha_cluster_pacemaker_maintenance_mode_enabled", "1 while the whole cluster is in maintenance");
+        "ha_cluster_pacemaker_maintenance_mode_enabled", "1 if the cluster is in maintenance mode");
 
-    private static readonly Metric s_quorate = new("ha_cluster_corosync_quorate", "1 with quorum");
+    private static readonly Metric s_quorate = new("ha_cluster_corosync_quorate", "1 if this node has quorum");
     private static readonly Metric s_votes = new("ha_cluster_corosync_quorum_votes", "Votes, by type");
     private static readonly Metric s_memberVotes = new("ha_cluster_corosync_member_votes", "Votes of each member");
 

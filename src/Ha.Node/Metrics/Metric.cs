@@ -16,50 +16,50 @@ internal static class ClusterMetrics
     public const string MeterName = "ha";
 
     public static readonly Metric State = new(
-        "ha.state", "0 healthy, 1 degraded, 2 down: what is wanted does not run, 3 unknown to this node");
+        "ha.state", "Cluster state: 0 healthy, 1 degraded, 2 down (an enabled resource is not running), 3 unknown to this node");
 
     public static readonly Metric SpareNodes = new(
-        "ha.spare_nodes", "On how many further nodes a resource could run now");
+        "ha.spare_nodes", "Number of other nodes that a resource could fail over to");
 
-    public static readonly Metric Quorate = new("ha.quorate", "1 where the node that answers has quorum");
-    public static readonly Metric Votes = new("ha.votes", "Votes in the quorum: expected, present, needed");
-    public static readonly Metric MemberUp = new("ha.member.up", "1 for a node in the membership");
-    public static readonly Metric NodeInfo = new("ha.node.info", "1, with a node's state and the build that it runs");
-    public static readonly Metric NodeDrained = new("ha.node.drained", "1 for a drained node");
+    public static readonly Metric Quorate = new("ha.quorate", "1 if this node has quorum");
+    public static readonly Metric Votes = new("ha.votes", "Quorum votes: expected, present, needed");
+    public static readonly Metric MemberUp = new("ha.member.up", "1 if the node is a cluster member");
+    public static readonly Metric NodeInfo = new("ha.node.info", "State and ha version of a node, as labels (always 1)");
+    public static readonly Metric NodeDrained = new("ha.node.drained", "1 if the node is drained (in standby)");
     public static readonly Metric NodeUnclean = new("ha.node.unclean", "1 for a node that must be fenced");
 
     public static readonly Metric ResourceState = new(
-        "ha.resource.state", "1, with a resource's present state and where it is");
+        "ha.resource.state", "Current state and node of a resource, as labels (always 1)");
 
-    public static readonly Metric ResourceWanted = new("ha.resource.wanted", "1 for a resource that is wanted to run");
+    public static readonly Metric ResourceWanted = new("ha.resource.wanted", "1 if the resource should be running");
 
     public static readonly Metric ResourceNotRunning = new(
-        "ha.resource.not_running", "1, with the cause, for a resource that does not run as wanted: ha why says more");
+        "ha.resource.not_running", "1 if the resource is not running as configured, with the cause as a label (see 'ha why')");
 
-    public static readonly Metric FailCount = new("ha.resource.fail_count", "Failures that count, by node");
-    public static readonly Metric Failures = new("ha.resource.failures", "Operations that failed", IsCounter: true);
+    public static readonly Metric FailCount = new("ha.resource.fail_count", "Fail count of a resource on a node");
+    public static readonly Metric Failures = new("ha.resource.failures", "Number of failed resource operations", IsCounter: true);
 
-    public static readonly Metric DatabaseLag = new("ha.database.lag", "How far a replica is behind in applying changes", "s");
+    public static readonly Metric DatabaseLag = new("ha.database.lag", "Replication lag of a replica", "s");
     public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the server needs a restart");
-    public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Directories with data that re-clones replaced");
+    public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept after re-cloning a replica");
 
     public static readonly Metric Operations = new(
-        "ha.operations", "Operations of agents; a monitor counts when what it says is new", IsCounter: true);
+        "ha.operations", "Number of resource operations (a monitor counts only when its result changes)", IsCounter: true);
 
     public static readonly Metric TimeoutRatio = new(
-        "ha.operation.timeout_ratio", "How much of its time-out the last such operation took, for a day");
+        "ha.operation.timeout_ratio", "Duration of the last operation as a fraction of its timeout, reported for one day");
 
     public static readonly Metric Moves = new(
-        "ha.moves", "Moves to another node; of a promotable clone, of its promoted role", IsCounter: true);
+        "ha.moves", "Number of times that a resource, or a clone's promoted role, moved to another node", IsCounter: true);
 
     public static readonly Metric Unavailable = new(
-        "ha.unavailable", "How long a wanted resource ran nowhere", "s", IsCounter: true);
+        "ha.unavailable", "Total downtime of a resource that should have been running", "s", IsCounter: true);
 
-    public static readonly Metric Transitions = new("ha.transitions", "Runs of a plan that are over", IsCounter: true);
-    public static readonly Metric TransitionRunning = new("ha.transition.running", "1 while there is something to do");
-    public static readonly Metric SchedulerDuration = new("ha.scheduler.duration", "How long the last plan took", "s");
-    public static readonly Metric FencingEnabled = new("ha.fencing.enabled", "1 where nodes may be fenced");
-    public static readonly Metric Fencing = new("ha.fencing", "Fencing of a node that is over", IsCounter: true);
+    public static readonly Metric Transitions = new("ha.transitions", "Number of completed transitions", IsCounter: true);
+    public static readonly Metric TransitionRunning = new("ha.transition.running", "1 if the cluster is not idle");
+    public static readonly Metric SchedulerDuration = new("ha.scheduler.duration", "Duration of the last scheduler run", "s");
+    public static readonly Metric FencingEnabled = new("ha.fencing.enabled", "1 if fencing is enabled");
+    public static readonly Metric Fencing = new("ha.fencing", "Number of completed fencing operations, by target and result", IsCounter: true);
 
     public static readonly Metric FencingFailing = new(
         "ha.fencing.failing", "1 for a node whose last fencing failed and that has not returned");
@@ -67,36 +67,36 @@ internal static class ClusterMetrics
     public static readonly Metric PeerProblem = new(
         "ha.peer.problem", "1 for each problem between this node and a peer, such as a broken redundant link");
 
-    public static readonly Metric Revision = new("ha.config.revision", "Number of the configuration");
+    public static readonly Metric Revision = new("ha.config.revision", "Revision of the configuration");
 
     public static readonly Metric ConfigurationChanged = new(
-        "ha.config.changed_timestamp", "When the configuration was made current, since 1970", "s");
+        "ha.config.changed_timestamp", "Unix time of the last configuration change", "s");
 
-    public static readonly Metric Paused = new("ha.paused", "1 while the whole cluster is in maintenance");
+    public static readonly Metric Paused = new("ha.paused", "1 if the cluster is in maintenance mode");
 
     public static readonly Metric RouterState = new(
-        "ha.vrrp.state", "1, with the present role of a virtual router on this host");
+        "ha.vrrp.state", "Current role of a virtual router on this host, as a label (always 1)");
 
-    public static readonly Metric RouterPriority = new("ha.vrrp.priority", "With what its checks add");
-    public static readonly Metric RouterTransitions = new("ha.vrrp.transitions", "Changes to and from active", IsCounter: true);
-    public static readonly Metric AdvertsSent = new("ha.vrrp.adverts_sent", "Adverts sent", IsCounter: true);
-    public static readonly Metric AdvertsReceived = new("ha.vrrp.adverts_received", "Adverts received", IsCounter: true);
+    public static readonly Metric RouterPriority = new("ha.vrrp.priority", "Effective VRRP priority, including health check weights");
+    public static readonly Metric RouterTransitions = new("ha.vrrp.transitions", "Number of changes to and from the active role", IsCounter: true);
+    public static readonly Metric AdvertsSent = new("ha.vrrp.adverts_sent", "VRRP advertisements sent", IsCounter: true);
+    public static readonly Metric AdvertsReceived = new("ha.vrrp.adverts_received", "VRRP advertisements received", IsCounter: true);
 
     public static readonly Metric AdvertErrors = new(
-        "ha.vrrp.advert_errors", "Adverts that were not taken, by reason", IsCounter: true);
+        "ha.vrrp.advert_errors", "VRRP advertisements rejected, by reason", IsCounter: true);
 
     public static readonly Metric Alerts = new(
-        "ha.alerts", "Notices by alerts { } that this node told, or gave up", IsCounter: true);
+        "ha.alerts", "Number of alerts that this node delivered or gave up on", IsCounter: true);
 
     public static readonly Metric AlertsWaiting = new(
-        "ha.alerts.waiting", "Notices whose receiver does not take them");
+        "ha.alerts.waiting", "Number of alerts waiting for delivery");
 
-    public static readonly Metric Build = new("ha.build.info", "1, with the build that answers");
-    public static readonly Metric Memory = new("ha.process.memory", "What the program has in memory", "By");
-    public static readonly Metric Processor = new("ha.process.cpu", "Processor time of the program", "s", IsCounter: true);
+    public static readonly Metric Build = new("ha.build.info", "Version of ha on this node, as a label (always 1)");
+    public static readonly Metric Memory = new("ha.process.memory", "Resident memory of the ha daemon", "By");
+    public static readonly Metric Processor = new("ha.process.cpu", "CPU time of the ha daemon", "s", IsCounter: true);
 
     public static readonly Metric Pauses = new(
-        "ha.process.pause", "How long the program stood still to collect garbage", "s", IsCounter: true);
+        "ha.process.pause", "Total time that garbage collection paused the ha daemon", "s", IsCounter: true);
 
     /// <summary>The gauges and counters that are sampled on each scrape.</summary>
     public static IReadOnlyList<Metric> All { get; } =
@@ -112,12 +112,12 @@ internal static class ClusterMetrics
     /// <summary>Histogram of operation durations by operation and result, recorded as each operation
     /// completes.</summary>
     public static readonly Metric OperationDuration = new(
-        "ha.operation.duration", "How long operations took", "s");
+        "ha.operation.duration", "Duration of resource operations", "s");
 
     /// <summary>Histogram of transition durations, from the first operation to the last.</summary>
     public static readonly Metric TransitionDuration = new(
-        "ha.transition.duration", "How long runs of a plan took", "s");
+        "ha.transition.duration", "Duration of transitions", "s");
 
     /// <summary>Histogram of fencing durations.</summary>
-    public static readonly Metric FencingDuration = new("ha.fencing.duration", "How long fencing took", "s");
+    public static readonly Metric FencingDuration = new("ha.fencing.duration", "Duration of fencing operations", "s");
 }

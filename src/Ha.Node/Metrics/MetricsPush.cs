@@ -64,8 +64,8 @@ internal sealed class MetricsPush : IAsyncDisposable
                 {
                     hasFailed = !isSent;
                     log(hasFailed, isSent
-                        ? $"metrics are sent to {settings.Collector} again"
-                        : $"{settings.Collector} does not take metrics; they are sent again every {settings.Interval.TotalSeconds:0} s");
+                        ? $"Sending metrics to {settings.Collector} works again."
+                        : $"Cannot send metrics to {settings.Collector}. Retrying every {settings.Interval.TotalSeconds:0} s.");
                 }
 
                 await Task.Delay(settings.Interval, time, _end.Token);

@@ -43,7 +43,7 @@ internal sealed class MetricsServer : IAsyncDisposable
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
                 query.Error.Length > 0 ? query.Error
-                    : $"format is '{UserText.Printable(format)}'; write {MetricsCollector.ExporterFormat}, or leave it out");
+                    : $"Unknown format '{UserText.Printable(format)}'. Use {MetricsCollector.ExporterFormat}, or omit the parameter.");
             return;
         }
 
@@ -76,14 +76,14 @@ internal sealed class MetricsServer : IAsyncDisposable
                     certificate?.Prepare();
                     certificate?.Current();
                     await app.StartAsync(_end.Token);
-                    log(false, $"metrics can be read at http{(certificate is null ? "" : "s")}://{settings.Listen}/metrics");
+                    log(false, $"Serving metrics at http{(certificate is null ? "" : "s")}://{settings.Listen}/metrics");
                     await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token);
                 }
                 catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
                 {
                     if (!hasFailed)
                     {
-                        log(true, $"metrics.listen = \"{settings.Listen}\": {e.Message}; it is tried again until it can be had");
+                        log(true, $"Cannot serve metrics on {settings.Listen} (metrics.listen): {e.Message.TrimEnd('.')}. Retrying until it succeeds.");
                     }
 
                     hasFailed = true;
@@ -116,9 +116,9 @@ internal sealed class MetricsServer : IAsyncDisposable
         var app = builder.Build();
         app.Run(context =>
             context.Request.Path != "/metrics" ? ApiServer.Refuse(
-                context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, "there is /metrics, and nothing else")
+                context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject, "Not found. This port serves only /metrics.")
             : !HttpMethods.IsGet(context.Request.Method) ? ApiServer.Refuse(
-                context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage, "/metrics takes GET")
+                context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage, "/metrics accepts only GET requests.")
             : Handle(context, source));
         return app;
     }

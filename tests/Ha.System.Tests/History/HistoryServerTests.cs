@@ -47,7 +47,7 @@ public sealed class HistoryServerTests : IDisposable
         {
             away.NotifyNewItems();
             Eventually.True(() => Told() >= 1);
-            Assert.StartsWith("the history cannot be written: ", _news[0], StringComparison.Ordinal);
+            Assert.StartsWith("Cannot write the history (", _news[0], StringComparison.Ordinal);
             Assert.DoesNotContain("hunter2", string.Join(' ', _news), StringComparison.Ordinal);
             var answer = await away.Read("events", new HistoryQuery { Max = 9 }, CancellationToken.None);
             Assert.Equal(4, Assert.Single(answer.Items).Number);
@@ -68,7 +68,7 @@ public sealed class HistoryServerTests : IDisposable
         using var anew = Keep(server, "n1");
         anew.NotifyNewItems();
         await Until(anew, "1", isKept: true);
-        Assert.Contains(_news, text => text.Contains("kept as n1/events.old-1", StringComparison.Ordinal));
+        Assert.Contains(_news, text => text.Contains("moved to n1/events.old-1", StringComparison.Ordinal));
     }
 
     [Fact, Requires(Need.Mariadb)]

@@ -38,7 +38,7 @@ public sealed class AuditTests : IAsyncLifetime
         Assert.Equal(("ana", "ana"), (principal, off.Person));
         Assert.Equal("looked\\u000a12:00:00.000  1  fence  forged\\u001b[2J", off.Reason);
         Assert.InRange(off.At, 1_700_000_000, long.MaxValue);
-        Assert.Contains(_lines, line => line.StartsWith("InfoLevel ana vouches that n2 is off: committed", StringComparison.Ordinal));
+        Assert.Contains(_lines, line => line.StartsWith("InfoLevel ana manually confirmed that n2 is powered off: committed", StringComparison.Ordinal));
     }
 
     [Fact]

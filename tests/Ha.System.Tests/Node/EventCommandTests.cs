@@ -55,7 +55,7 @@ public sealed class EventCommandTests : IAsyncLifetime
             EventConverter.Of(Kept(2, s_before.AddSeconds(2), "op", "", "b", "b is new")),
         ];
         Assert.Equal(
-            "2024-02-29 23:59:58.007Z         config   ana moves b\n00:00:00.007         op       b is new\n",
+            "2024-02-29 23:59:58.007Z  config   ana moves b\n00:00:00.007  op       b is new\n",
             EventsText.Of(new EventsReply { Events = events, Last = 2 }, withCause: false, s_before.AddMinutes(5)));
     }
 

@@ -29,11 +29,11 @@ public sealed class FenceCommandTests : IDisposable
 
     [Theory]
     [InlineData("fencing { p { agent = fence_x, targets = [n1, n2] } }", 0,
-        "✔ n1   1 attempt, at most 60 s in all|p (fence_x, plug n1, 60 s for up to 2 tries)   at most 60 s")]
-    [InlineData("fencing { p { agent = fence_x, targets = [n1] } }", 1, "✘ n2   no device can reach it")]
-    [InlineData(TwoLevels, 0, "✔ n1   2 attempts, at most 64 s in all|level 1  p (fence_x, plug n1, 4 s)")]
-    [InlineData(TwoLevels, 0, "level 2  q (fence_y, plug 7, 60 s for up to 2 tries)|level 1  p (fence_x, plug n2, 60 s for up to 2 tries) and q")]
-    [InlineData("cluster.properties.fencing-enabled = false\nfencing { p { agent = fence_x, targets = [n1, n2] } }", 1, "Fencing is OFF")]
+        "✔ n1   1 fencing method, at most 60 s in total|p (fence_x, plug n1, timeout 60 s, up to 2 tries)   at most 60 s")]
+    [InlineData("fencing { p { agent = fence_x, targets = [n1] } }", 1, "✘ n2   no fence device can fence this node")]
+    [InlineData(TwoLevels, 0, "✔ n1   2 fencing methods, at most 64 s in total|level 1  p (fence_x, plug n1, timeout 4 s)")]
+    [InlineData(TwoLevels, 0, "level 2  q (fence_y, plug 7, timeout 60 s, up to 2 tries)|level 1  p (fence_x, plug n2, timeout 60 s, up to 2 tries) and q")]
+    [InlineData("cluster.properties.fencing-enabled = false\nfencing { p { agent = fence_x, targets = [n1, n2] } }", 1, "Fencing is disabled")]
     public async Task Targets_say_how_each_node_is_made_harmless_and_how_long_that_takes(
         string text, int code, string expected)
     {
@@ -54,7 +54,7 @@ public sealed class FenceCommandTests : IDisposable
         var (code, output, _) = await CommandLine.Run(null, "fence", "levels", "--file", path);
         Assert.Equal(0, code);
         Assert.Contains("level 1  p", output, StringComparison.Ordinal);
-        Assert.Contains("No levels for n2", output, StringComparison.Ordinal);
+        Assert.Contains("No fencing levels are configured for n2", output, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class FenceCommandTests : IDisposable
     public async Task The_history_says_who_was_fenced_by_what_and_why()
     {
         await using var node = await TestNode.Start();
-        Assert.Equal("Nothing was fenced.\n", (await CommandLine.Run(node, "fence", "history")).Out);
+        Assert.Equal("The fencing history is empty.\n", (await CommandLine.Run(node, "fence", "history")).Out);
         var cib = node.View.Cib;
         foreach (var change in (CibChange[])
         [
@@ -92,9 +92,9 @@ public sealed class FenceCommandTests : IDisposable
         var (code, output, _) = await CommandLine.Run(node, "fence", "history", "n1");
         Assert.Equal(0, code);
         Assert.Equal(
-            "✔ 1970-01-01T00:01:40Z  reboot n1  succeeded after 3 s by n2 with power\n    it was lost (asked for by n2)\n",
+            "✔ 1970-01-01T00:01:40Z  reboot n1  succeeded after 3 s by n2 with power\n    it was lost (requested by n2)\n",
             output);
-        Assert.Equal("Nothing was fenced.\n", (await CommandLine.Run(node, "fence", "history", "n2")).Out);
+        Assert.Equal("The fencing history is empty.\n", (await CommandLine.Run(node, "fence", "history", "n2")).Out);
     }
 
     [Theory]

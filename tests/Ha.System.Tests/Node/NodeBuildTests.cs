@@ -20,7 +20,7 @@ public sealed class NodeBuildTests
         Assert.Contains("n2 runs a version", NodeBuild.VersionError(ticket, node.View.Cib), StringComparison.Ordinal);
         await node.Propose(change with { Node = "n2", Value = "1.3.0" }, "n2", TimeSpan.FromSeconds(1), CancellationToken.None);
         Assert.Null(NodeBuild.VersionError(ticket, node.View.Cib));
-        Assert.Contains("runs 1.3.0", (await CommandLine.Run(node, "status")).Out, StringComparison.Ordinal);
+        Assert.Contains("runs ha 1.3.0", (await CommandLine.Run(node, "status")).Out, StringComparison.Ordinal);
         Assert.Contains("n1: 1.2.3\nn2: 1.3.0\n", (await CommandLine.Run(node, "version")).Out, StringComparison.Ordinal);
     }
 

@@ -91,14 +91,14 @@ public sealed class ClusterMessageCodecTests
     [Theory]
     [InlineData("", "too short")]                                     // nothing
     [InlineData("0C", "too short")]                                   // an echo without its number
-    [InlineData("10 0000000000000001", "of a kind that is not known")]
-    [InlineData("0C 0000000000000001 00", "more than there should be")]
-    [InlineData("0A 7FFFFFFF", "a length beyond the end")]            // a view of two billion letters
-    [InlineData("0A FFFFFFFF", "a length beyond the end")]
-    [InlineData("0A 00000002 C328", "a text that is not UTF-8")]
-    [InlineData("05 00000001 76 0000000000000001 7FFFFFFF", "a length beyond the end")] // as many promises
+    [InlineData("10 0000000000000001", "unknown message type")]
+    [InlineData("0C 0000000000000001 00", "unexpected trailing bytes")]
+    [InlineData("0A 7FFFFFFF", "a length exceeds the message size")]            // a view of two billion letters
+    [InlineData("0A FFFFFFFF", "a length exceeds the message size")]
+    [InlineData("0A 00000002 C328", "invalid UTF-8")]
+    [InlineData("05 00000001 76 0000000000000001 7FFFFFFF", "a length exceeds the message size")] // as many promises
     [InlineData("05 00000001 76 0000000000000001 00000001 FF", "too short")]
-    [InlineData("03 00000001 76 0000000000000001 0000000100000000", "a node's number that cannot be")]
+    [InlineData("03 00000001 76 0000000000000001 0000000100000000", "invalid node ID")]
     public void A_body_that_says_too_little_or_too_much_is_refused(string body, string expected)
     {
         var bytes = Convert.FromHexString(body.Replace(" ", "", StringComparison.Ordinal));

@@ -19,7 +19,7 @@ public sealed class StrangeNodeTests
         Assert.Equal((true, true, false), (world[1].IsActive, world[2].IsActive, world[3].IsActive));
         Assert.InRange(world[1].State.Log.Meta.LogEpoch, 2, 6);
         Assert.StartsWith(
-            "the other hosts know this one as 'n3', and its own name is 'host3'", ReasonOf(world, 3), StringComparison.Ordinal);
+            "This node is named 'host3', but the other nodes know it as 'n3'", ReasonOf(world, 3), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -88,8 +88,8 @@ public sealed class StrangeNodeTests
         world.Crash(2);
         world.Tick(TimeSpan.FromSeconds(30));
         Assert.False(world[1].IsActive);
-        Assert.Contains("no two_node: 1 in its quorum section", ReasonOf(world, 1), StringComparison.Ordinal);
-        Assert.EndsWith("ha node confirm-off n2", ReasonOf(world, 1), StringComparison.Ordinal);
+        Assert.Contains("Add 'two_node: 1' to its quorum section", ReasonOf(world, 1), StringComparison.Ordinal);
+        Assert.EndsWith("'ha node confirm-off n2'.", ReasonOf(world, 1), StringComparison.Ordinal);
         world.ConfirmOff(1, "n2");
         world.Tick(TimeSpan.FromSeconds(15));
         Assert.True(world[1].IsActive);
@@ -105,8 +105,8 @@ public sealed class StrangeNodeTests
     }
 
     [Theory]
-    [InlineData(3, "no quorum: 1 of 3 votes present, 2 needed. Start ha on n2, n3, or repair the network. If those hosts are destroyed, see ha cluster recover --help")]
-    [InlineData(2, "the cluster cannot continue without n2: it must be fenced first. If you are sure that it is off, run ha node confirm-off n2")]
+    [InlineData(3, "No quorum: 1 of 3 votes, 2 required. Start ha on n2 or n3, or repair the network. If the missing hosts are permanently lost, see 'ha cluster recover --help'.")]
+    [InlineData(2, "n2 is unreachable and must be fenced before its resources can fail over. If you have verified that it is powered off, run 'ha node confirm-off n2'.")]
     public void An_engine_with_quorum_and_too_few_votes_is_no_riddle(int count, string expected)
     {
         var world = Started(count);
@@ -122,14 +122,14 @@ public sealed class StrangeNodeTests
 
     [Fact]
     public void Hosts_that_left_in_order_are_named_where_their_votes_are_missing() => Assert.Contains(
-        "Start ha on n2, n3", EpochReasons.WithoutVotes(Started(3)[1].State, [1], ["n2", "n3"]), StringComparison.Ordinal);
+        "Start ha on n2 or n3", EpochReasons.WithoutVotes(Started(3)[1].State, [1], ["n2", "n3"]), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("alpha", 1, "")]
     [InlineData("node3", 3, "")]
-    [InlineData("gamma", 3, "corosync.conf has no name for this host: write name: gamma into its node { }")]
-    [InlineData("host2", 2, "corosync.conf calls this host 'beta', and its own name is 'host2': write name = beta into")]
-    [InlineData("delta", 4, "corosync.conf has no node with nodeid 4")]
+    [InlineData("gamma", 3, "corosync.conf has no name for this host. Add 'name: gamma' to its nodelist entry")]
+    [InlineData("host2", 2, "This node is named 'host2', but corosync.conf names it 'beta'. Either set 'name = beta' in")]
+    [InlineData("delta", 4, "This host has nodeid 4, which is missing from the nodelist")]
     public void Who_has_no_name_or_another_one_in_the_list_does_not_join(string self, uint id, string expected)
     {
         ValueList<LinkNode> nodes = [new(1, "alpha", 1), new(2, "beta", 1), new(3, "", 1)];
@@ -139,7 +139,7 @@ public sealed class StrangeNodeTests
     }
 
     [Theory]
-    [InlineData(0, "corosync counts no votes: write provider: corosync_votequorum into the quorum section of corosync.conf")]
+    [InlineData(0, "corosync has no quorum provider. Add 'provider: corosync_votequorum' to the quorum section of corosync.conf")]
     [InlineData(1, "")]
     public void An_engine_that_counts_no_votes_is_refused_in_words(uint type, string expected)
     {

@@ -108,7 +108,7 @@ public sealed class HistoryStoreTests : IDisposable
         await _told.WaitAsync();
         await Until(keeper, "1 2 3 4");
         Assert.Equal(2, _news.Count);
-        Assert.EndsWith("can be written again", _news.Last(), StringComparison.Ordinal);
+        Assert.EndsWith("is writable again.", _news.Last(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -157,7 +157,7 @@ public sealed class HistoryStoreTests : IDisposable
         keeper.NotifyNewItems();
         await _told.WaitAsync();
         await Until(keeper, "1");
-        Assert.Contains($"is kept as {FilePath}.old-1", Assert.Single(_news), StringComparison.Ordinal);
+        Assert.Contains($"was moved to {FilePath}.old-1", Assert.Single(_news), StringComparison.Ordinal);
         Assert.True(File.Exists($"{FilePath}.old-1"));
     }
 
@@ -178,7 +178,7 @@ public sealed class HistoryStoreTests : IDisposable
         keeper.NotifyNewItems();
         await _told.WaitAsync();
         await Until(keeper, "1 2");
-        Assert.Contains($"earlier cluster is kept as {FilePath}.old-1", Assert.Single(_news), StringComparison.Ordinal);
+        Assert.Contains($"earlier cluster and was moved to {FilePath}.old-1", Assert.Single(_news), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class ConnectionTrackerTests
         next.OnAddressAcquired(s_vip);
         Assert.Equal(_open, _nudged);
         _time.Advance(s_second * 2);
-        Assert.Equal(["2 clients of 10.0.0.100 are told that their connection is gone"], _log);
+        Assert.Equal(["Sending TCP tickle ACKs to 2 clients of 10.0.0.100, so that they reconnect."], _log);
         next.OnAddressAcquired(s_vip);
         Assert.Single(_log);
     }

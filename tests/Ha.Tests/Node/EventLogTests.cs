@@ -27,8 +27,37 @@ public sealed class EventLogTests
     {
         Commit(1, Epoch(1, "n1 n2", "n1 n2"), new CibChange.LeaveNode("n2", 1), Epoch(2, "n1", "n1"));
         Assert.Equal(
-            ["epoch 1: n1, n2; coordinator n1", "n2 left cleanly", "epoch 2: n1; coordinator n1"],
+            ["Membership changed: n1, n2 (coordinator n1)", "n2 left cleanly", "Membership changed: n1 (coordinator n1)"],
             _events.After(0).Select(item => item.Text));
+    }
+
+    [Fact]
+    public void An_epoch_that_changes_nothing_keeps_its_event_but_is_not_printed()
+    {
+        Commit(1, Epoch(1, "n1 n2", "n1 n2"), Epoch(2, "n1 n2", "n1 n2"), Epoch(3, "n1 n2", "n1 n2") with { Coordinator = "n2" });
+        Assert.Equal(3, _events.After(0).Count);
+        Assert.Equal(
+            ["Membership changed: n1, n2 (coordinator n1)", "Coordinator changed: n2 (members n1, n2)"],
+            MembershipText.Visible(_events.After(0)).Select(item => item.Text));
+    }
+
+    [Fact]
+    public void Membership_events_of_an_earlier_release_are_printed_in_the_current_wording()
+    {
+        string[] texts = ["epoch 7: n1, n2; coordinator n2", "epoch 8: n1, n2; coordinator n2", "epoch 9: n2; coordinator n2"];
+        Commit(1, Epoch(1, "n1", "n1"));
+        Assert.Equal(
+            ["Membership changed: n1, n2 (coordinator n2)", "Membership changed: n2 (coordinator n2)"],
+            MembershipText.Visible(texts.Select(text => _events.After(0)[0] with { Text = text }))
+                .Select(item => item.Text));
+    }
+
+    [Fact]
+    public void A_fencing_result_names_the_fenced_node()
+    {
+        var record = new FencingRecord { Id = "f1", Target = "n2", Action = "reboot", Reason = "it was lost", Origin = "n1", RequestedAt = 1 };
+        Commit(1, new CibChange.RequestFencing(record), new CibChange.RecordFencing("f1", FencingState.Succeeded, "ipmi", "", 2));
+        Assert.Equal("fencing of n2 succeeded using ipmi", _events.After(0)[^1].Text);
     }
 
     [Fact]
@@ -36,7 +65,7 @@ public sealed class EventLogTests
     {
         var before = CibChanges.Apply(Cib.Empty, Epoch(1, "n2 n1", "n1 n2")).Cib.Status;
         _events.Add([new CommittedChange(2, 5, "r", "n1", Epoch(2, "n1", "n1"), "")], DateTimeOffset.UnixEpoch, before);
-        Assert.Equal(["epoch 2: n1; coordinator n1", "n2 was lost"], _events.After(0).Select(item => item.Text));
+        Assert.Equal(["Membership changed: n1 (coordinator n1)", "n2 was lost"], _events.After(0).Select(item => item.Text));
     }
 
     [Fact]

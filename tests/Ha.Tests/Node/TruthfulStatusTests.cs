@@ -79,7 +79,7 @@ public sealed class TruthfulStatusTests : IDisposable
         var view = Alone("n2", hasVotes: true) with { UnloggedFencing = [s_failed, s_failed with { Id = "f2" }] };
         var status = StatusOf(view);
         Assert.Equal(("DOWN", false), (status.State, status.Quorate));
-        Assert.Equal("fencing of n1 failed: connection refused", status.Attention[0].Text);
+        Assert.Equal("Fencing of n1 failed: connection refused", status.Attention[0].Text);
         Assert.Single(status.Attention, item => item.Text.Contains("failed", StringComparison.Ordinal));
         Assert.Equal("unknown", status.Resources[0].State);
         Assert.DoesNotContain("✔", StatusText.Of(status).Split("RESOURCES")[1], StringComparison.Ordinal);
@@ -88,6 +88,17 @@ public sealed class TruthfulStatusTests : IDisposable
         Assert.Contains("fencing of n1 failed", why.Answer, StringComparison.Ordinal);
         Assert.StartsWith("ha node confirm-off n1", Assert.Single(why.Next), StringComparison.Ordinal);
         Assert.Single(MetricsOf(view).Of(ClusterMetrics.FencingFailing.Name), sample => sample.Value == 1);
+    }
+
+    [Fact]
+    public void An_unreachable_node_shows_since_when_it_is_unreachable()
+    {
+        Begin();
+        var local = new LocalFacts { LostAt = ValueMap<long>.Empty.SetItem("n1", 66_652) };
+        Assert.Equal("unreachable from n2", StatusOf(Alone("n2")).Nodes.Single(node => node.Name == "n1").Note);
+        Assert.Equal(
+            "unreachable from n2 since 1970-01-01 18:30:52 UTC",
+            StatusOf(Alone("n2"), local).Nodes.Single(node => node.Name == "n1").Note);
     }
 
     [Fact]

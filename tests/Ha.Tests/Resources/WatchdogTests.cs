@@ -135,7 +135,7 @@ public sealed class WatchdogTests
         var warning = Assert.Single(Ha.Node.Hosting.HostWatchdog.CheckDevice(settings, "node.conf"));
         Assert.Equal("HA3104", warning.Code);
         var error = Assert.Throws<IOException>(() => Ha.Node.Hosting.HostWatchdog.Of(settings, "boot", _ => false));
-        Assert.Contains("correct the setting watchdog in node.conf", error.Message, StringComparison.Ordinal);
+        Assert.Contains("correct the 'watchdog' setting in node.conf", error.Message, StringComparison.Ordinal);
     }
 
     private sealed class Counted : IWatchdog

@@ -147,9 +147,9 @@ public sealed class AlertReceiverTests : IDisposable
         _timeout = TimeSpan.FromSeconds(0.2);
         var port = ((IPEndPoint)silent.LocalEndpoint).Port;
         Assert.Equal(
-            new DeliveryResult("no answer for 0.2 s", false),
+            new DeliveryResult("no response within 0.2 s", false),
             await Tell(Alert.Mail, "ops@example.com", ("server", $"127.0.0.1:{port}")));
-        Assert.Equal(new DeliveryResult("no answer for 0.2 s", false), await Tell(Alert.Webhook, $"http://127.0.0.1:{port}/"));
+        Assert.Equal(new DeliveryResult("no response within 0.2 s", false), await Tell(Alert.Webhook, $"http://127.0.0.1:{port}/"));
     }
 
     [Fact]

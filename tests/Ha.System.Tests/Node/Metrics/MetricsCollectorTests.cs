@@ -167,12 +167,12 @@ public sealed class MetricsCollectorTests : IAsyncLifetime
             taken.Start();
             _desk.Open(new MetricsSettings { Listen = place }, Certificate, (isTrouble, text) => Add(log, $"{isTrouble} {text}"));
             Eventually.True(() => Count(log) >= 1);
-            Assert.Contains("it is tried again until it can be had", log[0], StringComparison.Ordinal);
+            Assert.Contains("Retrying until it succeeds.", log[0], StringComparison.Ordinal);
         }
 
         _time.Advance(TimeSpan.FromSeconds(10));
         Eventually.True(() => Count(log) >= 2);
-        Assert.Equal($"False metrics can be read at http://{place}/metrics", log[1]);
+        Assert.Equal($"False Serving metrics at http://{place}/metrics", log[1]);
         using var client = new HttpClient { BaseAddress = new Uri($"http://{place}") };
         using var good = await client.GetAsync("/metrics");
         Assert.Equal("text/plain; version=0.0.4; charset=utf-8", good.Content.Headers.ContentType?.ToString());
@@ -199,7 +199,7 @@ public sealed class MetricsCollectorTests : IAsyncLifetime
             new MetricsSettings { Listen = place, IsEncrypted = true }, Certificate,
             (isTrouble, text) => Add(log, $"{isTrouble} {text}"));
         Eventually.True(() => Count(log) >= 1);
-        Assert.Equal($"False metrics can be read at https://{place}/metrics", log[0]);
+        Assert.Equal($"False Serving metrics at https://{place}/metrics", log[0]);
         var shown = "";
         using var hand = new HttpClientHandler
         {
@@ -225,7 +225,7 @@ public sealed class MetricsCollectorTests : IAsyncLifetime
             Certificate,
             (isTrouble, text) => Add(log, $"{isTrouble} {text}"));
         Eventually.True(() => Count(log) >= 1);
-        Assert.Equal($"True http://{place}/v1/metrics does not take metrics; they are sent again every 9 s", log[0]);
+        Assert.Equal($"True Cannot send metrics to http://{place}/v1/metrics. Retrying every 9 s.", log[0]);
         using var server = new HttpListener { Prefixes = { $"http://{place}/" } };
         server.Start();
         var (type, text) = ("", "");
@@ -250,7 +250,7 @@ public sealed class MetricsCollectorTests : IAsyncLifetime
         Assert.Equal("application/x-protobuf", type);
         Assert.Contains("ha.resource.state", text, StringComparison.Ordinal);
         Assert.Contains("ha.cluster", text, StringComparison.Ordinal);
-        Assert.Equal($"False metrics are sent to http://{place}/v1/metrics again", log[1]);
+        Assert.Equal($"False Sending metrics to http://{place}/v1/metrics works again.", log[1]);
     }
 
     private static IPEndPoint FreePlace() => new(IPAddress.Loopback, TestPorts.Next());

@@ -27,7 +27,7 @@ public sealed partial class AlertTakeoverTests
         Assert.Equal(_receivers.Of("ana@x"), _receivers.Of("http://x"));
         Assert.Equal(
             [
-                "alert chat: dead; it is tried again for 20 min", "alert chat: its receiver takes what waited",
+                "alert chat: delivery failed (dead). Retrying for up to 20 min.", "alert chat: delivery succeeded after retrying",
             ],
             Log());
     }
@@ -213,7 +213,7 @@ public sealed partial class AlertTakeoverTests
         Pass(TimeSpan.FromSeconds(1), () => _receivers.Count("http://x") == 1);
         _receivers.Dead.Add("http://x");
         Commit(Failure(0), Failure(1), Failure(2));
-        Pass(TimeSpan.FromMinutes(21), () => Log().Contains("alert chat: dead; it was about: start of a0 on n2: no"));
+        Pass(TimeSpan.FromMinutes(21), () => Log().Contains("alert chat: delivery failed (dead). Giving up on this alert: start of a0 on n2: no"));
         Until(() => _desks["n1"].Counts.Single(count => count.Alert == "chat") is { Delivered: 1, Lost: > 0 } counts
             && counts.Lost + counts.Waiting == 3);
     }
@@ -232,7 +232,7 @@ public sealed partial class AlertTakeoverTests
         Commit([.. Enumerable.Repeat(Failure(1), AlertBacklog.Limit + 3)]);
         _receivers.Dead.Clear();
         Pass(TimeSpan.FromSeconds(10), () => _receivers.Count("http://x") == 2 + AlertBacklog.Limit);
-        Assert.Contains("alert chat: this node's history lacks events that may not have been told; see: ha events", Log());
+        Assert.Contains("alert chat: some alerts may not have been sent, because events are missing from this node's history. Run 'ha events' on another node to see them.", Log());
     }
 
     [Fact]

@@ -1,0 +1,21 @@
+namespace Ha.Actors.Replication;
+
+/// <summary>The errors that replicas log when their logs or states differ. The simulator expects them after it has
+/// corrupted an entry.</summary>
+public static class DivergenceErrors
+{
+    /// <summary>The start of the error for a different log entry. The peer's name follows.</summary>
+    public const string OfLog = "The cluster log differs between this node and";
+
+    /// <summary>The start of the error for a different CIB. The peer's name follows.</summary>
+    public const string OfState = "The cluster state differs between this node and";
+
+    /// <summary>The error of a node that discards its log.</summary>
+    public const string FromMajority =
+        "This node's cluster state differs from the majority's. The node takes no actions until it has copied the majority's log.";
+
+    /// <summary>True if a log line is one of these errors.</summary>
+    public static bool IsReportedBy(string text) => text.StartsWith(OfLog, StringComparison.Ordinal)
+        || text.StartsWith(OfState, StringComparison.Ordinal)
+        || text.StartsWith(FromMajority, StringComparison.Ordinal);
+}

@@ -1,0 +1,50 @@
+namespace Ha.Api.Replies;
+
+/// <summary>Builds and recognizes the text of the event that each new epoch causes.</summary>
+/// <remarks>An epoch that changes nothing visible has an event too. Events are numbered by position, and nodes of
+/// neighboring releases must agree on the numbers.</remarks>
+internal static class MembershipText
+{
+    private const string Kind = "member";
+    private const string UnchangedPrefix = "Membership unchanged: ";
+
+    // Earlier releases wrote "epoch 8: n1, n2; coordinator n2", and their events remain in the history.
+    private const string OldPrefix = "epoch ";
+    private const string OldSeparator = "; coordinator ";
+
+    /// <summary>Returns the text for an epoch whose members differ from those of the previous one.</summary>
+    public static string Changed(string members, string coordinator) =>
+        $"Membership changed: {members} (coordinator {coordinator})";
+
+    /// <summary>Returns the text for an epoch that has the same members and a different coordinator.</summary>
+    public static string CoordinatorChanged(string members, string coordinator) =>
+        $"Coordinator changed: {coordinator} (members {members})";
+
+    /// <summary>Returns the text for an epoch that has the same members and the same coordinator.</summary>
+    public static string Unchanged(string members, string coordinator) =>
+        $"{UnchangedPrefix}{members} (coordinator {coordinator})";
+
+    /// <summary>Returns the events to print as text. Epochs that changed nothing visible are left out, and those that
+    /// an earlier release recorded get the current wording.</summary>
+    public static IEnumerable<EventReply> Visible(IEnumerable<EventReply> events)
+    {
+        string? previous = null;
+        foreach (var item in events)
+        {
+            var reworded = item.Kind == Kind ? Reworded(item.Text) : null;
+            var isHidden = item.Kind == Kind && (item.Text.StartsWith(UnchangedPrefix, StringComparison.Ordinal)
+                || (reworded is not null && reworded == previous));
+            previous = item.Kind == Kind ? reworded : previous;
+            if (!isHidden)
+            {
+                yield return reworded is null ? item : item with { Text = reworded };
+            }
+        }
+    }
+
+    private static string? Reworded(string text) =>
+        text.StartsWith(OldPrefix, StringComparison.Ordinal) && text.Split(": ", 2) is [_, var rest]
+            && rest.Split(OldSeparator) is [var members, var coordinator]
+            ? Changed(members, coordinator)
+            : null;
+}
