@@ -41,13 +41,13 @@ internal static class HoconConcatenation
         if (text is { Value: HoconScalar scalar })
         {
             diagnostics.Error(
-                "HA1405", text.At, $"'{scalar.Text}' stands beside {kind}", "put a comma, a new line or quotes between",
+                "HA1405", text.At, $"'{scalar.Text}' cannot be joined with {kind}", "separate them with a comma or a new line, or put the whole value in quotes",
                 length: Math.Max(1, scalar.Text.Length));
         }
         else
         {
             diagnostics.Error(
-                "HA1406", defined[^1].At, "a list and an object stand side by side", "put a comma between");
+                "HA1406", defined[^1].At, "a list cannot be joined with an object", "separate them with a comma");
         }
 
         return [];

@@ -61,7 +61,7 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
             }
             else
             {
-                diagnostics.Error("HA1203", new Position(file, 1, 1), $"'{file}' holds a list; an object is expected");
+                diagnostics.Error("HA1203", new Position(file, 1, 1), $"'{file}' contains a list, but an object is expected");
             }
         }
 
@@ -86,7 +86,7 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
         if (bytes.Length > MaxBytes)
         {
             diagnostics.Error(
-                "HA1301", new Position(file, 1, 1), $"the file has {bytes.Length} bytes; at most {MaxBytes} are read");
+                "HA1301", new Position(file, 1, 1), $"the file has {bytes.Length} bytes, but the limit is {MaxBytes}");
             return null;
         }
 
@@ -113,7 +113,7 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
             }
 
             diagnostics.Error(
-                "HA1302", new Position(file, line, column), "these bytes are no UTF-8", "save the file as UTF-8");
+                "HA1302", new Position(file, line, column), "the file is not valid UTF-8 at this position", "save the file as UTF-8");
             return null;
         }
     }

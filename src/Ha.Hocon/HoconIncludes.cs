@@ -38,8 +38,8 @@ internal sealed class HoconIncludes(
             || name.Split('/').Contains("..") || name.Contains("://", StringComparison.Ordinal))
         {
             diagnostics.Error(
-                "HA1201", at, $"'{name}' leads out of the configuration folder",
-                "include files of this folder, by a relative path");
+                "HA1201", at, $"'{name}' is not a path inside the configuration directory",
+                "copy the file into that directory and include it by a relative path");
             return [];
         }
 
@@ -62,8 +62,8 @@ internal sealed class HoconIncludes(
             {
                 _tally.HasTimedOut = true;
                 diagnostics.Error(
-                    "HA1205", at, $"'{name}' cannot be read: {timedOutPath} {StatWithTimeout.NoAnswer}",
-                    "include what lies on a disk of this host");
+                    "HA1205", at, $"'{name}' cannot be read because {timedOutPath} {StatWithTimeout.NoAnswer}",
+                    "keep included files on a local disk");
                 return [];
             }
 
@@ -97,7 +97,7 @@ internal sealed class HoconIncludes(
     private string Refusal(string full) =>
         chain.Contains(full, StringComparer.Ordinal)
             ? $"this file includes itself: {string.Join(" -> ", chain)} -> {full}"
-        : chain.Count > MaxDepth ? $"includes are nested deeper than {MaxDepth}"
+        : chain.Count > MaxDepth ? $"includes are nested more than {MaxDepth} levels deep"
         : ++_tally.Files > MaxFiles ? $"more than {MaxFiles} files are included"
         : "";
 
@@ -123,7 +123,7 @@ internal sealed class HoconIncludes(
         }
 
         diagnostics.Error(
-            "HA1203", node.At, $"'{full}' holds a list; only an object can be included",
+            "HA1203", node.At, $"'{full}' contains a list, but only an object can be included",
             related: new RelatedPlace(at, "included here"));
         return [];
     }
@@ -134,19 +134,19 @@ internal sealed class HoconIncludes(
         {
             diagnostics.Error(
                 "HA1204", at,
-                    $"'{name}' cannot be read: it does not exist, is no file, is too big, or lies outside of this folder");
+                    $"'{name}' cannot be read: it is missing, too large, not a regular file, or outside the configuration directory");
         }
         else if (name.Contains('*', StringComparison.Ordinal) || name.Contains('?', StringComparison.Ordinal))
         {
             diagnostics.Warning(
-                "HA1106", at, $"include knows no patterns: '{name}' is no file, and is skipped",
-                "name each file; drop-ins of conf.d are read by themselves");
+                "HA1106", at, $"'{name}' is skipped because include does not support wildcards",
+                "include each file by name, or put the files in conf.d, which is read automatically");
         }
         else
         {
             diagnostics.Warning(
-                "HA1104", at, $"'{name}' does not exist, and is skipped",
-                    $"include required(\"{name}\") makes that an error");
+                "HA1104", at, $"the included file '{name}' does not exist and is skipped",
+                    $"use include required(\"{name}\") to make this an error");
         }
     }
 

@@ -28,8 +28,8 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         if (!text.IsEnd && !diagnostics.IsFull)
         {
             diagnostics.Error(
-                "HA1001", text.At, $"the document ends before this '{HoconText.Show(text.Here)}'",
-                    "remove what follows");
+                "HA1001", text.At, $"unexpected '{HoconText.Show(text.Here)}' after the end of the document",
+                    "remove the remaining text, or check for an extra closing brace");
         }
 
         return root;
@@ -106,7 +106,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
             return false;
         }
 
-        diagnostics.Error("HA1003", at, $"values are nested deeper than {MaxDepth}");
+        diagnostics.Error("HA1003", at, $"values are nested more than {MaxDepth} levels deep");
         text.SkipToEnd();
         _isGivenUp = true;
         return true;
@@ -132,7 +132,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
 
             if (!mayHaveComma)
             {
-                diagnostics.Error("HA1005", text.At, "a comma must follow a value", "remove it");
+                diagnostics.Error("HA1005", text.At, "unexpected comma with no value before it", "remove it");
             }
 
             mayHaveComma = false;
@@ -153,7 +153,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
                     break;
                 }
 
-                diagnostics.Error("HA1004", text.At, $"this {text.Here} closes nothing", "remove it");
+                diagnostics.Error("HA1004", text.At, $"this {text.Here} has no matching opening bracket", "remove it");
                 text.Take();
             }
             else if (ParseEntry(path, entries))
@@ -223,7 +223,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         var isAfterComma = text.IsAfterComma(before);
         diagnostics.Error(
             "HA1006", parts[0].At, $"'{name}' has no value: = or {{ is expected after it",
-            isAfterComma ? "put a text that has a comma in it into quotes"
+            isAfterComma ? "put a value that contains a comma in quotes"
                 : "", length: Math.Max(1, parts[^1].Name.Length));
         return null;
     }
@@ -237,7 +237,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         }
 
         diagnostics.Error(
-            "HA1007", keyEndsAt, $"'{string.Join('.', path)}' has no value", "write one, or \"\" for empty text");
+            "HA1007", keyEndsAt, $"'{string.Join('.', path)}' has no value", "add a value, or \"\" for an empty string");
         return null;
     }
 
@@ -259,8 +259,8 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         if (text.IsComment && parts is [.., HoconNode.Scalar { IsQuoted: false } last])
         {
             diagnostics.Warning(
-                "HA1101", text.At, $"a comment begins directly after '{last.Text}'",
-                "put the whole text into quotes, or a blank before the comment");
+                "HA1101", text.At, $"a comment starts directly after '{last.Text}'",
+                "put the whole value in quotes, or add a space before the comment");
         }
 
         while (parts is [.., HoconNode.Blank])
@@ -308,7 +308,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         {
             diagnostics.Warning(
                 "HA1102", item.At, $"'{scalar.Text}' is one element of the list, not several",
-                "put commas between, or quotes around it", length: scalar.Text.Length);
+                "separate the elements with commas, or put the element in quotes", length: scalar.Text.Length);
         }
     }
 

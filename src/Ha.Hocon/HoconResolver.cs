@@ -308,7 +308,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         {
             diagnostics.Warning(
                 "HA1107", substitution.At, $"{substitution.Text} is taken from the environment of this host",
-                "write the value into the file, so that it is the same everywhere", length: substitution.Text.Length);
+                "set the value in the file, so that it is the same on every host", length: substitution.Text.Length);
             return [new Layer.Known(new HoconScalar(substitution.At, text, isQuoted: true))];
         }
 
@@ -322,15 +322,15 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         if (!substitution.IsOptional)
         {
             diagnostics.Error(
-                "HA1403", substitution.At, $"{substitution.Text} finds nothing",
-                nearest is null ? "environment variables are read only where --allow-env names them"
+                "HA1403", substitution.At, $"{substitution.Text} is not defined",
+                nearest is null ? "define the key, or use --allow-env to read it from an environment variable"
                     : $"did you mean {nearest}?",
                 length: length);
         }
         else if (nearest is not null)
         {
             diagnostics.Warning(
-                "HA1105", substitution.At, $"{substitution.Text} finds nothing, and vanishes",
+                "HA1105", substitution.At, $"{substitution.Text} is not defined and is ignored",
                     $"did you mean {nearest}?",
                 length: length);
         }
@@ -346,8 +346,8 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         }
 
         diagnostics.Error(
-            "HA1402", source?.At ?? at, $"{source?.Text ?? "this value"} leads back to itself",
-            "break the circle, or write ${?...}", length: source?.Text.Length ?? 1);
+            "HA1402", source?.At ?? at, $"{source?.Text ?? "this value"} refers to itself",
+            "remove the circular reference, or make it optional with ${?...}", length: source?.Text.Length ?? 1);
     }
 
     // Increments the recursion depth, which the caller must decrement. Returns false if the limit is exceeded.
@@ -363,7 +363,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
             return true;
         }
 
-        diagnostics.Error("HA1401", at, $"substitutions lead into each other more than {MaxDepth} deep");
+        diagnostics.Error("HA1401", at, $"substitutions are nested more than {MaxDepth} levels deep");
         _isGivenUp = true;
         return false;
     }

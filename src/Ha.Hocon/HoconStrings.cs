@@ -39,7 +39,7 @@ internal static class HoconStrings
         var result = letters.ToString();
         if (HasLoneSurrogate(result))
         {
-            diagnostics.Error("HA1026", at, "half of a surrogate pair stands alone in this text", "write both \\uXXXX");
+            diagnostics.Error("HA1026", at, "this string contains an unpaired UTF-16 surrogate", "write both \\uXXXX escapes of the pair");
             return null;
         }
 
@@ -107,7 +107,7 @@ internal static class HoconStrings
         var letter = text.Here;
         if (letter == '\0')
         {
-            diagnostics.Error("HA1018", at, "the text has a zero character in it", "remove it");
+            diagnostics.Error("HA1018", at, "the text contains a NUL character", "remove it");
             text.Skip(1);
             return;
         }
@@ -116,7 +116,7 @@ internal static class HoconStrings
         {
             diagnostics.Error(
                 "HA1016", at, $"a second '{letter}' for one key",
-                    "put a comma or a new line between two fields, or the text into quotes");
+                    "separate the settings with a comma or a new line, or put the value in quotes");
             return;
         }
 
@@ -165,7 +165,7 @@ internal static class HoconStrings
         if (letter < ' ')
         {
             diagnostics.Error(
-                "HA1025", at, $"a control character (U+{(int)letter:X4}) stands in quotes",
+                "HA1025", at, $"a control character (U+{(int)letter:X4}) must be escaped in a quoted string",
                     $"write \\u{(int)letter:x4}");
             return false;
         }
@@ -206,7 +206,7 @@ internal static class HoconStrings
         }
 
         diagnostics.Error(
-            "HA1026", at, "this escape is not known", "known are \\\" \\\\ \\/ \\b \\f \\n \\r \\t \\uXXXX", length: 2);
+            "HA1026", at, "unknown escape sequence", "the valid escapes are \\\" \\\\ \\/ \\b \\f \\n \\r \\t \\uXXXX", length: 2);
         return false;
     }
 

@@ -41,8 +41,8 @@ public static class HoconUnits
 
             if (bareUnit is null)
             {
-                return $"a duration needs a unit: {number}s (seconds, as in Pacemaker) "
-                    + $"or {number}ms (what HOCON would read)?";
+                return $"a duration needs a unit: write {number}s for seconds (Pacemaker's default) "
+                    + $"or {number}ms for milliseconds (HOCON's default)";
             }
 
             unit = bareUnit;
@@ -50,13 +50,13 @@ public static class HoconUnits
 
         if (MillisecondsOf(unit) is not { } milliseconds)
         {
-            return $"'{unit}' is no unit of time; known are ms, s, m, h, d";
+            return $"'{unit}' is not a time unit (use ms, s, m, h or d)";
         }
 
         var result = Math.Abs(amount) > MaxMilliseconds ? MaxMilliseconds + 1 : amount * milliseconds;
         if (result is < 0 or > MaxMilliseconds)
         {
-            return "a duration lies between 0 and a hundred years";
+            return "a duration must be between 0 and 100 years";
         }
 
         value = TimeSpan.FromTicks((long)(result * TimeSpan.TicksPerMillisecond));
@@ -92,7 +92,7 @@ public static class HoconUnits
 
         if (BytesOf(unit) is not { } factor)
         {
-            return $"'{unit}' is no unit of size; known are B, K, M, G (powers of two) and kB, MB, GB (powers of ten)";
+            return $"'{unit}' is not a size unit (use B, K, M or G for powers of two, or kB, MB or GB for powers of ten)";
         }
 
         if (amount > long.MaxValue / factor)
@@ -131,7 +131,7 @@ public static class HoconUnits
                 value = new HoconPeriod(amount, 0, 0);
                 return "";
             default:
-                return $"'{unit}' is no unit of calendar time; known are d, w, m (months), y";
+                return $"'{unit}' is not a calendar unit (use d, w, m for months, or y)";
         }
     }
 
@@ -209,7 +209,7 @@ public static class HoconUnits
             var read = System.Xml.XmlConvert.ToTimeSpan(text);
             if (read < TimeSpan.Zero || (decimal)read.TotalMilliseconds > MaxMilliseconds)
             {
-                return "a duration lies between 0 and a hundred years";
+                return "a duration must be between 0 and 100 years";
             }
 
             value = read;
@@ -217,7 +217,7 @@ public static class HoconUnits
         }
         catch (Exception e) when (e is FormatException or OverflowException)
         {
-            return "it is no duration of ISO 8601, such as PT30S";
+            return "it is not a valid ISO 8601 duration, such as PT30S";
         }
     }
 }

@@ -48,8 +48,8 @@ internal static class IncludeStatement
         if (kind is "url" or "classpath")
         {
             diagnostics.Error(
-                "HA1011", nameAt, $"include {kind}() is not allowed: configuration comes from files of this folder",
-                "copy the file into this folder and include it by its name");
+                "HA1011", nameAt, $"include {kind}() is not allowed, because only files in the configuration directory can be included",
+                "copy the file into that directory and include it by name");
             return true;
         }
 
@@ -85,7 +85,7 @@ internal static class IncludeStatement
             text.SkipBlanks(overLines: true);
             if (text.Here != ')')
             {
-                diagnostics.Error("HA1010", text.At, "a ) is missing after the name of the file", "add )");
+                diagnostics.Error("HA1010", text.At, "a ) is missing after the file name", "add )");
                 return false;
             }
 

@@ -37,7 +37,7 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
         file = null;
         if (path.Contains('\0', StringComparison.Ordinal))
         {
-            return "is no path";
+            return "is not a valid path";
         }
 
         using var handle = new SafeFileHandle(Open(path, ReadOnlyWithoutWaiting), ownsHandle: true);
@@ -53,7 +53,8 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
 
         if (facts.Kind != FileKind.File)
         {
-            return $"is a {facts.Kind.ToString().ToLowerInvariant()}, not a file";
+            var kind = facts.Kind == FileKind.Folder ? "directory" : facts.Kind.ToString().ToLowerInvariant();
+            return $"is a {kind}, not a file";
         }
 
         // The reported size can be wrong, as in /proc, or the file can grow, so enforce the limit on the bytes actually
@@ -67,7 +68,7 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
                 length += read;
                 if (length > maxBytes)
                 {
-                    return $"has more than {maxBytes} bytes";
+                    return $"is larger than {maxBytes} bytes";
                 }
 
                 if (length == bytes.Length)

@@ -11,7 +11,7 @@ public static class StatWithTimeout
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
     /// <summary>The error phrase to append to a path that timed out.</summary>
-    public const string NoAnswer = "does not answer; it may be on a mount whose server is gone";
+    public const string NoAnswer = "is not responding (it may be on a network mount whose server is down)";
 
     /// <summary>The maximum number of blocked threads. At this limit, every call fails at once.</summary>
     private const int MaxHungPaths = 1000;

@@ -57,7 +57,7 @@ public static class CibChanges
         CibChange.RecordFencing record => FencingApply.Record(cib, record),
         CibChange.ConfirmOff confirm => FencingApply.Confirm(cib, confirm),
         CibChange.CheckDigest => new ApplyResult(cib, ""),
-        _ => throw new InvalidOperationException($"no way to apply {change.GetType().Name}"),
+        _ => throw new InvalidOperationException($"cannot apply a change of the unknown type {change.GetType().Name}"),
     };
 
     /// <summary>Returns true if a <see cref="CibChange.TakeRole"/> change, a virtual router's promotion of itself,

@@ -13,8 +13,8 @@ internal static class ConfigurationApply
             : TooManyVoters(cib.Configuration, set.Configuration) is { Length: > 0 } changed
             ? CibChanges.Refuse(
                 cib,
-                $"the votes of {changed} change at once; add, remove or change one vote after the other, "
-                + "so that every majority before shares a node with every majority after")
+                $"only one voting node can be added, removed or changed at a time, but this change affects {changed}. "
+                + "Apply the change for one node first, then for the next")
             : new ApplyResult(
                 cib with
                 {
@@ -60,7 +60,7 @@ internal static class ConfigurationApply
         if (!set.IsPermanent)
         {
             return cib.Status.Find(set.Node) is not { } state
-                ? CibChanges.Refuse(cib, $"nothing is known of {set.Node}")
+                ? CibChanges.Refuse(cib, $"the cluster has no status for node {set.Node}")
                 : CibChanges.Done(cib, cib.Status.With(state with
                 {
                     Attributes = CibChanges.Put(state.Attributes, $"status-{state.Id}", set.Name, set.Value),
@@ -82,12 +82,12 @@ internal static class ConfigurationApply
             }
         }
 
-        return CibChanges.Refuse(cib, $"no node {set.Node}");
+        return CibChanges.Refuse(cib, $"there is no node {set.Node}");
     }
 
     public static ApplyResult SetProperty(Cib cib, CibChange.SetProperty set) =>
         set.Seen is { } seen && (cib.Configuration.Property(set.Name) ?? "") != seen
-        ? CibChanges.Refuse(cib, $"{set.Name} was changed meanwhile")
+        ? CibChanges.Refuse(cib, $"{set.Name} was changed by another request in the meantime")
         : new ApplyResult(
         cib with
         {
@@ -107,7 +107,7 @@ internal static class ConfigurationApply
             .ToValueList();
         return found
             ? new ApplyResult(cib with { Configuration = cib.Configuration with { Resources = resources } }, "")
-            : CibChanges.Refuse(cib, $"no resource {set.ResourceId}");
+            : CibChanges.Refuse(cib, $"there is no resource {set.ResourceId}");
     }
 
     private static string LiveId(string owner) => CibChange.LivePrefix + owner;

@@ -11,12 +11,12 @@ internal static class FencingApply
             record.Target == request.Record.Target && record.State == FencingState.Pending);
         if (pending is not null)
         {
-            return CibChanges.Refuse(cib, $"fencing of {pending.Target} is in progress already ({pending.Id})");
+            return CibChanges.Refuse(cib, $"fencing of {pending.Target} is already in progress ({pending.Id})");
         }
 
         if (cib.Status.Fencing.Any(record => record.Id == request.Record.Id))
         {
-            return CibChanges.Refuse(cib, $"fencing request {request.Record.Id} is known already");
+            return CibChanges.Refuse(cib, $"fencing request {request.Record.Id} already exists");
         }
 
         // Reject a request that was planned from a stale state: the target may have rejoined, or its failure may have
@@ -24,7 +24,7 @@ internal static class FencingApply
         if (request.Seen.Length > 0
             && CibChanges.StateOf(cib, request.Record.Target).Standing != request.Seen)
         {
-            return CibChanges.Refuse(cib, $"{request.Record.Target} has come or gone since its fencing was planned");
+            return CibChanges.Refuse(cib, $"{request.Record.Target} has joined or left the cluster since its fencing was scheduled");
         }
 
         return CibChanges.Done(cib, cib.Status with
@@ -72,7 +72,7 @@ internal static class FencingApply
         {
             // The node may have rejoined while the confirmation was in flight. Accepting it would start the node's
             // resources a second time.
-            return CibChanges.Refuse(cib, $"{confirm.Node} is a member of the cluster: it is not off");
+            return CibChanges.Refuse(cib, $"{confirm.Node} is still a member of the cluster, so it cannot be confirmed as powered off");
         }
 
         var pending = cib.Status.Fencing.Select(record =>

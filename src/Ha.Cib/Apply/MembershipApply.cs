@@ -40,7 +40,7 @@ internal static class MembershipApply
     {
         if (cib.Status.Find(report.Node) is not { IsMember: true } state)
         {
-            return CibChanges.Refuse(cib, $"{report.Node} is no member of the epoch");
+            return CibChanges.Refuse(cib, $"{report.Node} is not currently a member of the cluster");
         }
 
         var isSameIncarnation = state.Incarnation == report.Incarnation;
@@ -77,7 +77,7 @@ internal static class MembershipApply
 
     public static ApplyResult Leave(Cib cib, CibChange.LeaveNode leave) =>
         cib.Status.Find(leave.Node) is not { } state
-            ? CibChanges.Refuse(cib, $"nothing is known of {leave.Node}")
+            ? CibChanges.Refuse(cib, $"the cluster has no status for node {leave.Node}")
             : CibChanges.Done(cib, cib.Status.With(state with
             {
                 IsProcessUp = false,

@@ -9,7 +9,7 @@ internal static class MoveApply
     {
         if (move.ToNode is not null && cib.Configuration.Nodes.All(node => node.Name != move.ToNode))
         {
-            return CibChanges.Refuse(cib, $"no node {move.ToNode}");
+            return CibChanges.Refuse(cib, $"there is no node {move.ToNode}");
         }
 
         var request = new MoveRequest(move.ResourceId, move.ToNode, ActiveOn(cib, move.ResourceId), move.Reason,

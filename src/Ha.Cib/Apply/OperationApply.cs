@@ -13,26 +13,26 @@ internal static class OperationApply
         {
             if (status.Find(operation.Node) is not { } state)
             {
-                return CibChanges.Refuse(cib, $"nothing is known of {operation.Node}");
+                return CibChanges.Refuse(cib, $"the cluster has no status for node {operation.Node}");
             }
 
             if (state is not { IsMember: true, IsProcessUp: true, Join: "member" })
             {
                 // The intent was planned for an incarnation that is gone, and the current incarnation has not joined
                 // yet.
-                return CibChanges.Refuse(cib, $"{operation.Node} has not joined");
+                return CibChanges.Refuse(cib, $"{operation.Node} has not joined the cluster");
             }
 
             if (Find(state, operation.ResourceId)?.Entries.Any(entry =>
                 entry.TransitionKey == operation.Entry.TransitionKey) ?? false)
             {
-                return CibChanges.Refuse(cib, $"{operation.Entry.TransitionKey} was intended already");
+                return CibChanges.Refuse(cib, $"operation {operation.Entry.TransitionKey} was already requested");
             }
 
             if (operation.Entry.Interval == TimeSpan.Zero && PendingOperation(state, operation.ResourceId) is { } busy)
             {
                 return CibChanges.Refuse(
-                    cib, $"{busy.Operation} of {operation.ResourceId} is under way on {operation.Node} already");
+                    cib, $"{busy.Operation} of {operation.ResourceId} is already in progress on {operation.Node}");
             }
 
             if (operation.Entry is { Interval.Ticks: 0, Operation: not (OperationName.Monitor
@@ -65,7 +65,7 @@ internal static class OperationApply
     {
         if (cib.Status.Find(result.Node) is not { } state)
         {
-            return CibChanges.Refuse(cib, $"nothing is known of {result.Node}");
+            return CibChanges.Refuse(cib, $"the cluster has no status for node {result.Node}");
         }
 
         var history = Find(state, result.ResourceId);
@@ -130,7 +130,7 @@ internal static class OperationApply
     {
         if (cib.Status.Find(forget.Node) is not { } state)
         {
-            return CibChanges.Refuse(cib, $"nothing is known of {forget.Node}");
+            return CibChanges.Refuse(cib, $"the cluster has no status for node {forget.Node}");
         }
 
         var next = FilterEntries(state, forget.ResourceId, entry => forget.OperationKey is not null
@@ -142,7 +142,7 @@ internal static class OperationApply
     {
         if (cib.Status.Find(forget.Node) is not { } state)
         {
-            return CibChanges.Refuse(cib, $"nothing is known of {forget.Node}");
+            return CibChanges.Refuse(cib, $"the cluster has no status for node {forget.Node}");
         }
 
         // Remove failed monitors so that they are restarted. A monitor reports only changes, so it would not report a
@@ -164,7 +164,7 @@ internal static class OperationApply
         var ids = cleanup.ResourceId is null ? null : Members(cib, cleanup.ResourceId);
         if (ids is { Count: 0 })
         {
-            return CibChanges.Refuse(cib, $"no resource {cleanup.ResourceId}");
+            return CibChanges.Refuse(cib, $"there is no resource {cleanup.ResourceId}");
         }
 
         var status = cib.Status;

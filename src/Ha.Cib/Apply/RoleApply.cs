@@ -12,13 +12,13 @@ internal static class RoleApply
     {
         if (cib.Status.Find(take.Node) is not { IsMember: true, IsProcessUp: true } state)
         {
-            return CibChanges.Refuse(cib, $"{take.Node} has not joined");
+            return CibChanges.Refuse(cib, $"{take.Node} has not joined the cluster");
         }
 
         if (state.History.FirstOrDefault(item => item.ResourceId == take.ResourceId) is not { } history
             || Last(history) is not { } last || last.Operation == OperationName.Stop || last.ExitCode is not (0 or 8))
         {
-            return CibChanges.Refuse(cib, $"{take.ResourceId} does not run on {take.Node}");
+            return CibChanges.Refuse(cib, $"{take.ResourceId} is not running on {take.Node}");
         }
 
         if (last.TransitionKey == Taken + take.Id)
@@ -29,7 +29,7 @@ internal static class RoleApply
         if (history.Entries.FirstOrDefault(entry => entry is
             { Status: OperationStatus.Pending, Interval.Ticks: 0 }) is { } busy)
         {
-            return CibChanges.Refuse(cib, $"{busy.Operation} of {take.ResourceId} is under way on {take.Node} already");
+            return CibChanges.Refuse(cib, $"{busy.Operation} of {take.ResourceId} is already in progress on {take.Node}");
         }
 
         var status = cib.Status.With(WithRoleChange(state, history, last, "promote", take));

@@ -54,8 +54,8 @@ public static class AddressChecks
                 {
                     diagnostics.Error(
                         "HA2154", new Position(pair.Origin.File ?? "", pair.Origin.Line, pair.Origin.Column),
-                        $"'{primitive.Id}': {address} is the address of node {owners[address]} itself, which would lose it",
-                        "write an address that no host has");
+                        $"'{primitive.Id}': {address} is the address of node {owners[address]}, and would be removed from that node when the resource moves",
+                        "use an address that is not assigned to any host");
                 }
             }
         }

@@ -12,8 +12,8 @@ internal static class AlertReader
     // (null if it takes no recipients).
     private static readonly (string Path, string[] Parameters, string? Recipients)[] s_builtIn =
     [
-        (Alert.Mail, ["server", "tls", "from", "user", "password"], "addresses, such as ops@example.com"),
-        (Alert.Webhook, ["header", "secret"], "addresses, such as https://chat.example.com/hook"),
+        (Alert.Mail, ["server", "tls", "from", "user", "password"], "email addresses, such as ops@example.com"),
+        (Alert.Webhook, ["header", "secret"], "URLs, such as https://chat.example.com/hook"),
         (Alert.Journal, [], null),
     ];
 
@@ -23,7 +23,7 @@ internal static class AlertReader
         var alert = new Alert
         {
             Id = id,
-            Path = body.Required("path", $"write the program to call, or one of: {string.Join(", ", s_builtIn.Select(one => one.Path))}"),
+            Path = body.Required("path", $"set path to a program, or to one of: {string.Join(", ", s_builtIn.Select(one => one.Path))}"),
             Recipients = body.Texts("recipients"),
             Events = body.Texts("events"),
             Timeout = body.Duration("timeout") ?? TimeSpan.FromSeconds(30),
@@ -37,17 +37,17 @@ internal static class AlertReader
         };
         foreach (var unknown in alert.Events.Where(one => !s_events.Contains(one, StringComparer.Ordinal)))
         {
-            ReportError(body, "events", $"has '{unknown}'; write some of: {string.Join(", ", s_events)}", Suggestion.For(unknown, s_events));
+            ReportError(body, "events", $"contains the unknown event type '{unknown}' (valid types: {string.Join(", ", s_events)})", Suggestion.For(unknown, s_events));
         }
 
         if (TimePattern.FirstInvalid(alert.TimestampFormat) is { } wrong)
         {
-            ReportError(body, "timestamp-format", $"has '{wrong}'", $"write some of: {TimePattern.Known}");
+            ReportError(body, "timestamp-format", $"contains the unsupported format '{wrong}'", $"the supported formats are {TimePattern.Known}");
         }
 
         if (!alert.Attributes.IsEmpty && !alert.Events.Contains("attributes"))
         {
-            ReportError(body, "attributes", "says of which attributes to tell, and events does not have them", "events = [attributes]");
+            ReportError(body, "attributes", "has no effect unless events includes attributes", "add attributes to events");
         }
 
         CheckSecrets(parameters, alert);
@@ -70,8 +70,8 @@ internal static class AlertReader
             if (SecretChecks.IsSecret(name) && value.Length > 0 && !SecretChecks.IsReference(value))
             {
                 parameters!.Diagnostics.PrivateError(
-                    "HA2104", parameters.PlaceOf(name), $"{parameters.Join(name)} stands in plain text",
-                    $"keep it out of the file: {name} = \"secret://NAME\", then on each node: ha secret set NAME");
+                    "HA2104", parameters.PlaceOf(name), $"{parameters.Join(name)} is a secret in plain text",
+                    $"write {name} = \"secret://NAME\" and run 'ha secret set NAME' on each node");
             }
         }
     }
@@ -82,7 +82,7 @@ internal static class AlertReader
         if (known.Path is null)
         {
             string[] paths = [.. s_builtIn.Select(one => one.Path)];
-            ReportError(body, "path", $"is '{alert.Path}'; built in are: {string.Join(", ", paths)}", Suggestion.For(alert.Path, paths));
+            ReportError(body, "path", $"is '{alert.Path}', which is not built in (use one of: {string.Join(", ", paths)})", Suggestion.For(alert.Path, paths));
             return;
         }
 
@@ -93,7 +93,7 @@ internal static class AlertReader
         }
         else if (known.Recipients is null && !alert.Recipients.IsEmpty)
         {
-            ReportError(body, "recipients", $"is for others than {alert.Path}", "leave it out");
+            ReportError(body, "recipients", $"is not used by {alert.Path}", "remove it");
         }
 
         foreach (var recipient in alert.Recipients.Where(one => !SecretChecks.IsReference(one)))
@@ -104,13 +104,13 @@ internal static class AlertReader
                 : Uri.TryCreate(recipient, UriKind.Absolute, out var address) && address.Scheme is "http" or "https";
             if (!isRight)
             {
-                ReportError(body, "recipients", $"has '{recipient}'", $"write {known.Recipients}");
+                ReportError(body, "recipients", $"contains the invalid recipient '{recipient}'", $"write {known.Recipients}");
             }
         }
 
         if (alert.Parameters.GetValueOrDefault("tls") is { } tls and not ("auto" or "always" or "never"))
         {
-            ReportError(parameters!, "tls", $"is '{tls}'", "write auto (where the server offers it), always, or never");
+            ReportError(parameters!, "tls", $"has the invalid value '{tls}'", "write auto (use TLS if the server offers it), always or never");
         }
     }
 }

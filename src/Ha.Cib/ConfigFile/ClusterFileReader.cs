@@ -37,7 +37,7 @@ public static class ClusterFileReader
         var context = new ReadContext();
         if (read is not HoconObject root)
         {
-            context.Diagnostics.Error("HA2013", read.At, "a cluster file holds an object, not a list");
+            context.Diagnostics.Error("HA2013", read.At, "the configuration file must contain an object, not a list");
             return new ClusterFile(null, [.. document.Diagnostics, .. context.Diagnostics.Items]);
         }
 
@@ -45,7 +45,7 @@ public static class ClusterFileReader
         {
             context.Diagnostics.Error(
                 "HA2109", root.At, "the file is empty, so applying it would remove every resource",
-                "if that is intended, write resources {}; examples are in hocon/examples");
+                "if that is intended, write resources {} (for examples, see /usr/share/doc/ha/hocon/examples)");
         }
 
         var configuration = ReadRoot(new FileScope(root, "", context), context, agents?.Sections ?? []);
@@ -136,12 +136,12 @@ public static class ClusterFileReader
     private static void RejectUnsupportedSections(FileScope scope)
     {
         foreach (var (section, fix) in ((string, string)[])[
-            ("bundles", "remove them"), ("acls", "remove them; cluster.properties.access-admins and its like name who may do what")])
+            ("bundles", "remove them"), ("acls", "remove them, and use the cluster options access-admins, access-operators and access-viewers")])
         {
             if (scope.Object(section) is { Fields.Count: > 0 } later)
             {
                 scope.Diagnostics.Error(
-                    "HA2014", later.Place, $"{section} are not supported by this version yet", fix);
+                    "HA2014", later.Place, $"{section} are not supported", fix);
             }
         }
     }
@@ -156,7 +156,7 @@ public static class ClusterFileReader
                 "HA2009", item.At, $"unknown key {item.Name}",
                 Suggestion.Nearest(item.Name, names) is { } meant
                     ? $"did you mean {meant}?"
-                    : "the name of a template begins with _", length: item.Name.Length);
+                    : "remove it, or start its name with _ if it is only used in substitutions", length: item.Name.Length);
         }
     }
 

@@ -35,15 +35,15 @@ public sealed record ClusterNodes(Configuration Committed, MemberList Members, b
                     "HA2047", at,
                     $"'{node.Name}' is not a node of this cluster; the nodes are {string.Join(", ", Members.Members.Select(member => member.Name))}",
                     IsCommitted
-                        ? $"correct the name, or add the node first with ha node add {node.Name}=ADDRESS"
-                        : "correct the name, or add the node to the engine's node list first");
+                        ? $"correct the name, or add the node first with 'ha node add {node.Name}=ADDRESS'"
+                        : "correct the name, or first add the node to nodes.conf (or to corosync.conf if you use corosync)");
             }
             else if (IsCommitted && node.Votes != 1 && VotesOf(node) != node.Votes
                 && Members.Find(node.Name)?.WantedVotes != node.Votes)
             {
                 diagnostics.Error(
                     "HA2048", at, $"the file sets votes = {node.Votes} for '{node.Name}', but the cluster has {VotesOf(node)}",
-                    $"remove the setting, or run ha node add {node.Name} --votes {node.Votes} first");
+                    $"remove the setting, or run 'ha node add {node.Name} --votes {node.Votes}' first");
             }
         }
     }

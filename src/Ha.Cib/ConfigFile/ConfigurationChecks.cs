@@ -25,8 +25,8 @@ internal static class ConfigurationChecks
             && ClusterTimeZone.Find(zone) is null)
         {
             diagnostics.Error(
-                "HA2011", PlaceOf(option.Origin), $"this host has no time zone '{zone}'",
-                "write a name from timedatectl list-timezones, and install tzdata on all nodes");
+                "HA2011", PlaceOf(option.Origin), $"the time zone '{zone}' is unknown on this host",
+                "use a name from 'timedatectl list-timezones', and install tzdata on all nodes");
         }
     }
 
@@ -35,8 +35,8 @@ internal static class ConfigurationChecks
         foreach (var twice in ids.GroupBy(item => item.Id, StringComparer.Ordinal).Where(group => group.Count() > 1))
         {
             diagnostics.Error(
-                "HA2030", PlaceOf(twice.Last().Origin), $"the id '{twice.Key}' is used twice", "rename one",
-                new RelatedPlace(PlaceOf(twice.First().Origin), "used here first"));
+                "HA2030", PlaceOf(twice.Last().Origin), $"the id '{twice.Key}' is used twice", "rename one of them",
+                new RelatedPlace(PlaceOf(twice.First().Origin), "first used here"));
         }
     }
 
@@ -48,7 +48,7 @@ internal static class ConfigurationChecks
         {
             [NameKind.Node] = ("node", NamesOf(configuration.Nodes.Select(node => node.Name))),
             [NameKind.Resource] = ("resource", NamesOf(ids.Concat(configuration.Tags.Select(tag => tag.Id)))),
-            [NameKind.Device] = ("fencing device", NamesOf(devices)),
+            [NameKind.Device] = ("fence device", NamesOf(devices)),
             [NameKind.Template] = ("template", NamesOf(configuration.Templates.Select(template => template.Id))),
         };
 
@@ -72,13 +72,13 @@ internal static class ConfigurationChecks
             .Where(group => group.Count() > 1))
         {
             diagnostics.Error(
-                "HA2031", PlaceOf(same.Last().Origin), $"two nodes have the id {same.Key}", "number them 1, 2, 3");
+                "HA2031", PlaceOf(same.Last().Origin), $"two nodes have the id {same.Key}", "give each node a unique id");
         }
 
         foreach (var node in configuration.Nodes.Where(node => node.Votes is < 0 or > 255))
         {
             diagnostics.Error(
-                "HA2032", PlaceOf(node.Origin), $"node '{node.Name}' has {node.Votes} votes", "write 0 to 255");
+                "HA2032", PlaceOf(node.Origin), $"node '{node.Name}' has {node.Votes} votes", "use a number from 0 to 255");
         }
 
         var addresses = configuration.Nodes.SelectMany(node => node.Addresses.Select(address => (node, address)));
@@ -86,15 +86,15 @@ internal static class ConfigurationChecks
             .Where(group => group.Count() > 1))
         {
             diagnostics.Error(
-                "HA2037", PlaceOf(same.Last().node.Origin), $"the address {same.Key} is written for several links");
+                "HA2037", PlaceOf(same.Last().node.Origin), $"the node address {same.Key} is listed more than once");
         }
 
         if (configuration.Nodes.Select(node => node.Addresses.Count).Distinct().Count() > 1)
         {
             var least = configuration.Nodes.MinBy(node => node.Addresses.Count)!;
             diagnostics.Error(
-                "HA2038", PlaceOf(least.Origin), $"node '{least.Name}' has fewer addresses than others",
-                "write one address for each link of corosync, the same number for each node");
+                "HA2038", PlaceOf(least.Origin), $"node '{least.Name}' has fewer addresses than other nodes",
+                "give every node one address for each cluster network");
         }
 
         if (configuration.Nodes.Count is not (0 or 2)
@@ -102,7 +102,7 @@ internal static class ConfigurationChecks
         {
             var at = PlaceOf(configuration.Nodes[^1].Origin);
             diagnostics.Error(
-                "HA2039", at, $"quorum.two-node is set, and there are {configuration.Nodes.Count} nodes",
+                "HA2039", at, $"quorum.two-node requires exactly 2 nodes, but the configuration has {configuration.Nodes.Count}",
                     "remove two-node");
         }
     }
@@ -121,7 +121,7 @@ internal static class ConfigurationChecks
             {
                 diagnostics.Error(
                     "HA2034", PlaceOf(loop[^1].Origin),
-                    "these orders are a loop: "
+                    "these ordering constraints form a cycle: "
                         + string.Join(" -> ", loop.Select(order => order.First).Append(loop[^1].Then)),
                     "remove one of them, or write kind = Optional");
                 return;
@@ -166,8 +166,8 @@ internal static class ConfigurationChecks
         if (BooleanText.IsFalse(off.Value))
         {
             diagnostics.Warning(
-                "HA2105", PlaceOf(off.Origin), "fencing is switched off: after a split, data may be destroyed",
-                "configure a fencing device, and remove this line");
+                "HA2105", PlaceOf(off.Origin), "fencing is disabled, so a network partition can cause split brain and corrupt data",
+                "configure a fence device, and remove this setting");
             return;
         }
 
@@ -182,7 +182,7 @@ internal static class ConfigurationChecks
             {
                 diagnostics.Warning(
                     "HA2106", PlaceOf(configuration.Resources[0].Origin),
-                    "there is no fencing device: when a node is lost, nothing of it can start elsewhere",
+                    "no fence device is configured, so the resources of a failed node cannot fail over automatically",
                     "add fencing { NAME { agent = fence_..., targets = [...] } }");
             }
 
@@ -201,8 +201,8 @@ internal static class ConfigurationChecks
         foreach (var node in configuration.Nodes.Where(node => !covered.Contains(node.Name)))
         {
             diagnostics.Warning(
-                "HA2108", PlaceOf(node.Origin), $"no fencing device has node '{node.Name}' among its targets",
-                "when it is lost, nothing of it can start elsewhere");
+                "HA2108", PlaceOf(node.Origin), $"no fence device can fence node '{node.Name}', so its resources cannot fail over automatically",
+                "add the node to the targets of a fence device");
         }
     }
 

@@ -30,8 +30,8 @@ internal static class FencingChecks
             if (s_noOpAgents.Contains(device.Agent?.Type) && LacksRealDevice(configuration, device))
             {
                 Warn(
-                    "HA2136", device.Origin, $"'{device.Id}': {device.Agent!.Type} says that it has fenced, and switches nothing",
-                    "put it into one level with a device that does", diagnostics);
+                    "HA2136", device.Origin, $"'{device.Id}': {device.Agent!.Type} reports success without fencing the node",
+                    "use it only in a fencing level that also has a real fence device", diagnostics);
             }
         }
 
@@ -42,7 +42,7 @@ internal static class FencingChecks
             if (sets.FindFirst("requires") is { Value: "unfencing" } requires)
             {
                 Warn(
-                    "HA2139", requires.Origin, "requires = unfencing is taken as requires = fencing: nothing is unfenced here",
+                    "HA2139", requires.Origin, "requires = unfencing is treated as requires = fencing, because unfencing is not supported",
                     "write requires = fencing", diagnostics);
             }
         }
@@ -57,11 +57,11 @@ internal static class FencingChecks
     /// <summary>Returns the error message for a fence device that needs unfencing. HaCluster does not support
     /// unfencing.</summary>
     public static string CannotUnfence(Primitive device) =>
-        $"'{device.Id}': {device.Agent?.Type} can fence nobody here: it needs unfencing (each host puts its key on the shared "
-        + "disks before it uses them), which this version does not do";
+        $"'{device.Id}': {device.Agent?.Type} cannot be used because it needs unfencing (each node registers its key with the shared "
+        + "disks before it uses them), which is not supported";
 
     /// <summary>The suggested fix that accompanies <see cref="CannotUnfence"/>.</summary>
-    public const string InsteadOfUnfencing = "take a device that switches the host off, or fence_sbd on a shared disk";
+    public const string InsteadOfUnfencing = "use a power fence device, or fence_sbd with a shared disk";
 
     private static void CheckUnfencing(Primitive device, DiagnosticList diagnostics)
     {
@@ -78,7 +78,7 @@ internal static class FencingChecks
             if (device.Parameters.FindFirst($"pcmk_{action}_action") is { Value: { } done } pair && !s_powerActions.Contains(done))
             {
                 Warn(
-                    "HA2135", pair.Origin, $"'{device.Id}': {pair.Name}={done} switches nothing off, and counts as fencing",
+                    "HA2135", pair.Origin, $"'{device.Id}': {pair.Name}={done} does not power off the node, but the node would be considered fenced",
                     $"write {pair.Name} = off", diagnostics);
             }
         }
@@ -88,8 +88,8 @@ internal static class FencingChecks
         if (device.Agent?.Type != "fence_sbd" && device.Parameters.FindFirst("method") is { Value: "cycle" } method)
         {
             Warn(
-                "HA2130", method.Origin, $"'{device.Id}': method=cycle is reported as done also where the host stays "
-                + "on: two hosts may then write the same data", "write method = onoff", diagnostics);
+                "HA2130", method.Origin, $"'{device.Id}': method=cycle can report success while the node is still "
+                + "running, so two nodes could write to the same data", "write method = onoff", diagnostics);
         }
     }
 
@@ -105,8 +105,8 @@ internal static class FencingChecks
             .Where(group => group.Select(pair => pair.Key).Distinct(StringComparer.Ordinal).Count() > 1))
         {
             Warn(
-                "HA2137", map.Origin, $"'{device.Id}': plug {same.Key} is {string.Join("'s and ", same.Select(pair => pair.Key))}'s: "
-                + "who fences one of them fences another", "give each node its own plug in pcmk_host_map", diagnostics);
+                "HA2137", map.Origin, $"'{device.Id}': plug {same.Key} is assigned to {string.Join(" and ", same.Select(pair => pair.Key))}, "
+                + "so fencing one of these nodes would power off another", "give each node its own plug in target-map or pcmk_host_map", diagnostics);
         }
     }
 
@@ -127,8 +127,8 @@ internal static class FencingChecks
                 Targets(first) is [var one] && Targets(other) is [var two] && one != two))
             {
                 Warn(
-                    "HA2137", other.Origin, $"'{other.Id}' is at the same address as '{first.Id}', for another node",
-                    "each node has a board of its own: correct ip", diagnostics);
+                    "HA2137", other.Origin, $"'{other.Id}' has the same address as '{first.Id}', but fences a different node",
+                    "set ip to the address of this node's own BMC", diagnostics);
             }
         }
     }

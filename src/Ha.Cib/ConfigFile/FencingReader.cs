@@ -87,7 +87,7 @@ internal static class FencingReader
             else
             {
                 body.Diagnostics.Error(
-                    "HA2012", item.At, $"{body.Path}.target-map.{item.Name} must be a text, not {item.Value.Kind}");
+                    "HA2012", item.At, $"{body.Path}.target-map.{item.Name} must be a string, not {item.Value.Kind}");
             }
         }
     }

@@ -104,7 +104,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         {
             null or HoconScalar { IsNull: true } => null,
             HoconScalar scalar => scalar.Text,
-            var other => ReportWrongType<string>(other, name, "a text"),
+            var other => ReportWrongType<string>(other, name, "a string"),
         };
     }
 
@@ -164,7 +164,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         }
 
         Diagnostics.Error(
-            "HA2011", PlaceOf(name), $"{Join(name)} is '{text}'; write one of: {string.Join(", ", words)}",
+            "HA2011", PlaceOf(name), $"{Join(name)} has the invalid value '{text}'; write one of: {string.Join(", ", words)}",
             Suggestion.For(text, words));
         return null;
     }
@@ -248,7 +248,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             // position as its key.
             var isDotted = unknown.At == body.At && path.Length > 0;
             var fix = isDotted
-                ? $"quote a name that has dots: \"{path[(path.LastIndexOf('.') + 1)..]}.{unknown.Name}\""
+                ? $"put a name that contains dots in quotes: \"{path[(path.LastIndexOf('.') + 1)..]}.{unknown.Name}\""
                 : Suggestion.For(unknown.Name, names);
             Diagnostics.Error(
                 "HA2009", unknown.At, path.Length == 0 ? $"unknown key {unknown.Name}"
@@ -309,8 +309,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             if (seen.TryGetValue(name, out var before))
             {
                 Diagnostics.Warning(
-                    "HA2101", item.At, $"{before.Name} and {item.Name} in {path} are the same; the later counts",
-                        "remove one",
+                    "HA2101", item.At, $"{before.Name} and {item.Name} in {path} are the same option, and the later one is used",
+                        "remove one of them",
                     new RelatedPlace(before.At, $"{before.Name} is set here"));
                 values.RemoveAll(value => value.Name == name);
             }
@@ -347,8 +347,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         }
 
         Diagnostics.Error(
-            "HA2010", item.At, $"{Join(item.Name)} must be a text, not {item.Value.Kind}",
-            item.Value is HoconObject ? $"put a name that has dots into quotes: \"{item.Name}...\"" : "");
+            "HA2010", item.At, $"{Join(item.Name)} must be a string, not {item.Value.Kind}",
+            item.Value is HoconObject ? $"put a name that contains dots in quotes: \"{item.Name}...\"" : "");
         return (false, null);
     }
 
@@ -360,7 +360,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             Diagnostics.Error(
                 "HA2001", item.At,
                     $"{scope.Join(item.Name)} is defined in several files: {string.Join(", ", item.Files)}",
-                "rename one, or write override = true in the last");
+                "rename one of them, or set override = true in the last file to merge them");
         }
     }
 
@@ -372,8 +372,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         }
 
         Diagnostics.Error(
-            "HA2008", scalar.At, $"'{scalar.Text}' is one name with a blank in it, not several names",
-                "put commas between",
+            "HA2008", scalar.At, $"'{scalar.Text}' is read as one name that contains a space",
+                "separate the names with commas: [a, b]",
             length: scalar.Text.Length);
         return true;
     }

@@ -23,11 +23,11 @@ public static class NameChecks
     {
         "" => "it is empty",
         { Length: > MaxLength } => $"it has more than {MaxLength} characters",
-        ['-', ..] => "it begins with '-'",
-        "." or ".." => "it is the name of a folder",
-        _ when name.Any(PlainText.IsUnsafe) => "it has a control character in it",
-        _ when char.IsWhiteSpace(name[0]) || char.IsWhiteSpace(name[^1]) => "it has a blank at its end",
-        _ when name.FirstOrDefault(letter => ForbiddenCharacters.Contains(letter)) is not '\0' and var bad => $"it has {bad} in it",
+        ['-', ..] => "it starts with '-'",
+        "." or ".." => "it is reserved for directories",
+        _ when name.Any(PlainText.IsUnsafe) => "it contains a control character",
+        _ when char.IsWhiteSpace(name[0]) || char.IsWhiteSpace(name[^1]) => "it starts or ends with whitespace",
+        _ when name.FirstOrDefault(letter => ForbiddenCharacters.Contains(letter)) is not '\0' and var bad => $"it contains the character {bad}",
         _ => null,
     };
 

@@ -87,7 +87,7 @@ internal sealed class ParameterParser(ValueMap<string> parameters)
             return length;
         }
 
-        AddError(name, "", $"write a length from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
+        AddError(name, "", $"write a duration from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
         return fallback;
     }
 

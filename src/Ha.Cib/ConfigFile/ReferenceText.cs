@@ -16,24 +16,24 @@ public static class ReferenceText
     {
         var text = new StringBuilder();
         text.Append("""
-            # Every key that has an effect, with its default. This file is made from the program's own tables; a test
-            # holds the two together. Durations need a unit: ns us ms s m h d, or as Pacemaker spells them; ISO 8601
-            # works, too. Booleans: true false yes no on off. Scores: whole numbers, INFINITY, -INFINITY.
+            # The keys of cluster.conf, with their defaults. This file is generated from the source of HaCluster.
+            # Durations need a unit (ns us ms s m h d, or Pacemaker's spellings), or use ISO 8601. Booleans are
+            # true, false, yes, no, on or off. Scores are whole numbers, INFINITY or -INFINITY.
 
 
             """);
         text.Append("cluster {\n  properties {\n");
         Keys(text, [.. PropertyCatalog.Cluster.Where(SupportChecks.IsSupported)], "    ", isComment: false);
-        text.Append("  }\n}\n\n# What corosync.conf says, written down for 'ha rehearse', which plays the cluster with it. corosync reads its own file\n"
-            + "# alone, and the embedded engine needs none of this.\nquorum {\n");
+        text.Append("  }\n}\n\n# The quorum and totem sections are a copy of settings in corosync.conf, used only by 'ha rehearse' and 'ha check'.\n"
+            + "# They do not configure corosync, and the default embedded engine does not need them.\nquorum {\n");
         Keys(text, PropertyCatalog.Quorum, "  ", isComment: false);
         text.Append("}\n\ntotem {\n");
         Keys(text, PropertyCatalog.Totem, "  ", isComment: false);
         text.Append(
-            "}\n\n# Meta attributes: in rsc-defaults for all resources, in meta { } for one.\nrsc-defaults {\n");
+            "}\n\n# Meta attributes. Set them in rsc-defaults for all resources, or in meta { } for one resource.\nrsc-defaults {\n");
         Keys(text, PropertyCatalog.Meta, "  ", isComment: true);
         text.Append(
-            "}\n\n# Settings of operations: in op-defaults for all, in op { ACTION { } } for one.\nop-defaults {\n");
+            "}\n\n# Operation settings. Set them in op-defaults for all operations, or in op { ACTION { } } for one operation.\nop-defaults {\n");
         Keys(text, PropertyCatalog.Operation, "  ", isComment: true);
         text.Append("}\n");
         foreach (var section in SchemaCatalog.All.Concat((sections ?? []).SelectMany(one => one.Schema)))
@@ -70,7 +70,7 @@ public static class ReferenceText
             "select" => ValueKind.Word,
             _ => ValueKind.Text,
         },
-        parameter.Default ?? "", parameter.ShortDescription + (parameter.IsRequired ? "; must be there" : ""), parameter.Words);
+        parameter.Default ?? "", parameter.ShortDescription + (parameter.IsRequired ? "; required" : ""), parameter.Words);
 
     private static void Keys(StringBuilder text, IReadOnlyList<PropertyDefinition> keys, string indent, bool isComment)
     {

@@ -82,8 +82,8 @@ internal static class ResourceReader
             {
                 operation.Diagnostics.Error(
                     "HA2024", at, $"{operation.Path} is a second {name} with the interval {HoconUnits.Show(interval)}",
-                    "give each its own interval, even if it is 1s more",
-                        new RelatedPlace(seen[(name, interval)], "the first is here"));
+                    "use different intervals, such as 10s and 11s",
+                        new RelatedPlace(seen[(name, interval)], "first defined here"));
             }
 
             CheckAction(operation, name, at);
@@ -103,10 +103,10 @@ internal static class ResourceReader
         if (!Actions.Contains(name, StringComparer.Ordinal))
         {
             operation.Diagnostics.Error(
-                "HA2025", at, $"'{name}' is no action of an agent",
+                "HA2025", at, $"'{name}' is not a known agent action",
                 Suggestion.Nearest(name, Actions) is { } meant
                     ? $"did you mean {meant}?"
-                    : $"write name = monitor in {operation.Path}, or one of: {string.Join(", ", Actions)}");
+                    : $"set name in {operation.Path} to one of: {string.Join(", ", Actions)}");
         }
     }
 
@@ -161,20 +161,20 @@ internal static class ResourceReader
         if (!AgentName.TryParse(text, out var agent))
         {
             body.Diagnostics.Error(
-                "HA2020", at, $"resource '{id}': '{text}' is no name of an agent",
+                "HA2020", at, $"resource '{id}': '{text}' is not a valid agent name",
                 "write class:type or ocf:provider:type: \"ocf:heartbeat:nginx\", \"systemd:nginx\", \"ha:vip\"");
         }
         else if (agent!.Class == "stonith")
         {
             body.Diagnostics.Error(
-                "HA2026", at, $"resource '{id}': fencing devices stand in the section fencing",
+                "HA2026", at, $"resource '{id}': fence devices belong in the fencing section",
                 $"write fencing {{ {id} {{ agent = {agent.Type}, targets = [...] }} }}");
         }
         else if (!classes.Contains(agent.Class, StringComparer.Ordinal))
         {
             body.Diagnostics.Error(
                 "HA2020", at,
-                    $"resource '{id}': '{agent.Class}' is no class of agents; known are {string.Join(", ", classes)}",
+                    $"resource '{id}': '{agent.Class}' is not an agent class (use one of {string.Join(", ", classes)})",
                 Suggestion.For(agent.Class, classes));
         }
 
@@ -203,8 +203,8 @@ internal static class ResourceReader
             else if (!used.TryAdd(name, id))
             {
                 body.Diagnostics.Error(
-                    "HA2023", at, $"'{name}' is in '{used[name]}' already, and cannot be in '{id}', too",
-                        "take it out of one");
+                    "HA2023", at, $"'{name}' is already in '{used[name]}', so it cannot also be in '{id}'",
+                        "remove it from one of them");
             }
             else
             {
@@ -249,7 +249,7 @@ internal static class ResourceReader
         if (!used.TryAdd(of, id))
         {
             body.Diagnostics.Error(
-                "HA2023", at, $"'{of}' is in '{used[of]}' already, and cannot be in '{id}', too", "take it out of one");
+                "HA2023", at, $"'{of}' is already in '{used[of]}', so it cannot also be in '{id}'", "remove it from one of them");
         }
 
         return new Clone { Id = id, Child = child, Meta = meta, Origin = body.At };

@@ -44,7 +44,7 @@ internal static class RuleReader
             var names = item.Fields.Select(field => field.Name).ToHashSet(StringComparer.Ordinal);
             if (names.Contains("expressions") && depth >= MaxDepth)
             {
-                body.Diagnostics.Error("HA2041", item.Place, $"rules are nested deeper than {MaxDepth}");
+                body.Diagnostics.Error("HA2041", item.Place, $"rules are nested more than {MaxDepth} levels deep");
                 continue;
             }
 
@@ -68,7 +68,7 @@ internal static class RuleReader
         if (test.Operation.Length == 0 || (test is { Value: null, Operation: not ("defined" or "not_defined") }))
         {
             body.Diagnostics.Error(
-                "HA2042", body.Place, $"{body.Path} is not complete",
+                "HA2042", body.Place, $"{body.Path} needs an operation and a value",
                 "write { attribute = NAME, operation = eq, value = VALUE }, or operation = defined");
         }
 
@@ -82,7 +82,7 @@ internal static class RuleReader
         if (test is { Specification: null, Start: null, End: null })
         {
             body.Diagnostics.Error(
-                "HA2043", body.Place, $"{body.Path} tests nothing",
+                "HA2043", body.Place, $"{body.Path} has no condition",
                 "write attribute, start, end, date-spec, or the class, provider or type of an agent");
         }
 

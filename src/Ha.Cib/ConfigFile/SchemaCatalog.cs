@@ -17,28 +17,28 @@ public static class SchemaCatalog
 {
     /// <summary>The top-level keys of the file.</summary>
     public static SchemaSection Root { get; } =
-        new("", "The whole file; other names must begin with _: those are templates",
+        new("", "Top-level sections. Keys of your own, for use in substitutions, must start with _",
     [
         Object("cluster", "Name and options of the cluster"),
         Object("nodes", "Attributes of the cluster's nodes, by name; optional"),
-        Object("quorum", "Quorum settings of corosync"),
-        Object("totem", "Membership settings of corosync"),
-        Object("rsc-defaults", "Defaults of meta attributes"),
-        Object("rsc-defaults-sets", "The same with rules, by id"),
-        Object("op-defaults", "Defaults of operations"),
-        Object("op-defaults-sets", "The same with rules, by id"),
-        Object("templates", "What primitives can share by their key template, by id"),
-        Object("resources", "What the cluster runs, by id"),
-        Object("groups", "Resources that run together, by id"),
+        Object("quorum", "A copy of corosync's quorum settings; not needed with the embedded engine"),
+        Object("totem", "A copy of corosync's totem settings; not needed with the embedded engine"),
+        Object("rsc-defaults", "Default meta attributes for all resources"),
+        Object("rsc-defaults-sets", "Like the previous key, but as named sets that apply when their rule matches (see PLACE-sets.ID)"),
+        Object("op-defaults", "Default settings for all operations"),
+        Object("op-defaults-sets", "Like the previous key, but as named sets that apply when their rule matches (see PLACE-sets.ID)"),
+        Object("templates", "Shared resource definitions, by id. A resource uses one with its template key"),
+        Object("resources", "The resources that the cluster manages, such as virtual IPs and services, by id"),
+        Object("groups", "Groups of resources that run on the same node and start in order, by id"),
         Object("clones", "Resources that run on several nodes, by id"),
-        Object("bundles", "Containers; not supported by this version yet"),
-        Object("fencing", "Fencing devices, by id"),
-        Object("fencing-levels", "For each node a list of lists of devices: [[first], [second, third]]; also for \"/PATTERN/\" and \"ATTRIBUTE=VALUE\""),
-        Object("constraints", "Where, together with what and in which order things run"),
-        Object("alerts", "Who is told of events, and how, by id"),
-        Object("tags", "Named lists of ids"),
-        Object("acls", "Not supported by this version yet: the options access-admins and its like name who may do what"),
-        Object("vrrp", "Virtual routers without a cluster, for `ha vrrp run`"),
+        Object("bundles", "Pacemaker's container bundles; not supported"),
+        Object("fencing", "Fence devices, by id"),
+        Object("fencing-levels", "For each node, \"/PATTERN/\" or \"ATTRIBUTE=VALUE\", the levels to try in order: [[first], [second, third]]. All devices of a level must succeed"),
+        Object("constraints", "Location, colocation, ordering and ticket constraints"),
+        Object("alerts", "Notifications about cluster events, by id"),
+        Object("tags", "Named lists of resource ids, for use in constraints"),
+        Object("acls", "Pacemaker's ACLs; not supported. Use the cluster options access-admins, access-operators and access-viewers"),
+        Object("vrrp", "Standalone virtual routers, for 'ha vrrp run'. The cluster ignores them"),
     ]);
 
     /// <summary>The schema of the cluster section.</summary>
@@ -46,97 +46,97 @@ public static class SchemaCatalog
     [
         Text("name", "The cluster's name"),
         Object("properties", "Cluster options"),
-        Object("properties-sets", "The same with rules, by id"),
+        Object("properties-sets", "Like the previous key, but as named sets that apply when their rule matches (see PLACE-sets.ID)"),
     ]);
 
     /// <summary>The schema of a node.</summary>
-    public static SchemaSection Node { get; } = new("nodes.NAME", "A host, by its name",
+    public static SchemaSection Node { get; } = new("nodes.NAME", "Settings of one cluster node. To add a node, run 'ha node add'",
     [
-        Text("id", "The node's ID (default: its ID in the engine)"),
-        List("addresses", "One address for each network (default: those in nodes.conf)"),
-        new("votes", ValueKind.Integer, "1", "Votes in the quorum, 0 to 255"),
-        Object("attributes", "Attributes that rules can test"),
-        Object("attributes-sets", "The same with rules, by id"),
-        Object("utilization", "Capacities"),
-        Object("utilization-sets", "The same with rules, by id"),
+        Text("id", "The node's ID (default: its ID in nodes.conf, or in corosync.conf if you use corosync)"),
+        List("addresses", "One address for each cluster network (default: those in nodes.conf)"),
+        new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. To change them in a running cluster, run 'ha node add NAME --votes N'"),
+        Object("attributes", "Node attributes that rules can test, such as site = east"),
+        Object("attributes-sets", "Like the previous key, but as named sets that apply when their rule matches (see PLACE-sets.ID)"),
+        Object("utilization", "The node's capacity, such as cpu = 8. See placement-strategy"),
+        Object("utilization-sets", "Like the previous key, but as named sets that apply when their rule matches (see PLACE-sets.ID)"),
     ]);
 
     /// <summary>The schema of a primitive resource.</summary>
-    public static SchemaSection Resource { get; } = new("resources.ID", "Something that the cluster runs",
+    public static SchemaSection Resource { get; } = new("resources.ID", "A resource that the cluster starts, stops and monitors",
     [
         Text("agent",
-            "\"ocf:PROVIDER:TYPE\", \"systemd:UNIT\", \"ha:vip\", ...; must be there unless a template has it"),
-        Text("template", "Take what is not said here from templates.ID"),
+            "The resource agent, such as \"ocf:PROVIDER:TYPE\", \"systemd:UNIT\" or \"ha:vip\"; required unless the template sets it"),
+        Text("template", "The id of an entry in templates that supplies the settings that are not set here"),
         .. BlocksOf("params", "Parameters of the agent"),
-        .. BlocksOf("meta", "Meta attributes"),
-        .. BlocksOf("utilization", "What it needs of a node's capacities"),
-        Object("limits", "What its processes may use, from its next start on"),
-        Object("op", "Operations: the key is the action, or any word with name = ACTION"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages it. The keys are listed under rsc-defaults"),
+        .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
+        Object("limits", "Memory and process limits, which take effect at the resource's next start"),
+        Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or any name with name = ACTION. The settings are listed under op-defaults"),
     ]);
 
     /// <summary>The schema of the limits for a resource's processes.</summary>
     public static SchemaSection Limits { get; } =
-        new("resources.ID.limits", "What the processes of a resource may use", PropertyCatalog.Limits.ToValueList());
+        new("resources.ID.limits", "Limits for the processes of a resource", PropertyCatalog.Limits.ToValueList());
 
     /// <summary>The schema of a group.</summary>
     public static SchemaSection Group { get; } =
-        new("groups.ID", "Resources that run together and start one after the other",
+        new("groups.ID", "Resources that run on the same node, start in order and stop in reverse order",
     [
-        List("members", "Ids of resources, in the order of their start; must be there"),
-        .. BlocksOf("meta", "Meta attributes"),
+        List("members", "The ids of the resources, in start order; required"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages it. The keys are listed under rsc-defaults"),
     ]);
 
     /// <summary>The schema of a clone.</summary>
     public static SchemaSection Clone { get; } = new("clones.ID", "A resource or group that runs on several nodes",
     [
-        Text("of", "Id of the resource or group; must be there"),
-        .. BlocksOf("meta", "Meta attributes: clone-max, promotable and so on"),
+        Text("of", "The id of the resource or group to clone; required"),
+        .. BlocksOf("meta", "Meta attributes, such as clone-max and promotable. The keys are listed under rsc-defaults"),
     ]);
 
     /// <summary>The schema of a fence device.</summary>
-    public static SchemaSection Device { get; } = new("fencing.ID", "A fencing device",
+    public static SchemaSection Device { get; } = new("fencing.ID", "A fence device, which powers off or isolates a failed node",
     [
-        Text("agent", "A fence agent such as fence_ipmilan; must be there"),
-        List("targets", "Nodes that it can fence; all that it says itself where not set"),
-        Object("target-map", "For each node the name or plug that the device knows it by"),
-        new("delay-base", ValueKind.Duration, "0", "Wait before fencing, so that two nodes do not fence each other"),
-        new("delay-max", ValueKind.Duration, "0", "The same, of random length up to this"),
+        Text("agent", "The fence agent, such as fence_ipmilan; required"),
+        List("targets", "The nodes that the device can fence (default: those in target-map, or those that the device reports)"),
+        Object("target-map", "For each node, its plug number or name on the device, such as n1 = 3"),
+        new("delay-base", ValueKind.Duration, "0", "Fixed delay before fencing, so that two nodes do not fence each other at the same time"),
+        new("delay-max", ValueKind.Duration, "0", "Upper limit of a random delay before fencing"),
         .. BlocksOf("params", "Parameters of the agent"),
-        .. BlocksOf("meta", "Meta attributes"),
-        Object("op", "Operations: monitor with its interval and timeout"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages it. The keys are listed under rsc-defaults"),
+        Object("op", "Operations, such as monitor { interval = 60s } to check the device regularly"),
     ]);
 
     /// <summary>The schema of an attribute set with a rule or a score.</summary>
-    public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID", "Names and values that hold by a rule",
+    public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID", "A set of values that applies when a rule matches. PLACE is a key such as params, meta or properties",
     [
-        Object("rule", "When they hold; always where not set"),
-        new("score", ValueKind.Score, "0", "Of several blocks the one with the highest score wins, name by name"),
+        Object("rule", "The rule that must match (default: the set always applies)"),
+        new("score", ValueKind.Score, "0", "If several sets define the same name, the set with the highest score is used"),
         Object("values", "The names and values"),
     ]);
 
     /// <summary>The schema of an alert.</summary>
-    public static SchemaSection Alert { get; } = new("alerts.ID", "Who is told of events, and how",
+    public static SchemaSection Alert { get; } = new("alerts.ID", "A notification by email, webhook, journal entry or program",
     [
-        Text("path", "A program, on every node: the coordinator calls it, as root; or ha:mail, ha:webhook, ha:journal; must be there"),
-        List("recipients", "Who is told, one call each: addresses for ha:mail and ha:webhook; secret://NAME hides one"),
-        List("events", "nodes, fencing, resources, attributes; the first three where not set"),
-        List("attributes", "Of node attributes only these"),
-        new("timeout", ValueKind.Duration, "30s", "How long a call may take"),
-        new("retry-for", ValueKind.Duration, "1h", "How long a receiver that does not answer is tried again; later events wait for it"),
-        Text("timestamp-format", "CRM_alert_timestamp, in the words of date(1); %H:%M:%S.%06N where not set"),
-        Object("params", "What a program finds in its environment; for the others see alerts.ID.params"),
+        Text("path", "ha:mail, ha:webhook, ha:journal, or the path of a program that exists on every node. The coordinator runs it as root; required"),
+        List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. Use secret://NAME to hide one"),
+        List("events", "The event types to send: nodes, fencing, resources, attributes (default: the first three)"),
+        List("attributes", "Send attribute events only for these node attributes (default: all)"),
+        new("timeout", ValueKind.Duration, "30s", "Time limit for one delivery attempt"),
+        new("retry-for", ValueKind.Duration, "1h", "How long a failed delivery is retried. Later events for that recipient wait meanwhile"),
+        Text("timestamp-format", "The format of CRM_alert_timestamp, as for date(1) (default: %H:%M:%S.%06N)"),
+        Object("params", "Environment variables for a program, or the settings in alerts.ID.params for ha:mail and ha:webhook"),
     ]);
 
     /// <summary>The parameters of the built-in alert types ha:mail and ha:webhook.</summary>
     public static SchemaSection AlertParameters { get; } = new("alerts.ID.params", "Settings of ha:mail and ha:webhook",
     [
-        Text("server", "Mail: HOST or HOST:PORT; localhost:25 where not set"),
-        Text("tls", "Mail: auto (where the server offers it), always (with a certificate that this host trusts), never; always where there is a password, or auto"),
-        Text("from", "Mail: who sends; ha@HOST where not set"),
-        Text("user", "Mail: who signs in"),
-        Text("password", "Mail: with secret://NAME, file:///PATH or cred://NAME"),
-        Text("header", "Webhook: a header such as Authorization"),
-        Text("secret", "Webhook: its value, written as a password is"),
+        Text("server", "For ha:mail, the SMTP server as HOST or HOST:PORT (default: localhost:25)"),
+        Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: always with a password, otherwise auto)"),
+        Text("from", "For ha:mail, the sender's address (default: ha@HOST)"),
+        Text("user", "For ha:mail, the user name for SMTP authentication"),
+        Text("password", "For ha:mail, the SMTP password, as secret://NAME, file:///PATH or cred://NAME"),
+        Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization"),
+        Text("secret", "For ha:webhook, the value of that header, as secret://NAME, file:///PATH or cred://NAME"),
     ]);
 
     /// <summary>All sections, in the order in which reference.conf lists them.</summary>
@@ -154,5 +154,5 @@ public static class SchemaCatalog
     private static PropertyDefinition Object(string name, string meaning) => new(name, ValueKind.Object, "", meaning);
 
     private static PropertyDefinition[] BlocksOf(string name, string meaning) =>
-        [Object(name, meaning), Object($"{name}-sets", "The same with rules, by id")];
+        [Object(name, meaning), Object($"{name}-sets", "Like the previous key, but as named sets that apply when their rule matches (see PLACE-sets.ID)")];
 }

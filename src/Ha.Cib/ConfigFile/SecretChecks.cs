@@ -31,8 +31,8 @@ public static class SecretChecks
                 && !IsReference(scalar.Text) && !IsPathOfKey(item.Name, scalar.Text))
             {
                 parameters!.Diagnostics.PrivateWarning(
-                    "HA2104", item.At, $"{parameters.Join(item.Name)} stands in plain text",
-                    $"keep it out of the file: {item.Name} = \"secret://NAME\"");
+                    "HA2104", item.At, $"{parameters.Join(item.Name)} is a secret in plain text",
+                    $"write {item.Name} = \"secret://NAME\" and run 'ha secret set NAME' on each node");
             }
         }
     }

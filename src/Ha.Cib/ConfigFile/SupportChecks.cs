@@ -13,7 +13,7 @@ internal static class SupportChecks
 
     /// <summary>The alternative to remote and guest nodes.</summary>
     public const string InsteadOfRemoteNodes =
-        "install ha on that host and add it as a node without a vote: ha node add NAME=ADDRESS --votes 0";
+        "install ha on that host and add it as a non-voting node with 'ha node add NAME=ADDRESS --votes 0'";
 
     private static readonly string[] s_options =
     [
@@ -84,7 +84,7 @@ internal static class SupportChecks
         {
             diagnostics.Warning(
                 "HA2103", new Position(at.File ?? "", at.Line, at.Column),
-                    $"{what} is kept, and not acted on by this version yet");
+                    $"{what} is not supported and has no effect");
         }
     }
 }

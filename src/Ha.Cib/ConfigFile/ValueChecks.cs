@@ -21,7 +21,7 @@ internal static class ValueChecks
                 ? (error[..at], error[(at + 2)..])
                 : (error, Suggestion.For(text, definition.Words));
             diagnostics.Error(
-                "HA2011", scalar.At, $"{path} is '{text}': {what}", fix, length: Math.Max(1, text.Length));
+                "HA2011", scalar.At, $"{path} has the invalid value '{text}': {what}", fix, length: Math.Max(1, text.Length));
             return false;
         }
 
@@ -55,7 +55,7 @@ internal static class ValueChecks
         ValueKind.Duration when text.StartsWith('-') && definition.Words.Contains("-1") => "",
         ValueKind.Duration => HoconUnits.TryDuration(text, null, out _),
         ValueKind.Size => HoconUnits.TrySize(text, out var size) is { Length: > 0 } wrong ? wrong
-            : size == 0 ? "write more than 0" : "",
+            : size == 0 ? "the size must be greater than 0" : "",
         ValueKind.Score when !Score.TryParse(text, out _) => "write a whole number, INFINITY or -INFINITY",
         ValueKind.Word when !definition.Words.Contains(text, StringComparer.OrdinalIgnoreCase) =>
             $"write one of: {string.Join(", ", definition.Words)}",

@@ -22,7 +22,7 @@ internal static class WatchdogOptionChecks
         if (WatchdogPromise.PolicyConflict(configuration) is { } policy)
         {
             diagnostics.Warning(
-                "HA2145", at, $"{option.Name} frees nothing of a lost node: {policy}", "set no-quorum-policy = stop, or take a fencing device");
+                "HA2145", at, $"{option.Name} has no effect: {policy}", "set no-quorum-policy = stop, or configure a fence device");
             return false;
         }
 
@@ -30,8 +30,8 @@ internal static class WatchdogOptionChecks
         if (votes.Count > 0 && !WatchdogPromise.ToleratesOneFailure(votes))
         {
             diagnostics.Warning(
-                "HA2146", at, $"{option.Name} frees nothing of a lost node: with {votes.Count} nodes the loss of one takes the "
-                + "majority from the rest, and each watchdog would restart its host", "add a node, which may run nothing, or take a fencing device");
+                "HA2146", at, $"{option.Name} has no effect: watchdog fencing needs at least three voting nodes, "
+                + "so that quorum survives the failure of any one", "add a voting node (it need not run resources), or configure a fence device");
             return false;
         }
 

@@ -18,10 +18,10 @@ public static class AgentMetadataChecks
         var diagnostics = new DiagnosticList();
         if (metadata is null)
         {
-            var where = elsewhere.IsEmpty ? "" : $", but on {string.Join(", ", elsewhere)}";
+            var where = elsewhere.IsEmpty ? "" : $", only on {string.Join(", ", elsewhere)}";
             diagnostics.Warning(
                 "HA2120", PlaceOf(primitive.Origin),
-                $"'{primitive.Id}': its agent {primitive.Agent} is not on this host{where}",
+                $"'{primitive.Id}': its agent {primitive.Agent} is not installed on this host{where}",
                 "install it on every node that may run the resource");
             return diagnostics.Items;
         }
@@ -38,7 +38,7 @@ public static class AgentMetadataChecks
         {
             diagnostics.Error(
                 "HA2121", PlaceOf(primitive.Origin),
-                    $"'{primitive.Id}' has no {missing.Name}, which {primitive.Agent} needs",
+                    $"'{primitive.Id}' lacks the parameter {missing.Name}, which {primitive.Agent} requires",
                 $"write params {{ {HoconWriter.Key(missing.Name)} = ... }}");
         }
 
@@ -87,7 +87,7 @@ public static class AgentMetadataChecks
         if (parameter.Type == "boolean")
         {
             // Only a warning, because some agents accept a third value for a boolean, such as force_unmount = safe.
-            diagnostics.Warning("HA2124", at, $"{wrong}, unless its agent knows this word", length: pair.Name.Length);
+            diagnostics.Warning("HA2124", at, $"{wrong}, unless the agent accepts this value", length: pair.Name.Length);
         }
         else
         {
@@ -119,8 +119,8 @@ public static class AgentMetadataChecks
         {
             diagnostics.Warning(
                 "HA2126", PlaceOf(operation.Origin),
-                $"'{primitive.Id}': the timeout {text} of {operation.Name} is below {HoconUnits.Show(advised)}",
-                "give it what its agent advises, or more");
+                $"'{primitive.Id}': the {operation.Name} timeout of {text} is shorter than the {HoconUnits.Show(advised)} that the agent recommends",
+                "raise the timeout to at least the recommended value");
         }
     }
 

@@ -39,7 +39,7 @@ public static class CibCodec
         if (bytes.Length > MaxChangeBytes)
         {
             change = null;
-            error = $"{bytes.Length} bytes are more than a change may have ({MaxChangeBytes})";
+            error = $"the change has {bytes.Length} bytes, but the limit is {MaxChangeBytes}";
             return false;
         }
 

@@ -84,9 +84,9 @@ public static class WatchdogPromise
 
         var time = asked < TimeSpan.Zero ? watchdog * 2 : asked;
         why = PolicyConflict(cib.Configuration)
-            ?? (!ToleratesOneFailure(VotesOf(cib)) ? "a node that lost one other would restart itself: it takes three nodes" : null)
+            ?? (!ToleratesOneFailure(VotesOf(cib)) ? "watchdog fencing needs at least three voting nodes, so that quorum survives the failure of any one" : null)
             ?? (time < watchdog + MinHeadroom
-                ? $"{Option} is {HoconUnits.Show(time)}, and this host's watchdog needs {HoconUnits.Show(watchdog + MinHeadroom)}" : "");
+                ? $"{Option} is {HoconUnits.Show(time)}, but this node's watchdog needs at least {HoconUnits.Show(watchdog + MinHeadroom)}" : "");
         return why.Length == 0 ? time : null;
     }
 
@@ -94,7 +94,7 @@ public static class WatchdogPromise
     /// not.</summary>
     public static string? PolicyConflict(Configuration configuration) =>
         configuration.Property("no-quorum-policy") is { } policy and ("freeze" or "ignore" or "demote")
-            ? $"with no-quorum-policy = {policy} a host that has lost the others goes on" : null;
+            ? $"with no-quorum-policy = {policy}, a node without quorum keeps running its resources" : null;
 
     /// <summary>Returns true if a majority remains after the loss of any one voter. Otherwise a single failure would
     /// make all nodes reset.</summary>

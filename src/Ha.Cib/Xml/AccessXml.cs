@@ -16,7 +16,7 @@ internal static class AccessXml
     {
         if (HoconUnits.Boolean(enabled ?? "no") != true)
         {
-            scope.Warning("HA4004", acls, "access rules are left out: enable-acl did not put them in force");
+            scope.Warning("HA4004", acls, "the ACLs are ignored because enable-acl is not true");
             return [];
         }
 
@@ -33,7 +33,7 @@ internal static class AccessXml
             var name = (who.Name == "acl_group" ? "@" : "") + (who["name"] ?? who.Id);
             if (who.Name is not ("acl_target" or "acl_group") || kinds.Count == 0 || kinds.Contains(Kind.None))
             {
-                scope.Warning("HA4004", who, "its rules have no counterpart: it gets no role", "access-operators and its like name who may do what");
+                scope.Warning("HA4004", who, "its permissions do not match any HaCluster role, so it gets no access", "grant access with the cluster option access-admins, access-operators or access-viewers");
             }
             else
             {
@@ -59,7 +59,7 @@ internal static class AccessXml
             : Kind.None;
         if (kind == Kind.Viewer && rules.Exists(rule => rule["kind"] == "write"))
         {
-            scope.Warning("HA4004", role, "only reading is carried over of it", "access-operators names who may move, start and stop");
+            scope.Warning("HA4004", role, "only its read permission is imported", "list the users who may move, start and stop resources in the cluster option access-operators");
         }
 
         return kind;

@@ -70,7 +70,7 @@ internal static class AttributeSetXml
                     AddContent(scope, child, values, rules);
                     break;
                 default:
-                    scope.Warning("HA4015", child, $"it is not known inside of <{element.Name}>; it is ignored");
+                    scope.Warning("HA4015", child, $"this element is not valid inside <{element.Name}> and is ignored");
                     break;
             }
         }
@@ -87,7 +87,7 @@ internal static class AttributeSetXml
         var name = written["name"] ?? pair["name"];
         if (string.IsNullOrEmpty(name))
         {
-            scope.Warning("HA4022", written, "it has no name; it is ignored");
+            scope.Warning("HA4022", written, "it has no name and is ignored");
             return;
         }
 

@@ -102,7 +102,7 @@ internal sealed class BoundedXmlStream(Stream inner, int maxTagBytes, int maxAtt
         switch (next)
         {
             case 0:
-                Refuse("a NUL byte: this is no text in UTF-8");
+                Refuse("the file contains a NUL byte, so it is not UTF-8 text");
                 break;
             case (byte)'\n':
                 _line++;

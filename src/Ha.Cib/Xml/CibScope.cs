@@ -24,7 +24,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         {
             if (id.Length == 0)
             {
-                Error("HA4012", element, "its id is empty", "give it an id that nothing else has");
+                Error("HA4012", element, "its id is empty", "give it a unique id");
             }
             else if (!_byId.TryAdd(id, element))
             {
@@ -59,13 +59,13 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         {
             if (hop == MaxReferenceHops)
             {
-                Error("HA4010", element, $"its id-ref '{reference}' leads in a circle", "name an element with an id");
+                Error("HA4010", element, $"its id-ref '{reference}' is part of a cycle or of too long a chain of references", "refer directly to an element that has an id");
                 return null;
             }
 
             if (!_byId.TryGetValue(reference, out var next) || next.Name != target.Name)
             {
-                Warning("HA4011", element, $"no <{target.Name}> has the id '{reference}'; it is ignored");
+                Warning("HA4011", element, $"no <{target.Name}> has the id '{reference}', so this reference is ignored");
                 return null;
             }
 
@@ -103,7 +103,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         {
             if (!known.Contains(name) && name is not ("id" or "id-ref" or "description"))
             {
-                Warning("HA4014", element, $"its attribute '{name}' is not known; it is ignored");
+                Warning("HA4014", element, $"the unknown attribute '{name}' is ignored");
             }
         }
     }
@@ -115,7 +115,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         {
             if (!known.Contains(child.Name))
             {
-                Warning("HA4015", child, $"it is not known inside of <{element.Name}>; it is ignored");
+                Warning("HA4015", child, $"this element is not valid inside <{element.Name}> and is ignored");
             }
         }
     }
@@ -128,7 +128,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         var value = text is null ? null : BooleanText.Parse(text);
         if (text is not null && value is null)
         {
-            Warning("HA4016", element, $"its {attribute} '{text}' is not true or false; the default holds");
+            Warning("HA4016", element, $"its {attribute} '{text}' is not true or false, so the default is used");
         }
 
         return value;
@@ -143,7 +143,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
             return text is null ? Score.Zero : ParsedScore(text);
         }
 
-        Warning("HA4017", element, $"its {attribute} '{text}' is not a score; it counts as 0",
+        Warning("HA4017", element, $"its {attribute} '{text}' is not a score and is treated as 0",
             "write a whole number, INFINITY or -INFINITY");
         return Score.Zero;
     }
@@ -171,7 +171,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
             return number;
         }
 
-        Warning("HA4018", element, $"its {attribute} '{text}' is not a whole number; it counts as missing");
+        Warning("HA4018", element, $"its {attribute} '{text}' is not a whole number and is ignored");
         return null;
     }
 
@@ -182,7 +182,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         var text = element[attribute];
         if (text is not null && !IntervalText.TryParse(text, out _))
         {
-            Warning("HA4019", element, $"its {attribute} '{text}' is not a length of time; it counts as 0",
+            Warning("HA4019", element, $"its {attribute} '{text}' is not a duration and is treated as 0",
                 "write a number with a unit, such as 10s");
         }
 
@@ -201,7 +201,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         if (isResource || element.Name == first.Name && element.Name.StartsWith("rsc_", StringComparison.Ordinal))
         {
             Diagnostics.Error("HA4020", PlaceOf(element), $"{element}: another <{first.Name}> has this id",
-                "give it an id of its own", related);
+                "give it a unique id", related);
         }
         else
         {

@@ -34,8 +34,8 @@ internal static class CibSizeChecks
     /// element, without reading the rest.</summary>
     public static void ReportTooManyElements(CibElement element, DiagnosticList diagnostics) => Refuse(
         diagnostics, element.Origin, element.ToString()!,
-        $"with it there are more than {MaxElements} elements in the configuration",
-        "plan the halves of it by themselves");
+        $"the configuration exceeds the limit of {MaxElements} elements here",
+        "split the configuration into smaller ones");
 
     private static bool AreResourcesWithin(
         Configuration configuration, List<Resource> resources, DiagnosticList diagnostics)
@@ -47,15 +47,15 @@ internal static class CibSizeChecks
             if (places > MaxResourceNodePairs)
             {
                 return Refuse(diagnostics, resource.Origin, Named(resource),
-                    $"with it there are more than {MaxResourceNodePairs} places (resources times nodes) to look at",
-                    "plan the halves of it by themselves");
+                    $"the number of resources times the number of nodes exceeds the limit of {MaxResourceNodePairs} here",
+                    "split the configuration into smaller ones");
             }
 
             if (resource is Group { Members.Count: > MaxMembers } group)
             {
                 return Refuse(diagnostics, group.Origin, Named(group),
-                    $"it has {group.Members.Count} members, and at most {MaxMembers} are planned",
-                    "make several groups");
+                    $"it has {group.Members.Count} members, but the limit is {MaxMembers}",
+                    "split it into several groups");
             }
         }
 
@@ -83,9 +83,9 @@ internal static class CibSizeChecks
             if (pairs > MaxPairs || matches > MaxMatches)
             {
                 return Refuse(diagnostics, constraint.Origin, $"constraint '{constraint.Id}'", pairs > MaxPairs
-                    ? $"with it there are more than {MaxPairs} pairs of members of sets"
-                    : $"with it there are more than {MaxMatches} ids to compare with patterns",
-                    "put what belongs together into a group, or relate both sides to one resource between them");
+                    ? $"the resource sets exceed the limit of {MaxPairs} resource pairs here"
+                    : $"the resource patterns exceed the limit of {MaxMatches} comparisons with resource IDs here",
+                    "use groups instead of large sets, or relate both sets to one intermediate resource");
             }
         }
 

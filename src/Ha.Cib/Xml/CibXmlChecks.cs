@@ -47,7 +47,7 @@ internal static class CibXmlChecks
             if (level.Index is < 1 or > 9)
             {
                 diagnostics.Warning("HA4065", PlaceOf(level.Origin),
-                    $"fencing level '{level.Id}' has the index {level.Index}; it is ignored", "write 1 to 9");
+                    $"fencing level '{level.Id}' has the invalid index {level.Index} and is ignored", "use an index from 1 to 9");
             }
 
             foreach (var device in level.Devices

@@ -27,7 +27,7 @@ public static class CibXmlReader
     {
         if (stream.CanSeek && stream.Length == stream.Position)
         {
-            diagnostics.Error("HA4001", new Position(file, 1, 1), "the file is empty", "write the output of 'cibadmin --query'");
+            diagnostics.Error("HA4001", new Position(file, 1, 1), "the file is empty", "use the output of 'cibadmin --query'");
             return null;
         }
 
@@ -109,7 +109,7 @@ public static class CibXmlReader
         if (root.Name != "cib")
         {
             diagnostics.Error("HA4003", new Position(file, root.Origin.Line, root.Origin.Column),
-                $"the document is a {root}, not a <cib>", "write the output of 'cibadmin --query'");
+                $"the document is a {root}, not a <cib>", "use the output of 'cibadmin --query'");
             return null;
         }
 
@@ -140,7 +140,7 @@ public static class CibXmlReader
         if (!isKnown)
         {
             diagnostics.Warning("HA4005", new Position(root.Origin.File, root.Origin.Line, root.Origin.Column),
-                $"the schema '{schema}' is not known; what is known of it is read", "schemas up to 3.10 are known");
+                $"the schema '{schema}' is unknown, so only the known elements are read", "schemas from pacemaker-1.0 to pacemaker-4.0 are supported");
         }
     }
 
@@ -168,7 +168,7 @@ public static class CibXmlReader
                     status = ReadStatus(source, scope, configuration, status);
                     break;
                 default:
-                    scope.Warning("HA4015", source.ReadDescendants(section), "it is not known inside of <cib>; it is ignored");
+                    scope.Warning("HA4015", source.ReadDescendants(section), "this element is not valid inside <cib> and is ignored");
                     break;
             }
         }
@@ -245,7 +245,7 @@ public static class CibXmlReader
                     tickets.AddRange(StatusXml.TicketsOf(scope, element));
                     break;
                 default:
-                    scope.Warning("HA4015", element, "it is not known inside of <status>; it is ignored");
+                    scope.Warning("HA4015", element, "this element is not valid inside <status> and is ignored");
                     break;
             }
         }
@@ -260,7 +260,7 @@ public static class CibXmlReader
         var position = message.LastIndexOf(" Line ", StringComparison.Ordinal);
         var text = position > 0 ? message[..position] : message;
         return text.Contains("DTD", StringComparison.Ordinal)
-            ? "a document type (DTD) is not allowed in a CIB: it could name files and grow without bounds"
+            ? "a document type declaration (DTD) is not allowed in a CIB, because it could read files or expand without limit"
             : text.Length > MaxMessageCharacters ? string.Concat(text.AsSpan(0, MaxMessageCharacters), "...") : text;
     }
 }

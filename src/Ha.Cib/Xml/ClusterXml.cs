@@ -126,10 +126,10 @@ internal static class ClusterXml
             case "remote":
                 return NodeKind.Remote;
             case "ping":
-                scope.Warning("HA4040", element, "nodes of the type ping do nothing any more; it is ignored");
+                scope.Warning("HA4040", element, "the node type ping is obsolete, so this node is ignored");
                 return NodeKind.Ping;
             default:
-                scope.Warning("HA4041", element, $"its type '{element["type"]}' is not known; it counts as a member");
+                scope.Warning("HA4041", element, $"its type '{element["type"]}' is unknown and is treated as member");
                 return NodeKind.Member;
         }
     }

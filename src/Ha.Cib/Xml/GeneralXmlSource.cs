@@ -59,7 +59,7 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
                 case XmlNodeType.EndElement when _reader.Depth <= parentDepth:
                     return null;
                 case XmlNodeType.Text or XmlNodeType.CDATA:
-                    _diagnostics.Warning("HA4002", Here(), "a CIB has no text between its elements; it is ignored");
+                    _diagnostics.Warning("HA4002", Here(), "text between elements is not valid in a CIB and is ignored");
                     break;
             }
         }
@@ -82,8 +82,8 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
         var name = _reader.Name;
         IsEmpty = _reader.IsEmptyElement;
         Depth = _reader.Depth;
-        Check(_reader.Depth < MaxDepth, $"<{name}> is nested deeper than {MaxDepth} elements");
-        Check(++_elements <= MaxElements, $"more than {MaxElements} elements");
+        Check(_reader.Depth < MaxDepth, $"<{name}> is nested more than {MaxDepth} elements deep");
+        Check(++_elements <= MaxElements, $"the file has more than {MaxElements} elements");
 
         var attributes = new KeyValuePair<string, string>[_reader.AttributeCount];
         string? id = null;

@@ -159,7 +159,7 @@ internal static class OrderLoopChecks
 
         var shown = names.Count <= MaxShown ? names : [.. names[..MaxShown], "..."];
         diagnostics.Warning("HA4064", new Position(origin.File ?? "", origin.Line, origin.Column),
-            $"these orders are a loop: {string.Join(" -> ", shown)}; none of them can start first",
+            $"these ordering constraints form a cycle, so none of the resources can start: {string.Join(" -> ", shown)}",
             "remove one of them, or make it kind=\"Optional\"");
     }
 

@@ -45,7 +45,7 @@ internal static class ResourceXml
             case "bundle":
                 return BundleOf(scope, element);
             default:
-                scope.Warning("HA4015", element, "it is not known inside of <resources>; it is ignored");
+                scope.Warning("HA4015", element, "this element is not valid inside <resources> and is ignored");
                 return null;
         }
     }
@@ -122,13 +122,13 @@ internal static class ResourceXml
         var child = element.Children.Find(child => child.Name is "primitive" or "group");
         if (child is null)
         {
-            scope.Error("HA4031", element, "there is nothing in it to be cloned", "put a primitive or a group into it");
+            scope.Error("HA4031", element, "it contains no resource to clone", "add a primitive or a group to it");
             return null;
         }
 
         foreach (var other in element.Children.Where(other => other.Name is "primitive" or "group" && other != child))
         {
-            scope.Error("HA4032", other, $"{element} has something to be cloned already", "put them into a group");
+            scope.Error("HA4032", other, $"{element} already contains a resource to clone", "put the resources in a group");
         }
 
         return new Clone
@@ -151,7 +151,7 @@ internal static class ResourceXml
         var container = element.Children.Find(child => s_technologies.Contains(child.Name));
         if (container is null)
         {
-            scope.Error("HA4033", element, "it has no container", "write <podman image=\"...\"/> into it");
+            scope.Error("HA4033", element, "it has no container", "add <podman image=\"...\"/> to it");
             return null;
         }
 

@@ -102,7 +102,7 @@ internal static class RuleXml
                     Origin = element.Origin,
                 });
             default:
-                scope.Warning("HA4015", element, "it is not known inside of <rule>; it is ignored");
+                scope.Warning("HA4015", element, "this element is not valid inside <rule> and is ignored");
                 return null;
         }
     }

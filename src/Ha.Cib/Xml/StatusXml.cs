@@ -118,7 +118,7 @@ internal static class StatusXml
             }
             else
             {
-                scope.Warning("HA4015", child, "it is not known inside of <lrm_resource>; it is ignored");
+                scope.Warning("HA4015", child, "this element is not valid inside <lrm_resource> and is ignored");
             }
         }
 
@@ -173,7 +173,7 @@ internal static class StatusXml
             return (OperationStatus)number;
         }
 
-        scope.Warning("HA4050", element, $"its op-status {number} is not known");
+        scope.Warning("HA4050", element, $"its op-status {number} is unknown");
         return OperationStatus.Unknown;
     }
 

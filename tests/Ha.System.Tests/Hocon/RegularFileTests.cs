@@ -27,7 +27,7 @@ public sealed class RegularFileTests : IDisposable
     public void What_is_no_file_is_refused_at_once()
     {
         Assert.Equal("is a pipe, not a file", RegularFile.Read(PipeAt(Path.Combine(_folder, "pipe")), 100, out _));
-        Assert.Equal("is a folder, not a file", RegularFile.Read(_folder, 100, out _));
+        Assert.Equal("is a directory, not a file", RegularFile.Read(_folder, 100, out _));
         Assert.Equal("is a device, not a file", RegularFile.Read("/dev/zero", 100, out _));
         Assert.StartsWith("cannot be read: ", RegularFile.Read(Path.Combine(_folder, "none"), 100, out _), StringComparison.Ordinal);
     }
@@ -35,8 +35,8 @@ public sealed class RegularFileTests : IDisposable
     [Theory]
     [InlineData(0, "")]
     [InlineData(100, "")]
-    [InlineData(101, "has more than 100 bytes")]
-    [InlineData(100_000, "has more than 100 bytes")]
+    [InlineData(101, "is larger than 100 bytes")]
+    [InlineData(100_000, "is larger than 100 bytes")]
     public void A_file_is_read_up_to_its_limit(int length, string error)
     {
         var path = Path.Combine(_folder, "file");
@@ -57,6 +57,6 @@ public sealed class RegularFileTests : IDisposable
         PipeAt(Path.Combine(_folder, "more.conf"));
         var document = HoconDocument.ParseAll(
             [("a.conf", "include required(\"more.conf\")"u8.ToArray())], new DirectoryHoconFiles(_folder));
-        Assert.Contains("is no file", Assert.Single(document.Diagnostics).Message, StringComparison.Ordinal);
+        Assert.Contains("not a regular file", Assert.Single(document.Diagnostics).Message, StringComparison.Ordinal);
     }
 }

@@ -69,7 +69,7 @@ public sealed class AuditTests : IAsyncLifetime
         var before = _node.View.Cib.Configuration;
         var bad = before with { Nodes = before.Nodes.SetItem(0, before.Nodes[0] with { Name = "n1', 'x" }) };
         var reply = await Change(new CibChange.SetConfiguration(bad, "", null, ""));
-        Assert.Contains("cannot be a name: it has ' in it", reply, StringComparison.Ordinal);
+        Assert.Contains("cannot be a name: it contains the character '", reply, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
     }
 

@@ -58,7 +58,7 @@ public sealed class PrivateFileTests : IDisposable
         {
             var (_, output, error) = await CommandLine.Run(node, words);
             Assert.DoesNotContain("hunter2", output + error, StringComparison.Ordinal);
-            Assert.Contains("replication_passwd stands in plain text", words[0] == "check" ? error : "replication_passwd stands in plain text", StringComparison.Ordinal);
+            Assert.Contains("replication_passwd is a secret in plain text", words[0] == "check" ? error : "replication_passwd is a secret in plain text", StringComparison.Ordinal);
         }
     }
 

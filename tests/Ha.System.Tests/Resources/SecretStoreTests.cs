@@ -37,7 +37,7 @@ public sealed class SecretStoreTests : IDisposable
     [InlineData("cred://good", "", "topsecret")]
     [InlineData("file://FOLDER/open", "FOLDER/open is open to others than its owner: chmod 600 FOLDER/open", "")]
     [InlineData("file://FOLDER/empty", "FOLDER/empty is empty", "")]
-    [InlineData("file://FOLDER/huge", "FOLDER/huge has more than 65536 bytes", "")]
+    [InlineData("file://FOLDER/huge", "FOLDER/huge is larger than 65536 bytes", "")]
     [InlineData("file://FOLDER/none", "file://FOLDER/none is not on this node: FOLDER/none does not exist", "")]
     [InlineData("file://relative", "file://relative: write file:///path", "")]
     [InlineData("secret://../good", "secret://../good: this cannot be the name of a secret", "")]

@@ -24,18 +24,18 @@ public sealed class DiagnosticTests
     [InlineData(
         "opts = rw,noatime\nx = 1",
         "1:11 'noatime' has no value: = or { is expected after it",
-        "put a text that has a comma in it into quotes")]
+        "put a value that contains a comma in quotes")]
     [InlineData("é😀 = a:b", "1:7 unquoted text may not contain ':'", "put it in quotes: \"a:b\"")]
     [InlineData(
         "a = 1\n\tb = ${x.y}",
-        "2:6 ${x.y} finds nothing",
-        "environment variables are read only where --allow-env names them")]
-    [InlineData("timeout = 1\nb = ${timout}", "2:5 ${timout} finds nothing", "did you mean timeout?")]
+        "2:6 ${x.y} is not defined",
+        "define the key, or use --allow-env to read it from an environment variable")]
+    [InlineData("timeout = 1\nb = ${timout}", "2:5 ${timout} is not defined", "did you mean timeout?")]
     [InlineData("a = { b = 1\n", "1:5 this { is never closed", "add }")]
     [InlineData(
         "a = [1, 2\nb = 3",
         "2:3 a second '=' for one key",
-        "put a comma or a new line between two fields, or the text into quotes")]
+        "separate the settings with a comma or a new line, or put the value in quotes")]
     public void E_H10_to_H12_an_error_says_where_what_and_what_to_write(string text, string message, string fix)
     {
         var first = HoconDocument.ParseText(text, "a.conf").Diagnostics[0];

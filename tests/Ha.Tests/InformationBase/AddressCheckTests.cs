@@ -23,6 +23,6 @@ public sealed class AddressCheckTests
             """, agents: BuiltInAgents.Catalog.Validation);
         var errors = file.Diagnostics.Where(item => item.Severity == Severity.Error).Select(item => item.Message);
         Assert.Equal(
-            expected.Length == 0 ? [] : [$"'r': {expected} is the address of node b itself, which would lose it"], errors);
+            expected.Length == 0 ? [] : [$"'r': {expected} is the address of node b, and would be removed from that node when the resource moves"], errors);
     }
 }

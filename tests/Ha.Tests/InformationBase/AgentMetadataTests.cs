@@ -34,14 +34,14 @@ public sealed class AgentMetadataTests
         "warning 2:41 'vip': ocf:heartbeat:IPaddr2 has no parameter cidr_netmsk; did you mean cidr_netmask?")]
     [InlineData(
         "params { cidr_netmask = 24 }",
-        "error 1:15 'vip' has no ip, which ocf:heartbeat:IPaddr2 needs; write params { ip = ... }")]
+        "error 1:15 'vip' lacks the parameter ip, which ocf:heartbeat:IPaddr2 requires; write params { ip = ... }")]
     [InlineData(
         "params { ip = 10.0.0.1, cidr_netmask = x }",
         "error 2:41 'vip': cidr_netmask is 'x'; write a whole number")]
     [InlineData("params { ip = 10.0.0.1, cidr_netmask = 5s }", "")]
     [InlineData(
         "params { ip = 10.0.0.1, arp_bg = maybe }",
-        "warning 2:41 'vip': arp_bg is 'maybe'; write true or false, unless its agent knows this word")]
+        "warning 2:41 'vip': arp_bg is 'maybe'; write true or false, unless the agent accepts this value")]
     [InlineData("params { ip = 10.0.0.1, mode = fats }",
         "error 2:41 'vip': mode is 'fats'; write one of: fast, slow; did you mean fast?")]
     [InlineData(
@@ -51,7 +51,7 @@ public sealed class AgentMetadataTests
     [InlineData("params { ip = 10.0.0.1, passwd = \"secret://x\" }", "")]
     [InlineData(
         "params { ip = 10.0.0.1 }, op.monitor { interval = 5s, timeout = 10s }",
-        "warning 2:54 'vip': the timeout 10s of monitor is below 20s; give it what its agent advises, or more")]
+        "warning 2:54 'vip': the monitor timeout of 10s is shorter than the 20s that the agent recommends; raise the timeout to at least the recommended value")]
     [InlineData(
         "params { ip = 10.0.0.1 }, op.promote { timeout = 30s }",
         "warning 2:54 'vip': ocf:heartbeat:IPaddr2 has no action promote")]
@@ -68,7 +68,7 @@ public sealed class AgentMetadataTests
     {
         var found = Assert.Single(AgentMetadataChecks.Check(Read(""), null, ["beta", "gamma"]));
         Assert.Equal(Severity.Warning, found.Severity);
-        Assert.Equal("'vip': its agent ocf:heartbeat:IPaddr2 is not on this host, but on beta, gamma", found.Message);
+        Assert.Equal("'vip': its agent ocf:heartbeat:IPaddr2 is not installed on this host, only on beta, gamma", found.Message);
     }
 
     private static Primitive Read(string text)

@@ -48,15 +48,15 @@ public sealed class AlertFileTests
     }
 
     [Theory]
-    [InlineData("path = \"ha:mial\"", "1:19 HA2011 alerts.a.path is 'ha:mial'; built in are: ha:mail, ha:webhook, ha:journal; did you mean ha:mail?")]
-    [InlineData("path = \"ha:mail\"", "1:10 HA2003 alerts.a has no recipients; write addresses, such as ops@example.com")]
-    [InlineData("path = \"ha:mail\", recipients = [ops]", "1:43 HA2011 alerts.a.recipients has 'ops'; write addresses, such as ops@example.com")]
-    [InlineData("path = \"ha:webhook\", recipients = [\"ftp://x\"]", "1:46 HA2011 alerts.a.recipients has 'ftp://x'; write addresses, such as https://chat.example.com/hook")]
-    [InlineData("path = \"ha:journal\", recipients = [x]", "1:46 HA2011 alerts.a.recipients is for others than ha:journal; leave it out")]
+    [InlineData("path = \"ha:mial\"", "1:19 HA2011 alerts.a.path is 'ha:mial', which is not built in (use one of: ha:mail, ha:webhook, ha:journal); did you mean ha:mail?")]
+    [InlineData("path = \"ha:mail\"", "1:10 HA2003 alerts.a has no recipients; write email addresses, such as ops@example.com")]
+    [InlineData("path = \"ha:mail\", recipients = [ops]", "1:43 HA2011 alerts.a.recipients contains the invalid recipient 'ops'; write email addresses, such as ops@example.com")]
+    [InlineData("path = \"ha:webhook\", recipients = [\"ftp://x\"]", "1:46 HA2011 alerts.a.recipients contains the invalid recipient 'ftp://x'; write URLs, such as https://chat.example.com/hook")]
+    [InlineData("path = \"ha:journal\", recipients = [x]", "1:46 HA2011 alerts.a.recipients is not used by ha:journal; remove it")]
     [InlineData("path = \"ha:journal\", params { server = x }", "1:42 HA2009 unknown key server in alerts.a.params")]
-    [InlineData("path = /x, timestamp-format = \"%H:%Q\"", "1:42 HA2011 alerts.a.timestamp-format has '%Q'; write some of: %Y")]
-    [InlineData("path = /x, attributes = [p]", "1:36 HA2011 alerts.a.attributes says of which attributes to tell, and events does not have them; events = [attributes]")]
-    [InlineData("path = /x, params { password = hunter2 }", "1:43 HA2104 alerts.a.params.password stands in plain text; keep it out of the file: password = \"secret://NAME\", then on each node: ha secret set NAME")]
+    [InlineData("path = /x, timestamp-format = \"%H:%Q\"", "1:42 HA2011 alerts.a.timestamp-format contains the unsupported format '%Q'; the supported formats are %Y")]
+    [InlineData("path = /x, attributes = [p]", "1:36 HA2011 alerts.a.attributes has no effect unless events includes attributes; add attributes to events")]
+    [InlineData("path = /x, params { password = hunter2 }", "1:43 HA2104 alerts.a.params.password is a secret in plain text; write password = \"secret://NAME\" and run 'ha secret set NAME' on each node")]
     public void A_mistake_is_said_with_its_place_and_what_to_do(string body, string expected)
     {
         var errors = Read($"alerts.a {{ {body} }}").Diagnostics.Where(item => item.Severity == Severity.Error).ToList();

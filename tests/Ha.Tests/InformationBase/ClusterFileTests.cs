@@ -80,8 +80,8 @@ public sealed class ClusterFileTests
     [Theory]
     [InlineData(
         "resources.vip.op.monitor { interval = 10 }",
-        "1:39 HA2011 resources.vip.op.monitor.interval is '10': a duration needs a unit; 10s (seconds, as in "
-        + "Pacemaker) or 10ms (what HOCON would read)?")]
+        "1:39 HA2011 resources.vip.op.monitor.interval has the invalid value '10': a duration needs a unit; write 10s for seconds "
+        + "(Pacemaker's default) or 10ms for milliseconds (HOCON's default)")]
     [InlineData(
         "resources.vip.meta { migration-treshold = 3 }",
         "1:22 HA2009 unknown key migration-treshold in resources.vip.meta; did you mean migration-threshold?")]
@@ -90,25 +90,25 @@ public sealed class ClusterFileTests
         "1:13 HA2003 resources.x has no agent; write an agent such as \"ocf:heartbeat:IPaddr2\"")]
     [InlineData(
         "resources.x { agent = nginx }",
-        "1:23 HA2020 resource 'x': 'nginx' is no name of an agent; write class:type or ocf:provider:type: "
+        "1:23 HA2020 resource 'x': 'nginx' is not a valid agent name; write class:type or ocf:provider:type: "
         + "\"ocf:heartbeat:nginx\", \"systemd:nginx\", \"ha:vip\"")]
     [InlineData(
         "resources.x { agent = \"system:nginx\" }",
-        "1:23 HA2020 resource 'x': 'system' is no class of agents; known are ocf, systemd, service, lsb, ha; "
+        "1:23 HA2020 resource 'x': 'system' is not an agent class (use one of ocf, systemd, service, lsb, ha); "
         + "did you mean systemd?")]
     [InlineData(
         "resources.x { agent = \"stonith:fence_x\" }",
-        "1:23 HA2026 resource 'x': fencing devices stand in the section fencing; write fencing { x { agent = "
+        "1:23 HA2026 resource 'x': fence devices belong in the fencing section; write fencing { x { agent = "
         + "fence_x, targets = [...] } }")]
     [InlineData(
         "groups.g { members = [vip web] }",
-        "1:23 HA2008 'vip web' is one name with a blank in it, not several names; put commas between")]
+        "1:23 HA2008 'vip web' is read as one name that contains a space; separate the names with commas: [a, b]")]
     [InlineData(
         "groups.g { members = [vip, wbe] }",
         "1:22 HA2022 group 'g': there is no resource 'wbe'; did you mean web?")]
     [InlineData(
         "groups { g { members = [vip] }, h { members = [vip] } }",
-        "1:47 HA2023 'vip' is in 'g' already, and cannot be in 'h', too; take it out of one")]
+        "1:47 HA2023 'vip' is already in 'g', so it cannot also be in 'h'; remove it from one of them")]
     [InlineData("groups.g { members = [] }", "1:22 HA2021 group 'g' has no members; write members = [first, second]")]
     [InlineData("groups.vip { members = [web] }", "1:12 HA2030 the id 'vip' is used twice; rename one")]
     [InlineData("clones.c { of = nothing }", "1:17 HA2022 clone 'c': there is no resource or group 'nothing'")]
@@ -117,7 +117,7 @@ public sealed class ClusterFileTests
         "1:41 HA2022 fencing.g.targets: there is no node 'alhpa'; did you mean alpha?")]
     [InlineData(
         "fencing-levels { alpha = [[f], [g]] }",
-        "1:33 HA2022 fencing-levels.alpha: there is no fencing device 'g'")]
+        "1:33 HA2022 fencing-levels.alpha: there is no fence device 'g'")]
     [InlineData("fencing-levels { gamma = [[f]] }", "1:18 HA2022 fencing-levels: there is no node 'gamma'")]
     [InlineData(
         "constraints.location.l { rsc = vip, node = gamma }",
@@ -130,54 +130,54 @@ public sealed class ClusterFileTests
         "1:24 HA2003 constraints.location.l has no node; write node = NAME, or a rule")]
     [InlineData(
         "constraints.location.l { rsc = vip, node = beta, score = high }",
-        "1:58 HA2011 constraints.location.l.score is 'high': write a whole number, INFINITY or -INFINITY")]
+        "1:58 HA2011 constraints.location.l.score has the invalid value 'high': write a whole number, INFINITY or -INFINITY")]
     [InlineData(
         "constraints.order { a { first = vip, then = web }, b { first = web, then = vip } }",
-        "1:54 HA2034 these orders are a loop: vip -> web -> vip; remove one of them, or write kind = Optional")]
+        "1:54 HA2034 these ordering constraints form a cycle: vip -> web -> vip; remove one of them, or write kind = Optional")]
     [InlineData(
         "constraints.order.o { first = vip, then = web, kind = Mandatry }",
-        "1:55 HA2011 constraints.order.o.kind is 'Mandatry'; write one of: Mandatory, Optional, Serialize; did you "
+        "1:55 HA2011 constraints.order.o.kind has the invalid value 'Mandatry'; write one of: Mandatory, Optional, Serialize; did you "
         + "mean Mandatory?")]
     [InlineData(
         "constraints.colocation.c { sets = [{ members = [vip, wbe] }] }",
         "1:54 HA2022 constraints.colocation.c.sets[0].members: there is no resource 'wbe'; did you mean web?")]
     [InlineData(
         "constraints.colocation.c { rsc = vip, sets = [{ members = [vip, web] }] }",
-        "1:34 HA2045 constraints.colocation.c has both rsc and sets; write one of them")]
+        "1:34 HA2045 constraints.colocation.c has both rsc and sets; remove one of them")]
     [InlineData(
         "nodes.gamma { id = 2, addresses = [10.0.0.3] }",
-        "1:13 HA2031 two nodes have the id 2; number them 1, 2, 3")]
+        "1:13 HA2031 two nodes have the id 2; give each node a unique id")]
     [InlineData(
         "nodes.gamma { id = 3, addresses = [10.0.0.3], votes = 999 }",
         "1:13 HA2032 node 'gamma' has 999 votes; write 0 to 255")]
     [InlineData(
         "nodes.gamma { id = 3, addresses = [10.0.0.2] }",
-        "1:13 HA2037 the address 10.0.0.2 is written for several links")]
+        "1:13 HA2037 the node address 10.0.0.2 is listed more than once")]
     [InlineData(
         "nodes.gamma { id = 3 }",
-        "1:13 HA2038 node 'gamma' has fewer addresses than others; write one address for each link of corosync, the "
-        + "same number for each node")]
+        "1:13 HA2038 node 'gamma' has fewer addresses than other nodes; give every node one address "
+        + "for each cluster network")]
     [InlineData(
         "cluster.properties { no-quorum-policy = stopp }",
-        "1:41 HA2011 cluster.properties.no-quorum-policy is 'stopp': write one of: stop, freeze, ignore, demote, "
+        "1:41 HA2011 cluster.properties.no-quorum-policy has the invalid value 'stopp': write one of: stop, freeze, ignore, demote, "
         + "fence, suicide; did you mean stop?")]
     [InlineData(
         "cluster.properties { fencing-enbled = true }",
         "1:22 HA2009 unknown key fencing-enbled in cluster.properties; did you mean fencing-enabled?")]
     [InlineData("resorces { }", "1:1 HA2009 unknown key resorces; did you mean resources?")]
-    [InlineData("bundles { b { } }", "1:9 HA2014 bundles are not supported by this version yet; remove them")]
-    [InlineData("acls { role { } }", "1:6 HA2014 acls are not supported by this version yet; remove them; cluster.properties.access-admins and its like name who may do what")]
+    [InlineData("bundles { b { } }", "1:9 HA2014 bundles are not supported; remove them")]
+    [InlineData("acls { role { } }", "1:6 HA2014 acls are not supported; remove them, and use the cluster options access-admins, access-operators and access-viewers")]
     [InlineData(
         "resources.vip.op { monitor { interval = 10s }, m2 { name = monitor, interval = 10s } }",
-        "1:48 HA2024 resources.vip.op.m2 is a second monitor with the interval 10s; give each its own interval, "
-        + "even if it is 1s more")]
+        "1:48 HA2024 resources.vip.op.m2 is a second monitor with the interval 10s; use different intervals, "
+        + "such as 10s and 11s")]
     [InlineData(
         "resources.vip.op { monitr { interval = 10s } }",
-        "1:20 HA2025 'monitr' is no action of an agent; did you mean monitor?")]
+        "1:20 HA2025 'monitr' is not a known agent action; did you mean monitor?")]
     [InlineData("quorum { two-nodes = true }", "1:10 HA2009 unknown key two-nodes in quorum; did you mean two-node?")]
     [InlineData(
         "alerts.a { path = /x, events = [node] }",
-        "1:32 HA2011 alerts.a.events has 'node'; write some of: nodes, fencing, resources, attributes; did you mean "
+        "1:32 HA2011 alerts.a.events contains the unknown event type 'node' (valid types: nodes, fencing, resources, attributes); did you mean "
         + "nodes?")]
     [InlineData(
         "vrrp.routers.r { vrid = 300, interface = e, addresses = [x], members { alpha { } } }",
@@ -197,10 +197,10 @@ public sealed class ClusterFileTests
     [Theory]
     [InlineData(
         "nodes.web1.example.com { id = 3 }",
-        "unknown key example in nodes.web1; quote a name that has dots: \"web1.example\"")]
+        "unknown key example in nodes.web1; put a name that contains dots in quotes: \"web1.example\"")]
     [InlineData(
         "fencing.f.params.a.b = 1",
-        "fencing.f.params.a must be a text, not an object; put a name that has dots into quotes: \"a...\"")]
+        "fencing.f.params.a must be a string, not an object; put a name that contains dots in quotes: \"a...\"")]
     public void H1_a_name_with_dots_needs_quotes(string text, string expected) =>
         Assert.Contains(
             ClusterFileReader.ReadText(Start + text).Diagnostics, item => $"{item.Message}; {item.Fix}" == expected);
@@ -213,7 +213,7 @@ public sealed class ClusterFileTests
     {
         var read = ClusterFileReader.ReadText(Start + text);
         Assert.Null(read.Configuration);
-        Assert.Contains("can fence nobody here: it needs unfencing", Assert.Single(read.Diagnostics).Message,
+        Assert.Contains("cannot be used because it needs unfencing", Assert.Single(read.Diagnostics).Message,
             StringComparison.Ordinal);
     }
 

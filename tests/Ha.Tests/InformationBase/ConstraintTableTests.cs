@@ -65,21 +65,21 @@ public sealed class ConstraintTableTests
 
     [Theory]
     [InlineData("rsc = web, reech = site", "6:28 unknown key reech in constraints.limit.few; did you mean reach?")]
-    [InlineData("rsc = web, reach = all", "6:36 constraints.limit.few.reach is 'all'; write one of: node, site")]
+    [InlineData("rsc = web, reach = all", "6:36 constraints.limit.few.reach has the invalid value 'all'; write one of: node, site")]
     [InlineData("rsc = wep", "6:23 constraints.limit.few.rsc: there is no resource 'wep'; did you mean web?")]
     [InlineData("strict = yes", "6:15 constraints.limit.few has no rsc; write the resource that is limited")]
-    [InlineData("rsc = web, sets = [{ members = [web] }]", "6:23 constraints.limit.few has both rsc and sets; write one of them")]
+    [InlineData("rsc = web, sets = [{ members = [web] }]", "6:23 constraints.limit.few has both rsc and sets; remove one of them")]
     public void Mistakes_in_a_cluster_file_have_their_place(string body, string expected) =>
         Assert.Equal(expected, Show(FileWith(body).Diagnostics));
 
     [Theory]
-    [InlineData("rsc='web' room='x'", "7:5 <rsc_limit id=\"few\">: its attribute 'room' is not known; it is ignored", "")]
-    [InlineData("rsc='web' score='x'", "7:5 <rsc_limit id=\"few\">: its score 'x' is not a score; it counts as 0; write a whole number, INFINITY or -INFINITY",
-        "constraint 'few' is left out: 'x' is no score")]
-    [InlineData("rsc='web' reach='all'", "", "constraint 'few' is left out: 'all' is no reach")]
-    [InlineData("rsc='wep'", "7:5 constraint 'few': there is no resource 'wep'; it has no effect on that; did you mean web?",
-        "constraint 'few' is left out: there is no resource 'wep'")]
-    [InlineData("", "7:5 constraint 'few' names no resource; it is ignored", "constraint 'few' is left out: it names no resource")]
+    [InlineData("rsc='web' room='x'", "7:5 <rsc_limit id=\"few\">: the unknown attribute 'room' is ignored", "")]
+    [InlineData("rsc='web' score='x'", "7:5 <rsc_limit id=\"few\">: its score 'x' is not a score and is treated as 0; write a whole number, INFINITY or -INFINITY",
+        "constraint 'few' is not imported: 'x' is not a valid score")]
+    [InlineData("rsc='web' reach='all'", "", "constraint 'few' is not imported: 'all' is not a valid reach")]
+    [InlineData("rsc='wep'", "7:5 constraint 'few': there is no resource 'wep', so that reference is ignored; did you mean web?",
+        "constraint 'few' is not imported: there is no resource 'wep'")]
+    [InlineData("", "7:5 constraint 'few' names no resource and is ignored", "constraint 'few' is not imported: it names no resource")]
     public void So_have_those_in_XML(string attributes, string expected, string note)
     {
         var found = new DiagnosticList();

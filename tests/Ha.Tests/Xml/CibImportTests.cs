@@ -140,16 +140,16 @@ public sealed class CibImportTests
 
     [Fact]
     public void What_cannot_be_carried_over_is_said_with_its_place() => Assert.Equal(
-        """
-        warning cib.xml:15:7: node 'r' is no full member; such nodes are left out
-        warning cib.xml:19:9: fence device 'f' loses the hosts that are not cluster nodes: gamma
-        warning cib.xml:19:9: fencing device 'f' stands for itself now, no longer in 'fencing'
-        warning cib.xml:35:7: bundle 'web' is left out: cluster files have no bundles yet
-        warning cib.xml:24:7: a cluster file has resources, then groups, then clones: the first goes first among equals
-        warning cib.xml:40:7: constraint 'l' is left out: there is no resource 'web'
-        warning cib.xml:41:7: constraint 'n' is left out: there is no node 'gamma'
-        """,
-        string.Join('\n', Import(Old).Notes));
+        [
+            "warning cib.xml:15:7: node 'r' is not imported because it is not a full cluster member",
+            "warning cib.xml:19:9: these targets of fence device 'f' are not cluster nodes and were removed: gamma",
+            "warning cib.xml:19:9: fence device 'f' was moved out of 'fencing' into the fencing section",
+            "warning cib.xml:35:7: bundle 'web' is not imported because bundles are not supported",
+            "warning cib.xml:24:7: the resources were reordered (single resources, then groups, then clones), which can change the placement of resources with equal priority",
+            "warning cib.xml:40:7: constraint 'l' is not imported: there is no resource 'web'",
+            "warning cib.xml:41:7: constraint 'n' is not imported: there is no node 'gamma'",
+        ],
+        Import(Old).Notes.Select(note => note.ToString()));
 
     [Theory]
     [InlineData("fence_scsi", "")]
@@ -160,7 +160,7 @@ public sealed class CibImportTests
             + $"<primitive id='disks' class='stonith' type='{agent}'>{meta}</primitive></resources></configuration></cib>");
         Assert.Empty(result.Problems);
         Assert.Empty(result.Configuration.Resources);
-        Assert.Contains("'disks': " + agent + " can fence nobody here: it needs unfencing", Assert.Single(result.Notes).ToString(),
+        Assert.Contains("'disks': " + agent + " cannot be used because it needs unfencing", Assert.Single(result.Notes).ToString(),
             StringComparison.Ordinal);
     }
 
@@ -230,9 +230,9 @@ public sealed class CibImportTests
     // Of cluster-glue: nothing but Linux-HA's own daemon can run them.
     [Theory]
     [InlineData("external/sbd", "sbd_device", "agent = fence_sbd", "")]
-    [InlineData("external/sbd", "pcmk_delay_max", "agent = fence_sbd", "which must be told its disks")]
-    [InlineData("external/ipmi", "hostname", "agent = external/ipmi", "write agent = fence_ipmilan")]
-    [InlineData("external/ssh", "hostlist", "agent = external/ssh", "write another fencing device")]
+    [InlineData("external/sbd", "pcmk_delay_max", "agent = fence_sbd", "which needs a list of its disks")]
+    [InlineData("external/ipmi", "hostname", "agent = external/ipmi", "use agent = fence_ipmilan")]
+    [InlineData("external/ssh", "hostlist", "agent = external/ssh", "replace it with a fence_* agent")]
     public void An_old_fencing_device_becomes_the_agent_that_does_the_same_or_is_told(
         string type, string parameter, string agent, string note)
     {

@@ -38,7 +38,7 @@ public sealed class FencingLevelTests
     {
         var cib = CibXmlReader.Read(Cib, "cib.xml", new DiagnosticList());
         var result = CibImport.ToClusterFile(cib!.Configuration);
-        Assert.Contains(result.Notes, note => note.Message.Contains("'l5' is left out", StringComparison.Ordinal));
+        Assert.Contains(result.Notes, note => note.Message.Contains("'l5' is not imported", StringComparison.Ordinal));
         var read = ClusterFileReader.ReadText(result.Text, "cluster.conf");
         Assert.DoesNotContain(read.Diagnostics, item => item.Severity == Severity.Error);
         Assert.Equal(

@@ -13,9 +13,9 @@ public sealed class HostileSimulationTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData("deep", "cib.xml:1:195: <a> is nested deeper than 64 elements")]
+    [InlineData("deep", "cib.xml:1:195: <a> is nested more than 64 elements deep")]
     [InlineData("tag", "cib.xml:1:1052673: a start tag is longer than 1048576 bytes")]
-    [InlineData("entity", "cib.xml:1:1: a document type (DTD) is not allowed in a CIB")]
+    [InlineData("entity", "cib.xml:1:1: a document type declaration (DTD) is not allowed in a CIB")]
     [InlineData("cut", "cib.xml:1:")]
     [InlineData("cluster", "cib.xml:1:1: the document is a <cluster>, not a <cib>")]
     public async Task What_cannot_be_read_is_one_error_with_its_place(string kind, string expected)
@@ -41,11 +41,11 @@ public sealed class HostileSimulationTests : IDisposable
         "<rsc_order id='o' first='a' then='b'/>", "constraint 'o': there is no resource 'b'")]
     [InlineData("<primitive id='a' class='lsb' type='D'/><primitive id='b' class='lsb' type='D'/>",
         "<rsc_order id='o' first='a' then='b'/><rsc_order id='p' first='b' then='a'/>",
-        "these orders are a loop: b -> a -> b; none of them can start first")]
+        "these ordering constraints form a cycle, so none of the resources can start: b -> a -> b")]
     [InlineData("<primitive id='a' class='lsb' type='D'/><primitive id='b' class='lsb' type='D'/>",
         "<rsc_order id='o'><resource_set id='s'><resource_ref id='a'/><resource_ref id='b'/></resource_set>"
         + "<resource_set id='t'><resource_ref id='b'/><resource_ref id='a'/></resource_set></rsc_order>",
-        "these orders are a loop:")]
+        "these ordering constraints form a cycle, so none of the resources can start:")]
     public async Task What_is_doubtful_is_remarked_and_planned(string resources, string constraints, string expected)
     {
         var (code, output, error) = await Simulate(Whole(resources, constraints));

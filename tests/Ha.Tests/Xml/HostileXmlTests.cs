@@ -37,19 +37,19 @@ public sealed class HostileXmlTests
         "HA4020 error 1 <group id=\"a\">: another <primitive> has this id", "HA4030")]
     [InlineData("<primitive id='a' template='t'/>",
         "HA4060 error 1 <primitive id=\"a\">: there is no template 't'")]
-    [InlineData("<clone id='c'/>", "HA4031 error 1 <clone id=\"c\">: there is nothing in it to be cloned")]
+    [InlineData("<clone id='c'/>", "HA4031 error 1 <clone id=\"c\">: it contains no resource to clone")]
     [InlineData("<bundle id='b'/>", "HA4033 error 1 <bundle id=\"b\">: it has no container")]
     [InlineData("<wish id='w'/>",
-        "HA4015 warning 1 <wish id=\"w\">: it is not known inside of <resources>; it is ignored")]
+        "HA4015 warning 1 <wish id=\"w\">: this element is not valid inside <resources> and is ignored")]
     [InlineData("<primitive id='a' class='x' type='y'><operations id-ref='o'/></primitive>",
-        "HA4011 warning 1 <operations>: no <operations> has the id 'o'; it is ignored")]
+        "HA4011 warning 1 <operations>: no <operations> has the id 'o', so this reference is ignored")]
     [InlineData("<primitive id='a' class='x' type='y'><operations id='o' id-ref='o'/></primitive>",
-        "HA4010 error 1 <operations id=\"o\">: its id-ref 'o' leads in a circle")]
+        "HA4010 error 1 <operations id=\"o\">: its id-ref 'o' is part of a cycle or of too long a chain of references")]
     [InlineData("<primitive id='a' class='x' type='y'><operations><op id='o' name='monitor' interval='ten'/>"
         + "</operations></primitive>",
-        "HA4019 warning 1 <op id=\"o\">: its interval 'ten' is not a length of time; it counts as 0")]
+        "HA4019 warning 1 <op id=\"o\">: its interval 'ten' is not a duration and is treated as 0")]
     [InlineData("<primitive id='a' class='x' type='y'><meta_attributes id='m' score='INFINITYY'/></primitive>",
-        "HA4017 warning 1 <meta_attributes id=\"m\">: its score 'INFINITYY' is not a score; it counts as 0")]
+        "HA4017 warning 1 <meta_attributes id=\"m\">: its score 'INFINITYY' is not a score and is treated as 0")]
     public void What_has_no_meaning_is_said(string resources, string expected, string also = "")
     {
         var (cib, diagnostics) = Read(Whole(resources, ""));
@@ -111,11 +111,11 @@ public sealed class HostileXmlTests
             "<rsc_order id='1' first='a' then='b'/><rsc_order id='2' first='b' then='c'/>"
             + "<rsc_order id='3' first='c' then='b'/>"));
         Assert.StartsWith(
-            "these orders are a loop: c -> b -> c;", Assert.Single(diagnostics).Message, StringComparison.Ordinal);
+            "these ordering constraints form a cycle, so none of the resources can start: c -> b -> c", Assert.Single(diagnostics).Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("depth", "is nested deeper than")]
+    [InlineData("depth", "is nested more than")]
     [InlineData("attributes", "has more than 256 attributes")]
     [InlineData("value", "is longer than 1048576 bytes")]
     [InlineData("elements", "more than 2000000 elements")]
@@ -133,11 +133,11 @@ public sealed class HostileXmlTests
     }
 
     [Theory]
-    [InlineData("members", "<group id=\"g\">: it has 20000 members, and at most 1000 are planned", 4)]
-    [InlineData("places", "<primitive id=\"r12500\">: with it there are more than 250000 places", 4)]
-    [InlineData("all", "<primitive id=\"r219998\">: with it there are more than 220000 elements", 4)]
-    [InlineData("sets", "constraint 's': with it there are more than 100000 pairs of members of sets", 6)]
-    [InlineData("patterns", "constraint 'l100': with it there are more than 1000000 ids", 6)]
+    [InlineData("members", "<group id=\"g\">: it has 20000 members, but the limit is 1000", 4)]
+    [InlineData("places", "<primitive id=\"r12500\">: the number of resources times the number of nodes exceeds the limit of 250000", 4)]
+    [InlineData("all", "<primitive id=\"r219998\">: the configuration exceeds the limit of 220000 elements", 4)]
+    [InlineData("sets", "constraint 's': the resource sets exceed the limit of 100000 resource pairs here", 6)]
+    [InlineData("patterns", "constraint 'l100': the resource patterns exceed the limit of 1000000 comparisons", 6)]
     public void What_no_plan_could_end_is_refused_at_once(string what, string expected, int line)
     {
         static string Many(int count, Func<int, string> text) => string.Concat(Enumerable.Range(0, count).Select(text));
@@ -167,7 +167,7 @@ public sealed class HostileXmlTests
     {
         var (cib, diagnostics) = Read("<cib>\n <configuration>hello</configuration></cib>");
         Assert.NotNull(cib);
-        Assert.Equal("warning cib.xml:2:17: a CIB has no text between its elements; it is ignored",
+        Assert.Equal("warning cib.xml:2:17: text between elements is not valid in a CIB and is ignored",
             Assert.Single(diagnostics).ToString());
     }
 

@@ -104,7 +104,7 @@ internal sealed class ConstraintKind<T>(
             else if (IsNamed(one, target) && HasSets(one))
             {
                 body.Diagnostics.Error(
-                    "HA2045", body.PlaceOf(name), $"{body.Path} has both {name} and sets", "write one of them");
+                    "HA2045", body.PlaceOf(name), $"{body.Path} has both {name} and sets", "remove one of them");
             }
         }
 

@@ -21,7 +21,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
     public IEnumerable<SchemaSection> Sections => kinds.Select(kind => kind.Section).Prepend(Whole);
 
     private SchemaSection Whole { get; } = new(
-        "constraints", "Where, together with what, and in which order", [.. kinds.Select(kind => kind.Definition)]);
+        "constraints", "Constraints on where resources run and in which order. Scores are added up for each node, and INFINITY and -INFINITY are mandatory", [.. kinds.Select(kind => kind.Definition)]);
 
     /// <summary>Registers an extra kind of constraint for the current async flow. For tests only.</summary>
     public static void RegisterForTest(ConstraintKind trial) =>
@@ -58,7 +58,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
             }
             else
             {
-                scope.Warning("HA4015", element, "it is not known inside of <constraints>; it is ignored");
+                scope.Warning("HA4015", element, "this element is not valid inside <constraints> and is ignored");
             }
         }
 
@@ -91,14 +91,14 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
                 if (!known.Contains(name) && ++unknown <= Diagnostic.Limit)
                 {
                     diagnostics.Warning("HA4061", at,
-                        $"constraint '{constraint.Id}': there is no resource '{name}'; it has no effect on that",
+                        $"constraint '{constraint.Id}': there is no resource '{name}', so that reference is ignored",
                         Suggestion.For(name, known));
                 }
             }
 
             if (kind.LacksResources(constraint))
             {
-                diagnostics.Warning("HA4062", at, $"constraint '{constraint.Id}' names no resource; it is ignored");
+                diagnostics.Warning("HA4062", at, $"constraint '{constraint.Id}' names no resource and is ignored");
             }
         }
     }
@@ -117,7 +117,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
             }
             else
             {
-                notes.Add("HA4120", constraint.Origin, $"constraint '{constraint.Id}' is left out: {problem}");
+                notes.Add("HA4120", constraint.Origin, $"constraint '{constraint.Id}' is not imported: {problem}");
             }
         }
 

@@ -14,50 +14,50 @@ internal static class ConstraintTables
     private static readonly ScoreForm s_score = new();
     private static readonly RoleForm s_role = new();
     private static readonly RulesForm s_lifetime = new("lifetime");
-    private static readonly WordForm s_orderedAction = new(s_actions, "action in an order", StringComparison.Ordinal);
+    private static readonly WordForm s_orderedAction = new(s_actions, "action for an ordering constraint", StringComparison.Ordinal);
 
     /// <summary>The keys of a resource set inside a constraint.</summary>
     public static ElementTable<ResourceSet> ResourceSet { get; } =
-        new ElementTable<ResourceSet>("constraints.KIND.ID.sets[]", "A set of resources")
-            .SchemaOnly("id", "Its id; derived where not set")
-            .Key("members", new MembersForm("resource_ref"), "Ids of resources or tags; must be there",
+        new ElementTable<ResourceSet>("constraints.KIND.ID.sets[]", "A resource set, which applies one constraint to several resources")
+            .SchemaOnly("id", "The set's id (default: derived from the constraint's id)")
+            .Key("members", new MembersForm("resource_ref"), "The ids of resources or tags; required",
                 one => one.Members, (one, names) => one with { Members = names })
-            .Key("sequential", s_flag, "One after the other",
+            .Key("sequential", s_flag, "Whether the constraint also applies between the members of the set, in their listed order",
                 one => one.Sequential, (one, flag) => one with { Sequential = flag }, "true")
-            .Key("require-all", s_flag, "All of them are needed",
+            .Key("require-all", s_flag, "Whether all members must be active before the next set starts. If false, one is enough",
                 one => one.RequireAll, (one, flag) => one with { RequireAll = flag }, "true")
-            .Key("role", s_role, "Their role", one => one.Role, (one, role) => one with { Role = role })
-            .Key("action", new WordForm(s_actions, "action"), "Their action",
+            .Key("role", s_role, "The role of the members to which the constraint applies", one => one.Role, (one, role) => one with { Role = role })
+            .Key("action", new WordForm(s_actions, "action"), "The action of the members that an ordering constraint applies to",
                 one => one.Action, (one, action) => one with { Action = action }, before: "role")
-            .Key("score", s_score, "Score of the set", one => one.Score, (one, score) => one with { Score = score })
-            .Key("kind", new WordForm(s_kinds, "kind"), "Kind of an ordering set",
+            .Key("score", s_score, "The score of the colocation between the members", one => one.Score, (one, score) => one with { Score = score })
+            .Key("kind", new WordForm(s_kinds, "kind"), "How strictly the members are ordered, as for the kind of an ordering constraint",
                 one => one.Kind, (one, kind) => one with { Kind = kind })
-            .Key("ordering", new WordForm(["group", "listed"], "ordering"), "Order of colocated members",
+            .Key("ordering", new WordForm(["group", "listed"], "ordering"), "The direction of a colocation in the set: each member depends on the previous one (group) or on the next one (listed)",
                 one => one.Ordering, (one, ordering) => one with { Ordering = ordering }, "group", before: "action");
 
     private static readonly SetsForm s_sets = new(ResourceSet);
 
     private static readonly ConstraintKind<LocationConstraint> s_location = new(
-        "location", "rsc_location", "Where resources run",
+        "location", "rsc_location", "Constraints that place resources on nodes or ban them from nodes",
         (id, at) => new LocationConstraint { Id = id, Origin = at },
-        new ElementTable<LocationConstraint>("constraints.location.ID", "Where a resource runs")
-            .Key("rsc", new TargetForm("write the resource: rsc = NAME", "rsc-pattern"), "Resource or tag",
+        new ElementTable<LocationConstraint>("constraints.location.ID", "Makes a resource prefer or avoid a node")
+            .Key("rsc", new TargetForm("write the resource: rsc = NAME", "rsc-pattern"), "The id of the resource or tag",
                 one => one.Resource, (one, name) => one with { Resource = name })
-            .Key("rsc-pattern", s_text, "Or a regular expression on ids; a leading ! negates",
+            .Key("rsc-pattern", s_text, "Instead of rsc, a regular expression that matches resource ids. A leading ! inverts the match",
                 one => one.ResourcePattern, (one, pattern) => one with { ResourcePattern = pattern })
-            .Key("sets", s_sets, "Or sets of resources", one => one.Sets, (one, sets) => one with { Sets = sets })
-            .Key("node", new NodeForm(), "The node", one => one.Node, (one, node) => one with { Node = node })
-            .Key("score", s_score, "How much it wants that node; -INFINITY forbids it",
+            .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("node", new NodeForm(), "The name of the node", one => one.Node, (one, node) => one with { Node = node })
+            .Key("score", s_score, "Preference for the node. Positive scores attract the resource, negative ones repel it, and -INFINITY bans it",
                 one => one.Score, (one, score) => one with { Score = score }, "0")
-            .Key("role", s_role, "For this role only",
+            .Key("role", s_role, "Apply only to this role of the resource",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
-                "Whether it is looked for there",
+                "Whether to probe the resource on the node. With exclusive, it is probed and can run only on nodes marked that way",
                 one => one.ResourceDiscovery, (one, word) => one with { ResourceDiscovery = word }, "always")
-            .SchemaOnly("rule", "Instead of a node: a rule that gives a score to nodes", ValueKind.Object)
-            .Key("rules", new RulesForm("rule", "rule"), "The same, several",
+            .SchemaOnly("rule", "Instead of node, a rule that gives a score to the nodes that match it", ValueKind.Object)
+            .Key("rules", new RulesForm("rule", "rule"), "Like rule, but a list of rules",
                 one => one.Rules, (one, rules) => one with { Rules = rules })
-            .Key("lifetime", s_lifetime, "Rules that say when the constraint holds",
+            .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
         AfterReading = NodeOrRules,
@@ -68,29 +68,29 @@ internal static class ConstraintTables
     };
 
     private static readonly ConstraintKind<ColocationConstraint> s_colocation = new(
-        "colocation", "rsc_colocation", "What runs together or apart",
+        "colocation", "rsc_colocation", "Constraints that keep resources on the same node or on different nodes",
         (id, at) => new ColocationConstraint { Id = id, Origin = at },
-        new ElementTable<ColocationConstraint>("constraints.colocation.ID", "A resource goes where another is")
-            .Key("rsc", new TargetForm("write the resource that goes where another is"), "The resource that goes",
+        new ElementTable<ColocationConstraint>("constraints.colocation.ID", "Places a resource on the same node as another resource, or away from it")
+            .Key("rsc", new TargetForm("set rsc to the dependent resource"), "The dependent resource, which is placed relative to with-rsc",
                 one => one.Resource, (one, name) => one with { Resource = name })
-            .Key("with-rsc", new TargetForm("write the resource that it goes with"), "The resource that it goes with",
+            .Key("with-rsc", new TargetForm("set with-rsc to the resource that it must be colocated with"), "The primary resource, which is placed first",
                 one => one.WithResource, (one, name) => one with { WithResource = name })
-            .Key("rsc-role", s_role, "Role of the first",
+            .Key("rsc-role", s_role, "The role of rsc to which the constraint applies",
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started")
-            .Key("with-rsc-role", s_role, "Role of the second",
+            .Key("with-rsc-role", s_role, "The role that with-rsc must have, such as Promoted",
                 one => one.WithResourceRole, (one, role) => one with { WithResourceRole = role }, "Started")
-            .XmlOnly("rsc-instance", s_text, "single instances cannot be named",
+            .XmlOnly("rsc-instance", s_text, "constraints on individual clone instances are not supported",
                 one => one.ResourceInstance, (one, number) => one with { ResourceInstance = number })
-            .XmlOnly("with-rsc-instance", s_text, "single instances cannot be named",
+            .XmlOnly("with-rsc-instance", s_text, "constraints on individual clone instances are not supported",
                 one => one.WithResourceInstance, (one, number) => one with { WithResourceInstance = number })
-            .Key("score", s_score, "How much; -INFINITY keeps them apart",
+            .Key("score", s_score, "Preference for the same node. INFINITY requires it, and -INFINITY forbids it",
                 one => one.Score, (one, score) => one with { Score = score }, "INFINITY")
-            .Key("node-attribute", s_text, "Same value of this node attribute is enough",
+            .Key("node-attribute", s_text, "Treat nodes with the same value of this node attribute as the same location",
                 one => one.NodeAttribute, (one, name) => one with { NodeAttribute = name })
-            .Key("influence", s_flag, "Whether the first counts where the second goes; its meta attribute critical",
+            .Key("influence", s_flag, "Whether the location preferences of rsc influence the placement of with-rsc (default: the meta attribute critical of rsc)",
                 one => one.Influence, (one, flag) => one with { Influence = flag })
-            .Key("sets", s_sets, "Or sets of resources", one => one.Sets, (one, sets) => one with { Sets = sets })
-            .Key("lifetime", s_lifetime, "Rules that say when the constraint holds",
+            .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
         SetsOverrideNames = true,
@@ -101,30 +101,30 @@ internal static class ConstraintTables
     };
 
     private static readonly ConstraintKind<OrderConstraint> s_order = new(
-        "order", "rsc_order", "What comes before what",
+        "order", "rsc_order", "Constraints on the order in which resources start, stop, are promoted and are demoted",
         (id, at) => new OrderConstraint { Id = id, Origin = at },
-        new ElementTable<OrderConstraint>("constraints.order.ID", "An action comes before another")
-            .Key("first", new TargetForm("write the resource that goes first"), "Resource of the first action",
+        new ElementTable<OrderConstraint>("constraints.order.ID", "Makes an action of one resource wait for an action of another")
+            .Key("first", new TargetForm("set first to the resource whose action runs first"), "The resource whose action runs first",
                 one => one.First, (one, name) => one with { First = name })
-            .Key("then", new TargetForm("write the resource that goes later"), "Resource of the later action",
+            .Key("then", new TargetForm("set then to the resource whose action runs afterwards"), "The resource whose action runs afterwards",
                 one => one.Then, (one, name) => one with { Then = name })
-            .Key("first-action", s_orderedAction, "The first action",
+            .Key("first-action", s_orderedAction, "The action of the first resource",
                 one => one.FirstAction, (one, action) => one with { FirstAction = action }, "start")
-            .Key("then-action", s_orderedAction, "The later action; the same as the first",
+            .Key("then-action", s_orderedAction, "The action of the other resource (default: the same as first-action)",
                 one => one.ThenAction, (one, action) => one with { ThenAction = action })
-            .XmlOnly("first-instance", s_text, "single instances cannot be named",
+            .XmlOnly("first-instance", s_text, "constraints on individual clone instances are not supported",
                 one => one.FirstInstance, (one, number) => one with { FirstInstance = number })
-            .XmlOnly("then-instance", s_text, "single instances cannot be named",
+            .XmlOnly("then-instance", s_text, "constraints on individual clone instances are not supported",
                 one => one.ThenInstance, (one, number) => one with { ThenInstance = number })
-            .Key("kind", new WordForm(s_kinds), "How strictly",
+            .Key("kind", new WordForm(s_kinds), "Mandatory: the later action requires the first. Optional: they are ordered only if both are scheduled. Serialize: they never overlap",
                 one => one.Kind, (one, kind) => one with { Kind = kind }, "Mandatory")
             .XmlOnly("score", s_score, "", one => one.Score, (one, score) => one with { Score = score })
-            .Key("symmetrical", s_flag, "The reverse holds for the opposite actions",
+            .Key("symmetrical", s_flag, "Whether the opposite actions run in reverse order, such as the stops for a start order",
                 one => one.Symmetrical, (one, flag) => one with { Symmetrical = flag }, "true")
-            .Key("require-all", s_flag, "All instances of a clone must be active first",
+            .Key("require-all", s_flag, "If first is a clone, whether all its instances must be active. If false, one is enough",
                 one => one.RequireAll, (one, flag) => one with { RequireAll = flag }, "true")
-            .Key("sets", s_sets, "Or sets of resources", one => one.Sets, (one, sets) => one with { Sets = sets })
-            .Key("lifetime", s_lifetime, "Rules that say when the constraint holds",
+            .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
         SetsOverrideNames = true,
@@ -132,19 +132,19 @@ internal static class ConstraintTables
     };
 
     private static readonly ConstraintKind<TicketConstraint> s_ticket = new(
-        "ticket", "rsc_ticket", "What needs a ticket",
+        "ticket", "rsc_ticket", "Constraints that make resources depend on a ticket",
         (id, at) => new TicketConstraint { Id = id, Ticket = "", Origin = at },
-        new ElementTable<TicketConstraint>("constraints.ticket.ID", "A resource needs a ticket")
-            .Key("ticket", new RequiredForm("write the ticket's name"), "The ticket; must be there",
+        new ElementTable<TicketConstraint>("constraints.ticket.ID", "Lets a resource run only while a ticket is granted to this cluster, as in multi-site setups")
+            .Key("ticket", new RequiredForm("write the ticket's name"), "The name of the ticket; required",
                 one => one.Ticket, (one, name) => one with { Ticket = name ?? "" })
-            .Key("rsc", new TargetForm("write the resource that needs the ticket"), "The resource",
+            .Key("rsc", new TargetForm("write the resource that needs the ticket"), "The resource that depends on the ticket",
                 one => one.Resource, (one, name) => one with { Resource = name }, before: "ticket")
-            .Key("rsc-role", s_role, "For this role only",
+            .Key("rsc-role", s_role, "Apply only to this role of the resource",
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started", before: "ticket")
             .Key("loss-policy", new WordForm(["stop", "demote", "fence", "freeze"], "loss-policy"),
-                "What happens when the ticket is lost",
+                "What happens to the resource when the ticket is revoked",
                 one => one.LossPolicy, (one, policy) => one with { LossPolicy = policy }, "stop")
-            .Key("sets", s_sets, "Or sets of resources", one => one.Sets, (one, sets) => one with { Sets = sets }))
+            .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets }))
     {
         SetsOverrideNames = true,
     };
@@ -161,7 +161,7 @@ internal static class ConstraintTables
         else if (one.Node is not null && !one.Rules.IsEmpty)
         {
             body.Diagnostics.Error(
-                "HA2044", body.Place, $"{body.Path} has both a node and a rule", "write one of them");
+                "HA2044", body.Place, $"{body.Path} has both a node and a rule", "remove one of them");
         }
 
         return one.Node is null ? one : one with { Score = one.Score ?? "0" };

@@ -103,7 +103,7 @@ internal sealed class SetsForm(ElementTable<ResourceSet> table) : ValueForm<Valu
     public override (ValueList<ResourceSet> Value, string Problem) Import(
         ValueList<ResourceSet> value, string owner, ImportedNames names) =>
         value.Any(set => set.Members.IsEmpty)
-            ? (default, "a set in it is empty")
+            ? (default, "one of its resource sets is empty")
             : (value.Select((set, index) => table.Import(
                 set.Id.Length > 0 ? set : set with { Id = IdOf(owner, index) }, owner, names).Element).ToValueList(), "");
 

@@ -49,7 +49,7 @@ internal sealed class RulesForm(string child, string single = "") : ValueForm<Va
         ValueList<Rule> value, string owner, ImportedNames names) =>
         value.All(ImportedRules.IsSupported)
             ? (value.Select(ImportedRules.Normalize).ToValueList(), "")
-            : (default, "its rule cannot be said");
+            : (default, "its rule is invalid or unsupported");
 }
 
 /// <summary>Reads and writes a rule's boolean-op. The value is true for "or" and false for "and".</summary>
@@ -71,7 +71,7 @@ internal sealed class BooleanOpForm : ValueForm<bool>
         var text = element[name];
         if (text is not null && ImportedValues.WordOf(text, Words) is null)
         {
-            scope.Warning("HA4023", element, $"its {name} '{text}' counts as and", "write and, or or");
+            scope.Warning("HA4023", element, $"its {name} '{text}' is invalid and is treated as 'and'", "use 'and' or 'or'");
         }
 
         return IsOr(text);

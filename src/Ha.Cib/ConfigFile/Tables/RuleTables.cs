@@ -10,38 +10,38 @@ internal static class RuleTables
 
     /// <summary>The keys of a rule. Its expressions are read and written separately.</summary>
     public static ElementTable<Rule> Rule { get; } =
-        new ElementTable<Rule>("rule", "When or where something holds")
-            .SchemaOnly("id", "Its id")
-            .Key("boolean-op", new BooleanOpForm(), "Whether all expressions must hold, or one",
+        new ElementTable<Rule>("rule", "A condition on node attributes, the time, the agent or the operation")
+            .SchemaOnly("id", "An optional id")
+            .Key("boolean-op", new BooleanOpForm(), "Whether all expressions must match (and), or at least one (or)",
                 one => one.IsOr, (one, isOr) => one with { IsOr = isOr }, "and")
-            .Key("score", new ScoreForm(), "Score that it gives, in a location constraint",
+            .Key("score", new ScoreForm(), "In a location constraint, the score for the nodes that match",
                 one => one.Score, (one, score) => one with { Score = score })
-            .Key("score-attribute", s_text, "Or the node attribute that holds the score",
+            .Key("score-attribute", s_text, "Instead of score, the node attribute that contains the score",
                 one => one.ScoreAttribute, (one, name) => one with { ScoreAttribute = name })
-            .Key("role", new RoleForm(), "For this role only", one => one.Role, (one, role) => one with { Role = role })
-            .SchemaOnly("expressions", "Tests of attributes, dates, agents or operations, and rules; must be there",
+            .Key("role", new RoleForm(), "Apply only to this role of the resource", one => one.Role, (one, role) => one with { Role = role })
+            .SchemaOnly("expressions", "The conditions, in the forms below, or nested rules; required",
                 ValueKind.List);
 
     /// <summary>The keys of a node attribute expression.</summary>
     public static ElementTable<AttributeExpression> AttributeTest { get; } =
         new ElementTable<AttributeExpression>("expressions[] with attribute", "A test of a node attribute")
-            .SchemaOnly("id", "Its id")
+            .SchemaOnly("id", "An optional id")
             .Key("attribute", new RequiredForm("write the name of a node attribute"),
-                "The attribute: any name, #uname, #kind, ...",
+                "The name of a node attribute, or a built-in one such as #uname (the node's name) or #kind",
                 one => one.Attribute, (one, name) => one with { Attribute = name ?? "" })
             .Key("operation", new ComparisonForm(), "The comparison",
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })
-            .Key("value", s_text, "What it is compared with",
+            .Key("value", s_text, "The value to compare the attribute with",
                 one => one.Value, (one, value) => one with { Value = value })
-            .Key("type", new WordForm(["string", "integer", "number", "version"]), "Compare as",
+            .Key("type", new WordForm(["string", "integer", "number", "version"]), "The data type to use for the comparison",
                 one => one.Type, (one, type) => one with { Type = type })
             .Key("value-source", new WordForm(["literal", "param", "meta"]),
-                "Where the value comes from",
+                "Whether value is literal, or names a parameter or a meta attribute of the resource",
                 one => one.ValueSource, (one, source) => one with { ValueSource = source }, "literal");
 
     /// <summary>The keys of a date-spec in a date expression. Each is a time unit that takes a number or a range, such
     /// as hours = "9-16".</summary>
-    public static SchemaSection Ranges { get; } = new("date-spec", "Ranges such as hours = \"9-16\"",
+    public static SchemaSection Ranges { get; } = new("date-spec", "Recurring times, such as hours = \"9-16\", weekdays = \"1-5\" (Monday to Friday). All given keys must match",
     [
         .. ((string[])["seconds", "minutes", "hours", "monthdays", "weekdays", "yeardays", "months", "weeks", "years",
             "weekyears", "moon"])
@@ -49,42 +49,42 @@ internal static class RuleTables
     ]);
 
     /// <summary>The keys of a duration in a date expression.</summary>
-    public static SchemaSection Length { get; } = new("duration", "A length of time in a rule",
+    public static SchemaSection Length { get; } = new("duration", "The length of a period that begins at start. The given keys are added up",
     [
         .. ((string[])["seconds", "minutes", "hours", "days", "weeks", "months", "years"])
-            .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", "A number of them")),
+            .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", "How many of this unit")),
     ]);
 
     /// <summary>The keys of a date expression.</summary>
     public static ElementTable<DateExpression> DateTest { get; } =
         new ElementTable<DateExpression>("expressions[] with start, end or date-spec", "A test of the time")
-            .SchemaOnly("id", "Its id")
+            .SchemaOnly("id", "An optional id")
             .Key("operation", new WordForm(["gt", "lt", "in_range", "date_spec"]),
-                "The comparison; follows from the other keys",
+                "The comparison (default: derived from the other keys)",
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })
-            .Key("start", s_text, "ISO 8601", one => one.Start, (one, start) => one with { Start = start })
-            .Key("end", s_text, "ISO 8601", one => one.End, (one, end) => one with { End = end })
-            .Key("duration", new UnitsForm("duration", "duration", Length), "Length from the start",
+            .Key("start", s_text, "The start of the period, as an ISO 8601 date and time", one => one.Start, (one, start) => one with { Start = start })
+            .Key("end", s_text, "The end of the period, as an ISO 8601 date and time", one => one.End, (one, end) => one with { End = end })
+            .Key("duration", new UnitsForm("duration", "duration", Length), "Instead of end, the length of the period",
                 one => one.Duration, (one, length) => one with { Duration = length })
-            .Key("date-spec", new UnitsForm("date_spec", "spec", Ranges), "Ranges of hours, days and so on",
+            .Key("date-spec", new UnitsForm("date_spec", "spec", Ranges), "Recurring times, such as certain hours or weekdays",
                 one => one.Specification, (one, ranges) => one with { Specification = ranges });
 
     /// <summary>The keys of a resource expression, which matches a resource's agent.</summary>
     public static ElementTable<ResourceExpression> AgentTest { get; } =
-        new ElementTable<ResourceExpression>("expressions[] with class, provider or type", "A test of the agent")
-            .SchemaOnly("id", "Its id")
-            .Key("class", s_text, "ocf, systemd, ...", one => one.Class, (one, name) => one with { Class = name })
-            .Key("provider", s_text, "heartbeat, ...",
+        new ElementTable<ResourceExpression>("expressions[] with class, provider or type", "A test of the resource's agent, for rsc-defaults-sets and op-defaults-sets")
+            .SchemaOnly("id", "An optional id")
+            .Key("class", s_text, "The agent's class, such as ocf or systemd", one => one.Class, (one, name) => one with { Class = name })
+            .Key("provider", s_text, "The agent's OCF provider, such as heartbeat",
                 one => one.Provider, (one, name) => one with { Provider = name })
-            .Key("type", s_text, "IPaddr2, ...", one => one.Type, (one, name) => one with { Type = name });
+            .Key("type", s_text, "The agent's type, such as IPaddr2", one => one.Type, (one, name) => one with { Type = name });
 
     /// <summary>The keys of an operation expression.</summary>
     public static ElementTable<OperationExpression> OperationTest { get; } =
-        new ElementTable<OperationExpression>("expressions[] with name", "A test of the operation")
-            .SchemaOnly("id", "Its id")
-            .Key("name", new RequiredForm("write the name of an operation"), "start, monitor, ...",
+        new ElementTable<OperationExpression>("expressions[] with name", "A test of the operation, for op-defaults-sets")
+            .SchemaOnly("id", "An optional id")
+            .Key("name", new RequiredForm("write the name of an operation"), "The operation's action, such as start or monitor",
                 one => one.Name, (one, name) => one with { Name = name ?? "" })
-            .Key("interval", new DurationForm(), "Its interval",
+            .Key("interval", new DurationForm(), "The operation's interval",
                 one => one.Interval, (one, interval) => one with { Interval = interval });
 
     /// <summary>The schemas of rules and all expressions, for reference.conf.</summary>

@@ -98,7 +98,7 @@ internal class WordForm(
     public override (string? Value, string Problem) Import(string? value, string owner, ImportedNames names) =>
         noun.Length == 0 ? (value, "")
         : words.FirstOrDefault(word => word.Equals(value, comparison)) is { } known ? (known, "")
-        : (null, $"'{value}' is no {noun}");
+        : (null, $"'{value}' is not a valid {noun}");
 }
 
 /// <summary>Reads and writes a resource role. The legacy names Master and Slave are also accepted.</summary>
@@ -121,7 +121,7 @@ internal sealed class RoleForm() : WordForm(["Started", "Stopped", "Promoted", "
         output.Role(name, value);
 
     public override (string? Value, string Problem) Import(string? value, string owner, ImportedNames names) =>
-        Normalize(value!) is { } role ? (role, "") : (null, $"'{value}' is no role");
+        Normalize(value!) is { } role ? (role, "") : (null, $"'{value}' is not a valid role");
 }
 
 /// <summary>Reads and writes a score. The text is validated but stored as written.</summary>
@@ -134,7 +134,7 @@ internal sealed class ScoreForm : TextForm
     public override string? Read(CibScope scope, CibElement element, string name) => scope.ScoreText(element, name);
 
     public override (string? Value, string Problem) Import(string? value, string owner, ImportedNames names) =>
-        Score.TryParse(value!, out _) ? (value, "") : (null, $"'{value}' is no score");
+        Score.TryParse(value!, out _) ? (value, "") : (null, $"'{value}' is not a valid score");
 }
 
 /// <summary>Reads and writes a boolean; null means unset.</summary>

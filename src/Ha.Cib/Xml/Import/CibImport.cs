@@ -108,20 +108,20 @@ public static class CibImport
         {
             if (node.Kind != NodeKind.Member)
             {
-                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is no full member; such nodes are left out");
+                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is not imported because it is not a full cluster member");
                 continue;
             }
 
             if (nodes.Exists(other => other.Name == node.Name))
             {
-                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is there twice; the first stays");
+                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is defined twice, and only the first definition is imported");
                 continue;
             }
 
             if (!areNumbers)
             {
                 notes.Add("HA4102", node.Origin,
-                    $"node '{node.Name}' has the id {nodes.Count + 1} now: write the number from corosync.conf");
+                    $"node '{node.Name}' was given the id {nodes.Count + 1}; change it to the node's ID in nodes.conf or corosync.conf");
             }
 
             nodes.Add(node with
@@ -146,7 +146,7 @@ public static class CibImport
         {
             var references = tag.References.Where(name => names.IsResource(name)).ToValueList();
             notes.AddIf(references.Count < tag.References.Count, "HA4103", tag.Origin,
-                $"tag '{tag.Id}' keeps only the resources that there are: {string.Join(", ", references)}");
+                $"tag '{tag.Id}' keeps only the members that are imported resources: {string.Join(", ", references)}");
             if (!references.IsEmpty)
             {
                 tags.Add(tag with { References = references });
@@ -172,14 +172,14 @@ public static class CibImport
             if (missing.Count > 0 && missing.Count < level.Devices.Count)
             {
                 notes.Add("HA4104", level.Origin,
-                    $"fencing level '{level.Id}' {(hasComplete ? "is left out" : "cannot work")}, because it needs the missing device {missing[0]}");
+                    $"fencing level '{level.Id}' {(hasComplete ? "is not imported" : "cannot work")}, because it needs the missing device {missing[0]}");
             }
 
             if (missing.Count == level.Devices.Count
                 || (target is null && level.TargetPattern is null && level.TargetAttribute is null))
             {
                 notes.Add("HA4104", level.Origin,
-                    $"fencing level '{level.Id}' is left out: it needs a node that there is, a pattern or an attribute, and devices");
+                    $"fencing level '{level.Id}' is not imported: it needs existing devices and a target (an existing node, a pattern or an attribute)");
             }
             else if (missing.Count == 0 || !hasComplete)
             {

@@ -63,13 +63,13 @@ internal static class ImportedDevices
         if ((list is not null || hosts.Count > 0) && hosts.TrueForAll(host => NodeOf(host) is null))
         {
             notes.Add("HA4117", device.Origin,
-                $"fence device '{device.Id}' is left out, because none of its hosts is a cluster node: {string.Join(' ', hosts)}");
+                $"fence device '{device.Id}' is not imported, because none of its hosts is a cluster node: {string.Join(' ', hosts)}");
             return null;
         }
 
         var unknown = HostsOf(list).Where(host => NodeOf(host) is null).ToList();
         notes.AddIf(unknown.Count > 0, "HA4117", device.Origin,
-            $"fence device '{device.Id}' loses the hosts that are not cluster nodes: {string.Join(' ', unknown)}");
+            $"these targets of fence device '{device.Id}' are not cluster nodes and were removed: {string.Join(' ', unknown)}");
         return device with
         {
             Parameters = device.Parameters.Select(set => set with
@@ -91,7 +91,7 @@ internal static class ImportedDevices
 
         if (!s_instead.TryGetValue(type[Glue.Length..], out var agent))
         {
-            notes.Add("HA4126", device.Origin, $"'{device.Id}': {type} cannot run here; write another fencing device");
+            notes.Add("HA4126", device.Origin, $"'{device.Id}': the agent {type} is not supported; replace it with a fence_* agent");
             return device;
         }
 
@@ -99,7 +99,7 @@ internal static class ImportedDevices
         {
             notes.Add(
                 "HA4126", device.Origin,
-                $"'{device.Id}': {type} cannot run here; write agent = {agent}, with that agent's parameters");
+                $"'{device.Id}': the agent {type} is not supported; use agent = {agent}, with that agent's parameters");
             return device;
         }
 
@@ -110,7 +110,7 @@ internal static class ImportedDevices
         }).ToValueList();
         notes.AddIf(
             parameters.EffectiveValue("devices") is null, "HA4126", device.Origin,
-            $"'{device.Id}' is {agent} now, which must be told its disks: params {{ devices = ... }}, as SBD_DEVICE has them "
+            $"'{device.Id}' was converted to {agent}, which needs a list of its disks; set params {{ devices = ... }} to the value of SBD_DEVICE "
                 + "in /etc/default/sbd or /etc/sysconfig/sbd");
         return device with { Agent = new AgentName(device.Agent!.Class, null, agent), Parameters = parameters };
     }

@@ -30,7 +30,7 @@ internal static class ImportedResources
         var isAsBefore = ordered.Where(one => one is not Primitive { IsFencingDevice: true })
             .Select(one => one.Id).SequenceEqual(resources.Select(one => one.Id));
         notes.AddIf(!isAsBefore, "HA4110", resources.Count > 0 ? resources[0].Origin : Origin.None,
-            "a cluster file has resources, then groups, then clones: the first goes first among equals");
+            "the resources were reordered (single resources, then groups, then clones), which can change the placement of resources with equal priority");
         var used = ordered.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(primitive => primitive.TemplateId)
             .ToHashSet(StringComparer.Ordinal);
         return new ResourcesAndTemplates(
@@ -65,7 +65,7 @@ internal static class ImportedResources
                 members.RemoveAll(member => member.IsFencingDevice);
                 NoteDroppedSettings(group, notes);
                 notes.AddIf(members.Count == 0, "HA4111", group.Origin,
-                    $"group '{group.Id}' is left out: nothing is in it");
+                    $"group '{group.Id}' is not imported because it has no members that can be imported");
                 return members.Count == 0 ? null : group with
                 {
                     Members = members.ToValueList(),
@@ -78,7 +78,7 @@ internal static class ImportedResources
                 return CloneOf(clone, templates, nodes, devices, notes);
             default:
                 notes.Add("HA4112", resource.Origin,
-                    $"bundle '{resource.Id}' is left out: cluster files have no bundles yet");
+                    $"bundle '{resource.Id}' is not imported because bundles are not supported");
                 return null;
         }
     }
@@ -97,7 +97,7 @@ internal static class ImportedResources
 
         if (child is null)
         {
-            notes.Add("HA4111", clone.Origin, $"clone '{clone.Id}' is left out: nothing is in it");
+            notes.Add("HA4111", clone.Origin, $"clone '{clone.Id}' is not imported because it has no resource that can be imported");
             return null;
         }
 
@@ -127,16 +127,16 @@ internal static class ImportedResources
         foreach (var device in members.Where(member => member.IsFencingDevice))
         {
             notes.Add("HA4113", device.Origin,
-                $"fencing device '{device.Id}' stands for itself now, no longer in '{owner.Id}'");
+                $"fence device '{device.Id}' was moved out of '{owner.Id}' into the fencing section");
         }
     }
 
     private static void NoteDroppedSettings(Resource collective, ImportNotes notes)
     {
         notes.AddIf(!collective.Parameters.IsEmpty, "HA4114", collective.Origin,
-            $"parameters of '{collective.Id}' are left out: write them into its members");
+            $"the parameters of '{collective.Id}' are not imported; set them on its members");
         notes.AddIf(!collective.Utilization.IsEmpty, "HA4114", collective.Origin,
-            $"utilization of '{collective.Id}' is left out: write it into its members");
+            $"the utilization of '{collective.Id}' is not imported; set it on its members");
     }
 
     private static ValueList<AttributeSet> MetaOf(Resource resource, ImportNotes notes)
@@ -172,7 +172,7 @@ internal static class ImportedResources
         {
             if (!templates.TryGetValue(id, out var template))
             {
-                notes.Add("HA4115", primitive.Origin, $"'{primitive.Id}' is left out: there is no template '{id}'");
+                notes.Add("HA4115", primitive.Origin, $"'{primitive.Id}' is not imported: there is no template '{id}'");
                 return null;
             }
 
@@ -187,21 +187,21 @@ internal static class ImportedResources
         if (agent is null || !s_classes.Contains(agent.Class) || (agent.Class == "ocf") != agent.Provider is not null)
         {
             notes.Add("HA4116", primitive.Origin,
-                $"'{primitive.Id}' is left out: there are no agents such as {agent?.ToString() ?? "none"} here");
+                $"'{primitive.Id}' is not imported: its agent ({agent?.ToString() ?? "none"}) is not supported");
             return null;
         }
 
         if (SupportChecks.IsRemoteConnection(agent))
         {
             notes.Add("HA4127", primitive.Origin,
-                $"'{primitive.Id}' is left out, because remote nodes are not supported", SupportChecks.InsteadOfRemoteNodes);
+                $"'{primitive.Id}' is not imported, because remote nodes are not supported", SupportChecks.InsteadOfRemoteNodes);
             return null;
         }
 
         if (FencingChecks.NeedsUnfencing(whole))
         {
             notes.Add("HA4125", whole.Origin,
-                $"{FencingChecks.CannotUnfence(whole)}; it is left out: {FencingChecks.InsteadOfUnfencing}");
+                $"{FencingChecks.CannotUnfence(whole)}. The device is not imported; {FencingChecks.InsteadOfUnfencing}");
             return null;
         }
 
@@ -248,8 +248,8 @@ internal static class ImportedResources
             {
                 notes.Add("HA4118", operation.Origin, isAgain
                     ? $"'{owner}': a second {operation.Name} with the interval {HoconUnits.Show(operation.Interval)} "
-                        + "is left out: write another interval"
-                    : $"'{owner}': operation '{operation.Name}' is left out: agents have no such action");
+                        + "is not imported; give it a different interval"
+                    : $"'{owner}': operation '{operation.Name}' is not imported because it is not a known agent action");
                 continue;
             }
 
@@ -278,7 +278,7 @@ internal static class ImportedResources
         foreach (var set in operation.Meta.Concat(operation.Parameters))
         {
             notes.AddIf(set.Rule is not null, "HA4119", set.Origin,
-                $"'{owner}': the block '{set.Id}' of {operation.Name} is left out: it has a rule");
+                $"'{owner}': the attribute set '{set.Id}' of {operation.Name} is not imported because rules are not supported in operations");
             foreach (var pair in set.Rule is null ? set.Values : default)
             {
                 if (pair.Value is not null && !all.ContainsKey(pair.Name))

@@ -24,7 +24,7 @@ internal static class ImportedValues
         {
             if (set.Rule is { } rule && !ImportedRules.IsSupported(rule))
             {
-                notes.Add("HA4105", set.Origin, $"{owner}: '{set.Id}' is left out: its rule cannot be said");
+                notes.Add("HA4105", set.Origin, $"{owner}: '{set.Id}' is not imported because its rule is invalid or unsupported");
                 continue;
             }
 
@@ -95,7 +95,7 @@ internal static class ImportedValues
         else if (definition is null)
         {
             notes.Add("HA4106", pair.Origin,
-                $"{owner}: '{pair.Name} = {pair.Value}' is left out: it has no meaning here");
+                $"{owner}: '{pair.Name} = {pair.Value}' is not imported because HaCluster has no such setting");
         }
         else if (CanonicalValueOf(definition, pair.Value) is { } form)
         {
@@ -107,7 +107,7 @@ internal static class ImportedValues
         else
         {
             notes.Add("HA4107", pair.Origin,
-                $"{owner}: '{pair.Name} = {pair.Value}' is left out: it is no right value");
+                $"{owner}: '{pair.Name} = {pair.Value}' is not imported because the value is invalid");
         }
     }
 

@@ -66,8 +66,8 @@ public sealed class TakenRoleTests
     }
 
     [Theory]
-    [InlineData("n4", "r", "n4 has not joined")]
-    [InlineData("n2", "x", "x does not run on n2")]
+    [InlineData("n4", "r", "n4 has not joined the cluster")]
+    [InlineData("n2", "x", "x is not running on n2")]
     public void A_role_is_taken_only_where_an_instance_runs(string node, string resource, string refusal) =>
         Assert.Equal(
             refusal, CibChanges.Apply(Running("free"), new CibChange.TakeRole(node, resource, "1", "", 50)).Refusal);
@@ -77,7 +77,7 @@ public sealed class TakenRoleTests
     {
         var cib = Apply(Running("free"), Result("n2", "stop", 0));
         Assert.Equal(
-            "r does not run on n2", CibChanges.Apply(cib, new CibChange.TakeRole("n2", "r", "1", "", 50)).Refusal);
+            "r is not running on n2", CibChanges.Apply(cib, new CibChange.TakeRole("n2", "r", "1", "", 50)).Refusal);
     }
 
     [Theory] // without quorum: what the node stops by itself
