@@ -39,8 +39,8 @@ def wait(what, condition, every=0.1, limit=LIMIT):
 
 
 def example(hosts):
-    """The lab's cluster file, hocon/examples/web.conf, for so many hosts: it names three."""
-    text = read(os.path.join(ROOT, "hocon/examples/web.conf"))
+    """The lab's cluster file, deploy/lab/web.conf, for so many hosts: it names three."""
+    text = read(os.path.join(ROOT, "deploy/lab/web.conf"))
     nodes = "".join(f"  {host} {{ id = {host[1:]}, addresses = [10.77.0.1{host[1:]}] }}\n" for host in hosts)
     text = re.sub(r"(?m)^( *n\d \{.*\n)+", nodes, text)
     return text.replace("[n1, n2, n3]", f"[{', '.join(hosts)}]")

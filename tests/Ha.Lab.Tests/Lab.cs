@@ -109,7 +109,7 @@ internal sealed class Lab : IDisposable
     public void Apply(int host, Func<string, string> change)
     {
         var file = Path.GetTempFileName();
-        File.WriteAllText(file, change(File.ReadAllText(Path.Combine(Root, "hocon/examples/web.conf"))));
+        File.WriteAllText(file, change(File.ReadAllText(Path.Combine(Root, "deploy/lab/web.conf"))));
         var (code, output) = Ha(host, "apply", file);
         File.Delete(file);
         Assert.True(code == 0, output);

@@ -60,7 +60,7 @@ public sealed class MinorityTests(MinorityTests.Shared shared) : IClassFixture<M
         var other = (host % 3) + 1;
         lab.Until("the others to see it as unclean", () => StateOf(lab, other, place) == "unclean");
         Assert.DoesNotContain(Enumerable.Range(1, 3), number => number != host && lab.HasServer(number));
-        var refused = lab.Ha(host, "apply", Path.Combine(Lab.Root, "hocon/examples/web.conf"), "--timeout", "3s");
+        var refused = lab.Ha(host, "apply", Path.Combine(Lab.Root, "deploy/lab/web.conf"), "--timeout", "3s");
         Assert.True(refused.Code == NoQuorum, $"{refused.Code}: {refused.Output}");
         lab.PowerMode("");
         lab.Until("the take-over", () => lab.HaveAddress() is [var one] && one != place);
