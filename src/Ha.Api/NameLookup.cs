@@ -38,10 +38,10 @@ internal static class NameLookup
     public static string NotFoundMessage(string kind, string name, IReadOnlyList<string> known)
     {
         var nearest = name.Length > UserText.MaxNameLength ? null : Nearest(name, known);
-        var hint = nearest is not null ? $"; did you mean {nearest}?"
-            : known.Count == 0 ? $"; no {kind} is configured"
-            : $"; there are: {string.Join(", ", known.Take(MaxListed))}{(known.Count > MaxListed ? ", ..." : "")}";
-        return $"no {kind} '{UserText.Printable(name)}'{hint}";
+        var hint = nearest is not null ? $"Did you mean {nearest}?"
+            : known.Count == 0 ? $"No {kind} is configured."
+            : $"Known names: {string.Join(", ", known.Take(MaxListed))}{(known.Count > MaxListed ? $" and {known.Count - MaxListed} more" : "")}.";
+        return $"There is no {kind} '{UserText.Printable(name)}'. {hint}";
     }
 
     // Names are short, so an edit distance of 1 is accepted even for a two-letter name.

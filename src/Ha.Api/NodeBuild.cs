@@ -37,7 +37,7 @@ internal static class NodeBuild
     /// ha does not support ticket changes, and its daemon would stop on receiving one.</summary>
     public static string? VersionError(CibChange change, Cib cib) =>
         change is CibChange.SetTicket && FirstReleaseMember(cib) is { } old
-            ? $"{old} runs a version that knows no tickets: upgrade it first" : null;
+            ? $"{old} runs a version of ha that does not support tickets. Upgrade {old} first." : null;
 
     /// <summary>Returns the name of a member that has published no version, or null if there is none. Such a member
     /// either runs the first release of ha, which never publishes one, or has only just joined.</summary>

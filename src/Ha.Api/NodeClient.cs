@@ -17,7 +17,7 @@ internal sealed record ApiResult<T>(T? Value, ErrorReply? Error)
 /// <summary>HTTP client for the local daemon's Unix socket, which is open to root and members of haclient.</summary>
 internal sealed class NodeClient : IDisposable
 {
-    private const string OutcomeUnknown = "the change may or may not take effect; look again with ha status";
+    private const string OutcomeUnknown = "The change may or may not take effect. Run 'ha status' to check.";
 
     private readonly HttpClient _http;
     private readonly string _socket;
@@ -41,7 +41,7 @@ internal sealed class NodeClient : IDisposable
         var answer = await Get("v1/cib", ReplyJson.Default.CibReply, cancel);
         return answer.Value is not { } state ? (null, null, answer.Error)
             : CibCodec.TryDecode(state.Cib, out Cib? cib, out var bad) ? (state, cib, null)
-            : (null, null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's state cannot be read: {bad}" });
+            : (null, null, new ErrorReply { Code = ExitCode.Failed, Text = $"Cannot decode the cluster state that the ha daemon sent: {bad}" });
     }
 
     public Task<ApiResult<T>> Get<T>(string path, JsonTypeInfo<T> type, CancellationToken cancel)
@@ -95,12 +95,12 @@ internal sealed class NodeClient : IDisposable
             return new ApiResult<T>(null, new ErrorReply
             {
                 Code = ExitCode.TimedOut,
-                Text = $"the node did not answer within {_timeout.TotalSeconds:0.#} s; a longer wait: --timeout 60s",
+                Text = $"The ha daemon did not respond within {_timeout.TotalSeconds:0.#} s. To wait longer, use an option such as --timeout 60s.",
             });
         }
         catch (JsonException e)
         {
-            return new ApiResult<T>(null, new ErrorReply { Code = ExitCode.Failed, Text = $"the node's answer makes no sense: {e.Message}" });
+            return new ApiResult<T>(null, new ErrorReply { Code = ExitCode.Failed, Text = $"The ha daemon sent an invalid reply: {e.Message}" });
         }
     }
 
@@ -113,31 +113,31 @@ internal sealed class NodeClient : IDisposable
             ? new ErrorReply
             {
                 Code = ExitCode.NotPermitted,
-                Text = $"no permission for {_socket}: be root or a member of the group haclient",
+                Text = $"Permission denied for {_socket}. Run the command as root or as a member of the group haclient.",
             }
             : request.Method == HttpMethod.Post && e.HttpRequestError != HttpRequestError.ConnectionError
             ? new ErrorReply
             {
                 Code = ExitCode.TimedOut,
-                Text = $"the node went away before it answered: {OutcomeUnknown}",
+                Text = $"The connection to the ha daemon was lost before it replied. {OutcomeUnknown}",
             }
             : e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse
             ? new ErrorReply
             {
                 Code = ExitCode.ConnectionLost,
-                Text = $"the node at {_socket} ended the connection; look again: ha status",
+                Text = $"The ha daemon at {_socket} closed the connection. Run 'ha status' to check that it is running.",
             }
             : new ErrorReply
             {
                 Code = ExitCode.Unreachable,
-                Text = $"no node answers at {_socket}; is it running? systemctl status ha, or: ha run",
+                Text = $"Cannot connect to the ha daemon at {_socket}. Run 'systemctl status ha' to check that it is running.",
             };
 
     private static ErrorReply ErrorOf(HttpRequestMessage request, HttpStatusCode status, byte[] body)
     {
         if (request.Method == HttpMethod.Post && status == HttpStatusCode.InternalServerError)
         {
-            return new ErrorReply { Code = ExitCode.TimedOut, Text = $"the node failed: {OutcomeUnknown}" };
+            return new ErrorReply { Code = ExitCode.TimedOut, Text = $"The ha daemon had an internal error. {OutcomeUnknown}" };
         }
 
         try
@@ -151,7 +151,7 @@ internal sealed class NodeClient : IDisposable
     }
 
     private static ErrorReply GenericError(HttpStatusCode status) =>
-        new() { Code = ExitCode.Failed, Text = $"the node answered {(int)status}" };
+        new() { Code = ExitCode.Failed, Text = $"The ha daemon replied with HTTP status {(int)status}." };
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
@@ -162,7 +162,7 @@ internal sealed class NodeClient : IDisposable
             if (PeerCredentials.Of(socket) is { UserId: not 0 } peer && peer.UserId != PeerCredentials.OwnUserId)
             {
                 // An untrusted user who created this socket could read the request and forge the response.
-                throw new UntrustedServerException($"{_socket} is answered by user {peer.UserId}, not by root: nothing was sent");
+                throw new UntrustedServerException($"The process that listens on {_socket} runs as user {peer.UserId}, not as root. The request was not sent.");
             }
 
             return new NetworkStream(socket, ownsSocket: true);

@@ -21,13 +21,13 @@ internal static class PlanCommand
 
     private const string Help = """
         usage: ha-plan CIB.XML [-R] [--at TIME] [--summary FILE] [--graph FILE] [--scores FILE] [--dot FILE]
-          -R, --plan-only   do not carry the plan out on paper
-          -t, --at TIME     the time that counts as now
-          --summary FILE    the text, in the form of crm_simulate -S; without it, on the standard output
-          -G, --graph FILE  the transition graph (XML)
-          --scores FILE     the scores
-          -D, --dot FILE    a picture (DOT)
-        More, and cluster files: ha simulate
+          -R, --plan-only   Compute the plan without simulating its execution
+          -t, --at TIME     Use TIME as the current time
+          --summary FILE    Write the summary (as crm_simulate -S does) to FILE instead of standard output
+          -G, --graph FILE  Write the transition graph to FILE as XML
+          --scores FILE     Write the scores to FILE
+          -D, --dot FILE    Write the transition graph to FILE in Graphviz DOT format
+        For more options, or to read cluster.conf, use 'ha simulate'.
         """;
 
     public static int Run(string[] args, TextWriter output, TextWriter error)
@@ -40,7 +40,7 @@ internal static class PlanCommand
 
         if (!TryOptions(args, out var options, out var parseError) || options.GetValueOrDefault("file") is not { } path)
         {
-            error.WriteLine($"ha-plan: {(parseError.Length > 0 ? parseError : "name a CIB in XML")}");
+            error.WriteLine($"ha-plan: {(parseError.Length > 0 ? parseError : "Specify a CIB XML file.")}");
             error.WriteLine(Help);
             return Usage;
         }
@@ -60,7 +60,7 @@ internal static class PlanCommand
     {
         if (!File.Exists(path))
         {
-            error.WriteLine($"ha-plan: {path} cannot be read");
+            error.WriteLine($"ha-plan: {path} does not exist or is not a file.");
             return BadData;
         }
 
@@ -81,7 +81,7 @@ internal static class PlanCommand
         var clock = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         if (SimulationTime.Of(cib, options.GetValueOrDefault("--at"), clock, out var remark) is not { } now)
         {
-            error.WriteLine($"ha-plan: '{options["--at"]}' is no time; write one such as 2024-02-29T10:30");
+            error.WriteLine($"ha-plan: '{options["--at"]}' is not a valid time. Use a format such as 2024-02-29T10:30.");
             return Usage;
         }
 
@@ -146,7 +146,7 @@ internal static class PlanCommand
                 case "" when options.TryAdd("file", args[index]):
                     break;
                 default:
-                    parseError = string.Create(CultureInfo.InvariantCulture, $"'{args[index]}' is not understood here");
+                    parseError = string.Create(CultureInfo.InvariantCulture, $"Unexpected argument '{args[index]}'.");
                     return false;
             }
         }

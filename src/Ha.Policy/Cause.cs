@@ -2,8 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy;
 
-/// <summary>The reason codes that <c>ha why</c> reports. Each cause has one code, which is the same in text, JSON,
-/// events and metrics.</summary>
+/// <summary>The reason codes that <c>ha why</c> reports. Each cause has one code, which is the same in verbose text,
+/// JSON, events and metrics.</summary>
 public static class Cause
 {
     /// <summary>The resource's target-role is Stopped.</summary>
@@ -232,4 +232,8 @@ public static class Cause
 /// <param name="Score">The amount added to the score.</param>
 /// <param name="Text">A human-readable explanation.</param>
 /// <param name="Origin">The place in the configuration that causes it.</param>
-public sealed record Reason(string ResourceId, string Node, string Code, Score Score, string Text, Origin Origin);
+public sealed record Reason(string ResourceId, string Node, string Code, Score Score, string Text, Origin Origin)
+{
+    /// <summary>The ID of the location constraint that gives the score; null for other causes.</summary>
+    public string? Subject { get; init; }
+}

@@ -51,6 +51,10 @@ public sealed record NodePlan
 
     /// <summary>A human-readable explanation of <see cref="Code"/>.</summary>
     public string Reason { get; init; } = "";
+
+    /// <summary>The node's name, state and <see cref="Reason"/> as one clause, such as "n1 is drained"; empty if the
+    /// node is simply online.</summary>
+    public string Text { get; init; } = "";
 }
 
 /// <summary>A primitive's current state, its planned state, and the reasons.</summary>
@@ -128,6 +132,10 @@ public sealed record ResourcePlan
 
     /// <summary>A human-readable explanation of <see cref="Code"/>.</summary>
     public string Text { get; init; } = "";
+
+    /// <summary>What <see cref="Code"/> refers to: the node to be fenced, the node of the running operation, or the ID
+    /// of the location constraint. Null if there is no such thing.</summary>
+    public string? Subject { get; init; }
 
     /// <summary>The place in the configuration that causes <see cref="Code"/>.</summary>
     public Origin Origin { get; init; }

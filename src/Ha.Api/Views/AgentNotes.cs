@@ -1,5 +1,6 @@
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Api.Views;
@@ -29,9 +30,11 @@ internal sealed record AgentNotes(string ResourceId, string Node, string Text)
     {
         var notes = Of(cib).Where(one => one.ResourceId == InstanceId.ResourceOf(id) && (on is null || one.Node == on))
             .ToList();
+        var reports = notes.GroupBy(one => one.Text, one => one.Node, StringComparer.Ordinal)
+            .Select(nodes => CauseText.Sentence($"The agent on {CauseText.Join(nodes)} reports: {nodes.Key}"));
         return notes.Count == 0 ? reply : reply with
         {
-            Answer = $"{reply.Answer} Its agent says: {string.Join("; ", notes.Select(one => $"on {one.Node}: {one.Text}"))}.",
+            Answer = string.Join(' ', reports.Prepend(reply.Answer)),
             Causes = [.. reply.Causes, .. notes.Select(one => new CauseReply("degraded", one.Node, one.Text, ""))],
         };
     }

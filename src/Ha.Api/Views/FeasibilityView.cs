@@ -30,7 +30,7 @@ internal static class FeasibilityView
     private static string? WhyStillStandby(Cib cib, string name, long now) =>
         PolicyEngine.Plan(cib, now).Nodes.Any(node => node.Name == name && node.Code == Cause.OnFailStandby)
         && cib.Configuration.Nodes.All(node => node.Name != name || !BooleanText.IsTrue(node.Attributes.EffectiveValue("standby")))
-            ? $"{name} is not drained. It is in standby because an operation with on-fail = standby failed there. Run {CleanupCommand(cib, name)}"
+            ? $"{name} is not drained. It is in standby because an operation with on-fail = standby failed there. Run '{CleanupCommand(cib, name)}'"
             : null;
 
     // Executes the move in a simulation, ends it, and plans again. A promotable clone is not checked, because its agent
@@ -59,7 +59,7 @@ internal static class FeasibilityView
             && resource.ActiveOn.Except(from).Except(resource.Targets).Any()
             && resource.Targets.Except(resource.ActiveOn).Any(node => move.ToNode is not null || from.Contains(node)));
         return back is null ? null
-            : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then at once to {back.Targets.Except(back.ActiveOn).First()} ({back.Text}). "
+            : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then immediately to {back.Targets.Except(back.ActiveOn).First()} ({back.Text}). "
                 + "A move leaves no constraint behind, so raise the resource-stickiness or change the location constraints first";
     }
 
@@ -91,13 +91,12 @@ internal static class FeasibilityView
 
         // Prefer a ban on the target node; otherwise report the resource's general cause.
         var own = member.Reasons.FirstOrDefault(reason => reason.Node == node && reason.Score.IsBan);
-        var (code, text, at) = own is not null
-            ? (own.Code, own.Text, own.Origin.ToString())
-            : (member.Code, member.Text, "");
-        var because = code.Length == 0 ? "" : $": {code}: {text}{(at.Length > 0 ? $" ({at})" : "")}";
+        var text = own is null ? member.Text
+            : StepView.WithSource(CauseText.OnNode(own.Node, own.Text), own.Origin.ToString());
+        var because = text.Length == 0 ? "" : $": {text}";
         return node is null
-            ? $"{id} would not start{because}; ha why {member.Id}"
-            : $"{id} would not go to {node}{because}; ha why {member.Id} --on {node}";
+            ? $"{id} cannot start{because}. For details, run 'ha why {member.Id}'"
+            : $"{id} cannot move to {node}{because}. For details, run 'ha why {member.Id} --on {node}'";
     }
 
     // True if the plan places the resource on the node. For a promotable clone, a move applies to the promoted role, so

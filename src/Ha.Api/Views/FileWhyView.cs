@@ -54,10 +54,8 @@ internal static class FileWhyView
         return new WhyReply
         {
             Resource = node.Name,
-            Answer = node.Code.Length == 0
-                ? $"{node.Name} is online; {count} resources run there."
-                : $"{node.Name}: {node.Code}: {node.Reason}.",
-            Causes = node.Code.Length == 0 ? [] : [new CauseReply(node.Code, node.Name, node.Reason, "")],
+            Answer = WhyAnswer.OfNodeState(node, count),
+            Causes = node.Code.Length == 0 ? [] : [new CauseReply(node.Code, node.Name, node.Text, "")],
             Scores = [],
             Steps = [.. report.Steps.Where(step => step.Node == node.Name).Select(StepView.Of)],
             History = [],

@@ -44,23 +44,37 @@ internal static class InstancesWhy
         var explained = (here.Count > 0 ? here : parts).FirstOrDefault(part => part.Code.Length > 0 && part.IsWanted)
             ?? (here.Count > 0 ? here : parts)[0];
         var reply = WhyView.OfResource(view, explained, on, events);
-        var running = parts.Count(part => !part.ActiveOn.IsEmpty);
-        var where = parts.SelectMany(part => part.ActiveOn).Distinct(StringComparer.Ordinal)
-            .Order(StringComparer.Ordinal).ToList();
-        var whole = running == 0 ? $"{name} is stopped"
-            : $"{name}: {running} of {parts.Count} {(running == 1 ? "runs" : "run")}, on {string.Join(" and ", where)}";
+
+        // Omit the causes that only repeat the explained one, or follow from it within a group.
+        var others = parts
+            .Where(part => part.Code.Length > 0 && part.Text != explained.Text)
+            .Where(part => explained.Code.Length == 0 || part.Code != Cause.GroupPredecessor)
+            .GroupBy(part => (part.Code, part.Text))
+            .Select(same => new CauseReply(
+                same.Key.Code, "", $"{CauseText.Join(same.Select(part => part.Id))}: {same.Key.Text}",
+                SourceText.Of(same.First().Origin)));
         return reply with
         {
             Resource = name,
-            Answer = $"{whole}. {reply.Answer}",
-            Causes =
-            [
-                .. reply.Causes,
-                .. parts.Where(part => part != explained && part.Code.Length > 0).Select(part => new CauseReply(
-                    part.Code, "", $"{part.Id}: {part.Text}", SourceText.Of(part.Origin))),
-            ],
+            Answer = Answer(view, name, parts, explained, on, reply.Answer),
+            Causes = [.. reply.Causes, .. others],
             Steps = [.. parts.SelectMany(part => part.Steps.Select(step => StepView.Of(step, part.Id)))],
         };
+    }
+
+    /// <summary>Returns a sentence about a group, clone or bundle as a whole. The answer for the explained part follows
+    /// it, unless that part is simply running.</summary>
+    public static string Answer(
+        ReplicaView view, string name, List<ResourcePlan> parts, ResourcePlan explained, string? on, string partAnswer)
+    {
+        var running = parts.FindAll(part => !part.ActiveOn.IsEmpty && part.FailedOn != part.ActiveOn);
+        var nodes = running.SelectMany(part => part.ActiveOn).Distinct().Order(StringComparer.Ordinal);
+        var kind = parts.Exists(part => part.Id.Contains(':', StringComparison.Ordinal)) ? "instances" : "members";
+        var state = running.Count > 0 ? $"is started on {CauseText.Join(nodes)} ({running.Count} of {parts.Count} {kind})"
+            : parts.TrueForAll(part => part.ActiveOn.IsEmpty) ? "is stopped"
+            : "has failed";
+        var isFine = view.IsActive && on is null && explained.Code.Length == 0 && running.Contains(explained);
+        return $"{name} {state}{WhyAnswer.StaleNote(view)}.{(isFine ? "" : $" {partAnswer}")}";
     }
 
     /// <summary>Explains which instances are promoted and why the others are not. Returns null if the name is
@@ -77,7 +91,7 @@ internal static class InstancesWhy
         var promoted = promotable.Where(part => part.NextRole == "Promoted").ToList();
         var answer = promotable.Count == 0 ? $"{name} is not promotable."
             : promoted.Count == 0 ? $"{name} has no promoted instance."
-            : $"{name} is promoted on {string.Join(" and ", promoted.Select(part => part.AssignedTo))}.";
+            : $"{name} is promoted on {CauseText.Join(promoted.Select(part => part.AssignedTo ?? ""))}.";
         return new WhyReply
         {
             Resource = name,
@@ -107,20 +121,20 @@ internal static class InstancesWhy
         var reasons = part.PromotionReasons.Where(reason => reason.Score < Score.Zero).ToList();
         if (part.AssignedTo is null)
         {
-            yield return new CauseReply(part.Code, "", $"{part.Id} has no node: {part.Text}", SourceText.Of(part.Origin));
+            yield return new CauseReply(part.Code, "", $"{part.Id} is not placed on any node: {part.Text}", SourceText.Of(part.Origin));
         }
         else if (reasons.Count == 0)
         {
             yield return new CauseReply(
                 part.Code.Length > 0 ? part.Code : Cause.PromotedMax, part.AssignedTo,
-                part.Code.Length > 0 ? $"{part.Id}: {part.Text}" : $"{part.Id}: others come first, and enough are promoted",
+                part.Code.Length > 0 ? $"{part.Id} is not promoted because {part.Text}" : $"{part.Id} is not promoted because other instances rank higher and promoted-max is reached",
                 SourceText.Of(part.Origin));
         }
 
         foreach (var reason in reasons)
         {
             yield return new CauseReply(
-                reason.Code, part.AssignedTo ?? "", $"{part.Id}: {reason.Text}", SourceText.Of(reason.Origin));
+                reason.Code, part.AssignedTo ?? "", $"{part.Id} is not promoted because {reason.Text}", SourceText.Of(reason.Origin));
         }
     }
 }

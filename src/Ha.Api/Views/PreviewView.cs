@@ -34,8 +34,9 @@ internal static class PreviewView
             action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
             && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
         {
-            actions.Add($"{action.Task} {action.ResourceId} on {action.Node}"
-                + (action.Reason.Length > 0 ? $"     {action.Reason}" : ""));
+            actions.Add(StepView.Phrase(action.Task, action.ResourceId, action.Node, 0)
+                + (action.Reason.Length > 0 ? $"     {ReasonOf(plan, action)}" : ""));
+
             // Moving a fence device does not disrupt any service.
             if (action.Task is OperationName.Stop or OperationName.Demote && action.Agent is not { IsFencing: true })
             {
@@ -55,6 +56,17 @@ internal static class PreviewView
             WithoutNamedParent(touched, change, cib));
     }
 
+    // Prefers the explanation of 'ha why' to the graph's reason, which is a short label such as "node availability".
+    private static string ReasonOf(Plan plan, GraphAction action)
+    {
+        var id = InstanceId.ResourceOf(action.ResourceId);
+        return plan.Resources.Where(resource => resource.Id == id)
+            .SelectMany(resource => resource.Instances.Prepend(resource))
+            .SelectMany(resource => resource.Steps)
+            .FirstOrDefault(step => step.Task == action.Task && step.Node == action.Node && step.Why.Text.Length > 0)
+            ?.Why.Text ?? action.Reason;
+    }
+
     private static string SummaryOf(TransitionGraph graph)
     {
         int Count(string task) => graph.Actions.Count(action => action.Task == task && IsRealAction(action));
@@ -63,11 +75,12 @@ internal static class PreviewView
         var migrations = Count(OperationName.MigrateFrom);
         (int Count, string Name)[] others =
         [
-            (migrations, "live migrations"), (Count(OperationName.Demote), "demotions"),
-            (Count(OperationName.Promote), "promotions"), (Count(OperationName.ReloadAgent), "reloads"),
+            (migrations, "live migration"), (Count(OperationName.Demote), "demotion"),
+            (Count(OperationName.Promote), "promotion"), (Count(OperationName.ReloadAgent), "reload"),
         ];
-        return $"{Count(OperationName.Stop) - migrations} stops, {Count(OperationName.Start)} starts"
-            + $"{string.Concat(others.Where(one => one.Count > 0).Select(one => $", {one.Count} {one.Name}"))}.";
+        static string Counted(int count, string name) => $"{count} {name}{(count == 1 ? "" : "s")}";
+        return $"{Counted(Count(OperationName.Stop) - migrations, "stop")}, {Counted(Count(OperationName.Start), "start")}"
+            + $"{string.Concat(others.Where(one => one.Count > 0).Select(one => $", {Counted(one.Count, one.Name)}"))}.";
     }
 
     // A cleanup deletes history, and the cluster probes before it acts. Predict that the probes find what was known.

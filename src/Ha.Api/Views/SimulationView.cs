@@ -58,12 +58,12 @@ internal static class SimulationView
         AppendCauses(text, reply);
         if (reply.After.Count > 0 && reply.Steps.Count > 0)
         {
-            text.Append("\nAfter\n");
+            text.Append("\nResulting placement\n");
             foreach (var places in reply.After)
             {
                 text.Append(
                     CultureInfo.InvariantCulture,
-                    $"  {(places.Node.Length == 0 ? "nowhere" : places.Node),-12}  {string.Join(", ", places.Resources)}\n");
+                    $"  {(places.Node.Length == 0 ? "stopped" : places.Node),-12}  {string.Join(", ", places.Resources)}\n");
             }
         }
 
@@ -84,11 +84,11 @@ internal static class SimulationView
         var stuck = Rows([.. reply.Steps.Where(step => step.Number == 0)], was);
         var width = Math.Clamp(
             rows.Concat(stuck).Select(row => row.Phrase.Length).DefaultIfEmpty(0).Max(), MinWidth, MaxWidth);
-        text.Append(rows.Count == 0 ? "\nNothing is to be done.\n" : "\nWhat will be done, in order\n");
+        text.Append(rows.Count == 0 ? "\nNo actions are planned.\n" : "\nPlanned actions, in order\n");
         Append(text, rows, width);
         if (stuck.Count > 0)
         {
-            text.Append("\nWhat cannot be done\n");
+            text.Append("\nBlocked actions\n");
             Append(text, stuck, width);
         }
     }
@@ -143,12 +143,12 @@ internal static class SimulationView
             return;
         }
 
-        text.Append("\nWhat stays as it is, and why\n");
+        text.Append("\nResources that stay as they are, and why\n");
         var width = Math.Clamp(rows.Max(row => row.Id.Length), 8, MinWidth);
         foreach (var row in rows)
         {
             var where = row.On.Count == 0 ? "stopped" : $"on {string.Join(" and ", row.On)}";
-            var because = StepView.WithSource($"{row.Code}: {row.Text}", row.Source);
+            var because = StepView.WithSource(row.Text, row.Source);
             text.Append(CultureInfo.InvariantCulture, $"  {row.Id.PadRight(width)}  {where,-12}  {because}\n");
         }
     }
@@ -168,7 +168,7 @@ internal static class SimulationView
     private static IEnumerable<string> ProblemsOf(PolicyReport report) => report.Resources
         .Where(HasProblem)
         .Select(resource => StepView.WithSource(
-            $"{resource.Id}: {resource.Code}: {resource.Text}", SourceText.Of(resource.Origin)));
+            $"{resource.Id}: {resource.Text}", SourceText.Of(resource.Origin)));
 
     private static bool HasProblem(ResourcePlan resource) => resource.IsWanted && resource.Code.Length > 0;
 
@@ -176,12 +176,12 @@ internal static class SimulationView
     {
         if (!report.IsFencingEnabled)
         {
-            yield return "fencing is switched off: after a split, data may be destroyed";
+            yield return "fencing is disabled, so a split brain can corrupt data";
         }
 
         foreach (var node in report.Nodes.Where(node => node.Code.Length > 0))
         {
-            yield return $"{node.Name}: {node.Code}: {node.Reason}";
+            yield return node.Text;
         }
     }
 

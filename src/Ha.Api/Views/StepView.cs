@@ -25,43 +25,42 @@ internal static class StepView
     private static CauseReply Of(WaitPlan wait) => new(wait.Code, "", wait.Text, SourceText.Of(wait.Origin));
 
     /// <summary>Describes an action, for example "start web on n1".</summary>
-    public static string Phrase(StepReply step)
+    public static string Phrase(StepReply step) => Phrase(step.Task, step.Resource, step.Node, step.IntervalMs);
+
+    /// <summary>Describes an action, given its parts.</summary>
+    public static string Phrase(string task, string resource, string node, long intervalMs) => task switch
     {
-        var (resource, node) = (step.Resource, step.Node);
-        return step.Task switch
-        {
-            "reboot" or "off" when resource.Length == 0 => $"fence {node} ({step.Task})",
-            "on" when resource.Length == 0 => $"unfence {node}",
-            "do_shutdown" => $"let {node} go",
-            "monitor" when step.IntervalMs == 0 => $"look for {resource} on {node}",
-            "monitor" => $"watch {resource} on {node} every {Seconds(step.IntervalMs)}",
-            "clear_failcount" => $"forget failures of {resource} on {node}",
-            "delete" or "lrm_delete" => $"forget {resource} on {node}",
-            "migrate_to" => $"migrate {resource} away from {node}",
-            "migrate_from" => $"take {resource} over on {node}",
-            "reload-agent" => $"reload {resource} on {node}",
-            "cancel monitor" => $"no longer watch {resource} on {node} every {Seconds(step.IntervalMs)}",
-            var task => $"{task} {resource} on {node}",
-        };
-    }
+        "reboot" or "off" when resource.Length == 0 => $"fence {node} ({task})",
+        "on" when resource.Length == 0 => $"unfence {node}",
+        "do_shutdown" => $"shut down the cluster services on {node}",
+        "monitor" when intervalMs == 0 => $"probe {resource} on {node}",
+        "monitor" => $"monitor {resource} on {node} every {Seconds(intervalMs)}",
+        "clear_failcount" => $"clear the failures of {resource} on {node}",
+        "delete" or "lrm_delete" => $"delete the operation history of {resource} on {node}",
+        "migrate_to" => $"migrate {resource} away from {node}",
+        "migrate_from" => $"complete the migration of {resource} to {node}",
+        "reload-agent" => $"reload {resource} on {node}",
+        "cancel monitor" => $"cancel the {Seconds(intervalMs)} monitor of {resource} on {node}",
+        _ => $"{task} {resource} on {node}",
+    };
 
     /// <summary>Describes an action's cause and dependencies, with their source locations. Empty if there is nothing
     /// notable.</summary>
-    public static string ReasonText(StepReply step)
+    public static string ReasonText(StepReply step, bool withCodes = false)
     {
         var parts = new List<string>();
         if (step is { Number: > 0, Code.Length: > 0 })
         {
-            parts.Add(WithSource($"{step.Code}: {step.Why}", step.Source));
+            parts.Add(WithSource(withCodes ? $"{step.Why} [{step.Code}]" : step.Why, step.Source));
         }
 
         // Omit a resource's dependencies on its own actions, such as stop before start, unless the action is blocked.
         var waits = step.WaitsFor
-            .Where(wait => step.Number == 0 || !wait.Text.StartsWith("it is ", StringComparison.Ordinal))
+            .Where(wait => step.Number == 0 || !CauseText.IsOwnWait(wait.Text))
             .ToList();
         foreach (var wait in waits.Take(MaxWaitsShown))
         {
-            var text = wait.Code is Cause.WaitsFor ? wait.Text : $"{wait.Code}: {wait.Text}";
+            var text = withCodes ? $"{wait.Text} [{wait.Code}]" : wait.Text;
             parts.Add(step.Number == 0 ? WithSource(text, wait.Source) : text);
         }
 

@@ -7,7 +7,7 @@ using Ha.Policy;
 namespace Ha.Api.Views;
 
 /// <summary>The first line of <c>ha why</c> and the cause that it names.</summary>
-/// <param name="Text">One sentence with the resource's state, the cause code and its description.</param>
+/// <param name="Text">The resource's state and its cause, without the cause code.</param>
 /// <param name="Main">The decisive cause; null if the resource is in its desired state.</param>
 internal sealed record WhyAnswer(string Text, CauseReply? Main)
 {
@@ -24,8 +24,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             var first = resource.Reasons.FirstOrDefault(reason => reason.Code == resource.Code);
             var origin = string.IsNullOrEmpty(resource.Origin.File) ? first?.Origin ?? Origin.None : resource.Origin;
             return With(
-                resource, "", new CauseReply(
-                    resource.Code, first?.Node ?? "", DetailedText(view, resource), SourceText.Of(origin)));
+                PlacementText(resource),
+                new CauseReply(resource.Code, first?.Node ?? "", DetailedText(view, resource), SourceText.Of(origin)));
         }
 
         return new WhyAnswer(
@@ -33,8 +33,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             {
                 { FailedOn.IsEmpty: false } => $"{PlacementText(resource)}.",
                 { ActiveOn.IsEmpty: false, AssignedTo: { } node } when resource.ActiveOn.Contains(node) =>
-                    $"{PlacementText(resource)}, as wanted.",
-                { AssignedTo: { } node } => $"{PlacementText(resource)}, and goes to {node}.",
+                    $"{PlacementText(resource)}, as configured.",
+                { AssignedTo: { } node } => $"{PlacementText(resource)} and will be started on {node}.",
                 _ => $"{PlacementText(resource)}.",
             },
             null);
@@ -54,13 +54,26 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             .Where(reason => reason.Node == node && reason.Score.IsBan)
             .OrderBy(reason => IsAboutNode(reason.Code) ? 0 : reason.Code == resource.Code ? 1 : 2)
             .FirstOrDefault();
-        var cause = own is not null ? CauseOf(own, TextOf(own))
+        var cause = own is not null ? CauseOf(own, CauseText.OnNode(node, own.Text))
             : resource.AssignedTo is null || resource.AssignedTo == node ? Of(view, resource).Main
             : CompareNodes(resource, resource.AssignedTo, node);
-        return cause is null
-            ? new WhyAnswer($"{PlacementText(resource)}; it goes to {node}.", null)
-            : With(resource, $"; not on {node}", cause);
+        if (cause is null)
+        {
+            return Of(view, resource);
+        }
+
+        var answer = With($"{resource.Id} is not running on {node}", cause);
+        return answer with { Text = $"{answer.Text} {PlacementText(resource)}." };
     }
+
+    /// <summary>Returns a warning to append to a state that may be out of date; empty if the state is
+    /// current.</summary>
+    public static string StaleNote(ReplicaView view) => view.IsActive ? "" : $" (last state known to {view.Self})";
+
+    /// <summary>Describes the state of a node.</summary>
+    public static string OfNodeState(NodePlan node, int resourceCount) => node.Code.Length > 0
+        ? CauseText.Sentence(node.Text)
+        : $"{node.Name} is online and runs {resourceCount} {(resourceCount == 1 ? "resource" : "resources")}.";
 
     private static bool AppliesToAllNodes(string code) => code is Cause.TargetStopped or Cause.StopAll or Cause.Removed
         or Cause.Unmanaged or Cause.MaintenanceCluster or Cause.MaintenanceResource;
@@ -76,30 +89,30 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
                 || (reason.Node == node && reason.Score < Score.Zero))
             .OrderByDescending(reason => Math.Abs((long)reason.Score.Value))
             .FirstOrDefault();
-        var scores = $"{chosen} has {resource.Scores.GetValueOrDefault(chosen)}, {node} {resource.Scores.GetValueOrDefault(node)}";
-        return part is null || resource.Scores.GetValueOrDefault(chosen) == resource.Scores.GetValueOrDefault(node)
-            ? new CauseReply(
-                Cause.TieBroken, node, $"{scores}: equal scores, so fewer resources, then where it is, then the name decide",
-                "")
-            : CauseOf(part, $"{TextOf(part)} gives {part.Node} {Signed(part.Score)}; {scores}");
+        var (winner, loser) = (resource.Scores.GetValueOrDefault(chosen), resource.Scores.GetValueOrDefault(node));
+        var scores = $"{chosen} scores {winner} and {node} scores {loser}";
+        return winner == loser ? new CauseReply(Cause.TieBroken, node, $"{scores}, and {CauseText.TieBreak}", "")
+            : part is null ? new CauseReply(Cause.Better, node, scores, "")
+            : CauseOf(part, $"{scores}, mainly because {part.Text} ({Signed(part.Score)} on {part.Node})");
     }
 
     // Without an active epoch the cluster's current state is unknown, so explain what this node does.
     private static WhyAnswer OfInactive(ReplicaView view, EpochState.Inactive inactive, ResourcePlan resource)
     {
+        var state = PlacementText(resource) + StaleNote(view);
         if (HealthRules.UnloggedFailures(view).FirstOrDefault() is { } failed)
         {
             return With(
-                resource, $" (what {view.Self} knew last)",
+                state,
                 new CauseReply(
-                    Cause.WaitsForFencing, failed.Target, $"fencing of {failed.Target} failed: {failed.Error}", ""));
+                    Cause.WaitsForFencing, failed.Target, $"fencing of {failed.Target} failed{CauseText.Detail(failed.Error)}", ""));
         }
 
         if (inactive.HasVotes)
         {
             return With(
-                resource, $" (what {view.Self} knew last)",
-                new CauseReply(Cause.NodePending, view.Self, $"{view.Self} is in no active epoch: {inactive.Reason}", ""));
+                state,
+                new CauseReply(Cause.NodePending, view.Self, $"{view.Self} is waiting for the cluster membership to form{CauseText.Detail(inactive.Reason)}", ""));
         }
 
         var policy = view.Cib.Configuration.Properties
@@ -109,61 +122,42 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             .FirstOrDefault();
         var (code, then) = policy?.Value switch
         {
-            "freeze" => (Cause.NoQuorumFreeze, "what runs there goes on, nothing new is started"),
-            "ignore" => (Cause.NoQuorumFreeze, "without an epoch nothing new is started, whatever no-quorum-policy says"),
-            "demote" => (Cause.NoQuorumDemote, "what runs there is stopped"),
-            _ => (Cause.NoQuorumStop, "what runs there is stopped"),
+            "freeze" => (Cause.NoQuorumFreeze, "its running resources continue but no others start"),
+            "ignore" => (Cause.NoQuorumFreeze, "it starts no resources, even though no-quorum-policy is ignore"),
+            "demote" => (Cause.NoQuorumDemote, "it demotes its promoted resources and stops the others"),
+            _ => (Cause.NoQuorumStop, "it stops its resources"),
         };
         return With(
-            resource, $" (what {view.Self} knew last)",
+            state,
             new CauseReply(
-                code, view.Self, $"{view.Self} sees no majority of the votes: {then}", policy?.Origin.ToString() ?? ""));
+                code, view.Self, $"{view.Self} has no quorum, so {then}", policy?.Origin.ToString() ?? ""));
     }
 
-    private static WhyAnswer With(ResourcePlan resource, string more, CauseReply cause)
-    {
-        var text = StepView.WithSource($"{cause.Code}: {cause.Text}", cause.Source);
-        return new WhyAnswer($"{PlacementText(resource)}{more}: {text}{(text.EndsWith('?') ? "" : ".")}", cause);
-    }
+    private static WhyAnswer With(string state, CauseReply cause) =>
+        new(CauseText.Sentence($"{state}: {StepView.WithSource(cause.Text, cause.Source)}"), cause);
 
     // Expands the scheduler's reason text with details from the CIB.
-    private static string DetailedText(ReplicaView view, ResourcePlan resource)
+    private static string DetailedText(ReplicaView view, ResourcePlan resource) => resource.Text + resource.Code switch
     {
-        if (resource.Code is Cause.WaitsForFencing or Cause.NodeUnclean)
-        {
-            var failed = view.Cib.Status.Fencing.LastOrDefault(record =>
-                resource.Text.Contains($"{record.Target} is ", StringComparison.Ordinal));
-            return failed is { State: FencingState.Failed }
-                ? $"{resource.Text}; fencing failed: {failed.Error}"
-                : resource.Text;
-        }
-
-        if (resource.Code == Cause.Running)
-        {
-            return resource.Text + DescribePending(view, resource);
-        }
-
-        return resource.Code switch
-        {
-            Cause.MaintenanceCluster => "the cluster is paused: nothing is started, stopped or watched",
-            Cause.MaintenanceNode => $"{string.Join(" and ", resource.ActiveOn)} is in maintenance: nothing there is touched",
-            Cause.MaintenanceResource => "it is in maintenance: it is not touched, and not watched",
-            Cause.Unmanaged => "is-managed is false: it is watched, and not started, stopped or moved",
-            Cause.Location => resource.Text.Replace(": ", ": constraint ", StringComparison.Ordinal) + ByRule(view, resource),
-            Cause.AntiColocation when WhyNext.OnlyDrained(view, resource).ToList() is [_, ..] drained =>
-                $"{resource.Text}; {string.Join(" and ", drained)}, where it could run, {(drained.Count == 1 ? "is" : "are")} drained",
-            _ => resource.Text,
-        };
-    }
+        Cause.WaitsForFencing or Cause.NodeUnclean
+            when view.Cib.Status.Fencing.LastOrDefault(record => record.Target == resource.Subject)
+                is { State: FencingState.Failed } failed =>
+            $"; the last fencing attempt failed{CauseText.Detail(failed.Error)}",
+        Cause.Running => DescribePending(view, resource),
+        Cause.Location => ByRule(view, resource),
+        Cause.AntiColocation when WhyNext.OnlyDrained(view, resource).ToList() is [_, ..] drained =>
+            $"; {CauseText.Join(drained)}, where it could run, {(drained.Count == 1 ? "is" : "are")} drained",
+        _ => "",
+    };
 
     // For a rule-based location constraint, returns a phrase that names the rule's inputs, such as the date or a node
     // attribute. These are what must change to lift the constraint.
     private static string ByRule(ReplicaView view, ResourcePlan resource)
     {
         var constraint = view.Cib.Configuration.Constraints.OfType<LocationConstraint>()
-            .FirstOrDefault(one => resource.Text.EndsWith($": {one.Id}", StringComparison.Ordinal));
+            .FirstOrDefault(one => one.Id == resource.Subject);
         var tests = constraint?.Rules.SelectMany(TestsOf).Distinct(StringComparer.Ordinal).ToList() ?? [];
-        return tests.Count == 0 ? "" : $", by its rule on {string.Join(" and ", tests)}";
+        return tests.Count == 0 ? "" : $" through a rule that tests {CauseText.Join(tests)}";
     }
 
     private static IEnumerable<string> TestsOf(RuleExpression expression) => expression switch
@@ -171,7 +165,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         Rule rule => rule.Expressions.SelectMany(TestsOf),
         DateExpression => ["the date"],
         AttributeExpression { Attribute: "#uname" } => ["the node's name"],
-        AttributeExpression attribute => [$"attribute {attribute.Attribute}"],
+        AttributeExpression attribute => [$"node attribute {attribute.Attribute}"],
         _ => [],
     };
 
@@ -180,7 +174,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
     private static string DescribePending(ReplicaView view, ResourcePlan resource)
     {
         var history = view.Cib.Status.Nodes
-            .Where(node => resource.Text.EndsWith($" on {node.Name}", StringComparison.Ordinal))
+            .Where(node => node.Name == resource.Subject)
             .SelectMany(node => node.History)
             .FirstOrDefault(history => history.ResourceId == resource.Id
                 || resource.Id.StartsWith($"{history.ResourceId}:", StringComparison.Ordinal));
@@ -192,17 +186,20 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var since = DateTimeOffset.FromUnixTimeSeconds(pending.LastRun).ToString("HH:mm:ss", CultureInfo.InvariantCulture);
         var failure = history.Entries.LastOrDefault(entry => entry.Operation == pending.Operation
             && entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal) && entry.ExitReason.Length > 0);
-        return (pending.LastRun > 0 ? $" since {since} UTC" : "")
-            + (failure is null ? "" : $"; the last one failed: {failure.ExitReason}");
+        return (pending.LastRun > 0 ? $" (since {since} UTC)" : "")
+            + (failure is null ? "" : $"; the previous attempt failed{CauseText.Detail(failure.ExitReason)}");
     }
 
-    private static string TextOf(Reason reason) =>
-        reason.Code == Cause.Location ? $"constraint {reason.Text}" : reason.Text;
-
-    private static string PlacementText(ResourcePlan resource) => resource.ActiveOn.IsEmpty
-        ? $"{resource.Id} is stopped"
-        : resource.FailedOn == resource.ActiveOn ? $"{resource.Id} has failed on {string.Join(" and ", resource.FailedOn)}"
-        : $"{resource.Id} is started on {string.Join(" and ", resource.ActiveOn)}";
+    private static string PlacementText(ResourcePlan resource) => resource switch
+    {
+        { ActiveOn.IsEmpty: true } => $"{resource.Id} is stopped",
+        _ when resource.FailedOn == resource.ActiveOn => $"{resource.Id} has failed on {CauseText.Join(resource.FailedOn)}",
+        { Code: Cause.WaitsForFencing or Cause.NodeUnclean, ActiveOn: [var node] } when node == resource.Subject =>
+            $"{resource.Id} was last known to be running on {node}",
+        { Code: Cause.Running, ActiveOn: [var node] } when resource.InFlight == $"{OperationName.Start} on {node}" =>
+            $"{resource.Id} is starting on {node}",
+        _ => $"{resource.Id} is started on {CauseText.Join(resource.ActiveOn)}",
+    };
 
     private static CauseReply CauseOf(Reason reason, string text) =>
         new(reason.Code, reason.Node, text, SourceText.Of(reason.Origin));

@@ -1,17 +1,21 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Resources.Agents.Systemd;
 
 namespace Ha.Api.Views;
 
-/// <summary>Suggests the commands that <c>ha why</c> prints under "Next". Each either removes the cause or explains the
-/// other resource that is responsible for it.</summary>
+/// <summary>Suggests the commands that <c>ha why</c> prints under "Next". Each removes the cause, shows the log of a
+/// failure, or explains the other resource that is responsible.</summary>
 internal static class WhyNext
 {
-    private const string AfterFixHint = "     after the cause is mended";
+    private const string AfterFixHint = "     after you have fixed the cause";
 
     /// <summary>Returns the suggestions for one primitive.</summary>
-    public static IEnumerable<string> Of(ReplicaView view, ResourcePlan resource)
+    /// <param name="view">This node's view of the cluster.</param>
+    /// <param name="resource">The primitive.</param>
+    /// <param name="on">The node that the question is about; null for all nodes.</param>
+    public static IEnumerable<string> Of(ReplicaView view, ResourcePlan resource, string? on)
     {
         if (!view.IsActive)
         {
@@ -19,15 +23,57 @@ internal static class WhyNext
                 ? [] : OfNoQuorum(view);
         }
 
+        var fixes = resource.Code == Cause.None && on is not null ? OfBansOn(resource, on) : [];
+        return Journal(view, resource, on).Concat(fixes.Count > 0 ? fixes : OfCause(view, resource));
+    }
+
+    /// <summary>Returns the suggestion to confirm manually that a node is off.</summary>
+    public static string ConfirmOff(string node) =>
+        $"ha node confirm-off {node}     only after you have verified that {node} is powered off and will stay off";
+
+    // The resource runs elsewhere, and a move to this node would be refused until these bans are lifted.
+    private static List<string> OfBansOn(ResourcePlan resource, string node) =>
+    [
+        .. resource.Reasons.Where(reason => reason.Node == node && reason.Score.IsBan)
+            .Select(reason => IsFailure(reason.Code) ? $"ha cleanup {InstanceId.ResourceOf(resource.Id)} --node {node}{AfterFixHint}"
+                : reason.Code == Cause.NodeDrained ? $"ha node undrain {node}"
+                : reason.Code == Cause.Location ? EditConfiguration(reason.Origin).FirstOrDefault()
+                : null)
+            .OfType<string>()
+            .Distinct(),
+    ];
+
+    // systemd reports only that a unit failed. The service's own error is in the journal of the node where it ran.
+    private static IEnumerable<string> Journal(ReplicaView view, ResourcePlan resource, string? only) =>
+        from node in view.Cib.Status.Nodes
+        where only is null || node.Name == only
+        from history in node.History
+        where history.Agent.Class == "systemd"
+            && InstanceId.ResourceOf(history.ResourceId) == InstanceId.ResourceOf(resource.Id)
+            && history.Entries.Any(IsUnitFailure)
+        group node.Name by UnitNames.Normalize(history.Agent.Type) into nodes
+        where nodes.Key is not null
+        select $"journalctl -u {nodes.Key}     run on {CauseText.Join(nodes.Distinct())} to see why the unit failed";
+
+    // A probe that finds the unit active is also recorded as a last failure, and a missing unit has no journal.
+    private static bool IsUnitFailure(HistoryEntry entry) =>
+        entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal)
+        && entry is not ({ Status: OperationStatus.Done, ExitCode: OcfExit.Ok or OcfExit.NotInstalled }
+            or { Status: OperationStatus.NotInstalled });
+
+    private static bool IsFailure(string code) => code is Cause.StartFailed or Cause.ThresholdReached
+        or Cause.OperationTimeout or Cause.BinaryMissing or Cause.AgentMissing or Cause.HostUnfit
+        or Cause.BadConfiguration or Cause.NotPermitted or Cause.ActionMissing or Cause.StopFailedBlocked
+        or Cause.OnFailBlock or Cause.OnFailStop or Cause.OnFailBan or Cause.OnFailStandby;
+
+    private static IEnumerable<string> OfCause(ReplicaView view, ResourcePlan resource)
+    {
         return resource.Code switch
         {
-            Cause.None => resource.ActiveOn.IsEmpty ? [] : [$"ha move {resource.Id} --to NODE     moves it once"],
+            Cause.None => resource.ActiveOn.IsEmpty ? [] : [$"ha move {resource.Id} --to NODE     to move it to another node"],
             Cause.TargetStopped => [$"ha start {resource.Id}"],
-            Cause.StopAll => EditConfiguration(resource),
-            Cause.StartFailed or Cause.ThresholdReached or Cause.OperationTimeout or Cause.BinaryMissing
-                or Cause.AgentMissing or Cause.HostUnfit or Cause.BadConfiguration or Cause.NotPermitted
-                or Cause.ActionMissing or Cause.StopFailedBlocked or Cause.OnFailBlock or Cause.OnFailStop
-                or Cause.OnFailBan or Cause.OnFailStandby => [$"ha cleanup {resource.Id}{AfterFixHint}"],
+            Cause.StopAll => EditConfiguration(resource.Origin),
+            var code when IsFailure(code) => [$"ha cleanup {resource.Id}{AfterFixHint}"],
             Cause.MaintenanceCluster => ["ha resume"],
             Cause.MaintenanceResource => [$"ha resume {resource.Id}"],
             Cause.MaintenanceNode => resource.ActiveOn.Select(node => $"ha node maintenance {node} --off"),
@@ -37,8 +83,8 @@ internal static class WhyNext
             Cause.ColocationWith or Cause.PartnerCannotStart or Cause.GroupPredecessor => ExplainPartner(
                 view, resource),
             Cause.Location or Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
-                EditConfiguration(resource),
-            Cause.NoFencingDevice => ["ha apply     after a device for each node is in the cluster file"],
+                EditConfiguration(resource.Origin),
+            Cause.NoFencingDevice => ["ha apply     after you have added a fence device for each node to cluster.conf"],
             _ => [],
         };
     }
@@ -48,7 +94,7 @@ internal static class WhyNext
     private static IEnumerable<string> OfNoQuorum(ReplicaView view) => view.Cib.Configuration.Nodes
         .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name)
             && !view.Hosts.Contains(node.Name))
-        .Select(node => $"ha node confirm-off {node.Name}     only if it is switched off and stays so");
+        .Select(node => ConfirmOff(node.Name));
 
     /// <summary>Returns the nodes on which the resource could run if they were not drained.</summary>
     public static IEnumerable<string> OnlyDrained(ReplicaView view, ResourcePlan resource) =>
@@ -61,15 +107,15 @@ internal static class WhyNext
         OnlyDrained(view, resource).Select(node => $"ha node undrain {node}");
 
     private static IEnumerable<string> ExplainPartner(ReplicaView view, ResourcePlan resource) =>
-        Partner(view, resource) is { } partner ? [$"ha why {partner}"] : EditConfiguration(resource);
+        Partner(view, resource) is { } partner ? [$"ha why {partner}"] : EditConfiguration(resource.Origin);
 
     private static IEnumerable<string> Unclean(ReplicaView view) => view.Cib.Status.Fencing
         .GroupBy(record => record.Target, StringComparer.Ordinal)
         .Where(records => records.Last().State == FencingState.Failed)
-        .Select(records => $"ha node confirm-off {records.Key}     only after it was switched off by hand");
+        .Select(records => ConfirmOff(records.Key));
 
-    private static IEnumerable<string> EditConfiguration(ResourcePlan resource) =>
-        SourceText.Of(resource.Origin) is { Length: > 0 } place ? [$"ha apply     after a change of {place}"] : [];
+    private static IEnumerable<string> EditConfiguration(Origin origin) =>
+        SourceText.Of(origin) is { Length: > 0 } place ? [$"ha apply     after you have changed the setting at {place}"] : [];
 
     // Returns the other resource of the responsible constraint, or the preceding group member.
     private static string? Partner(ReplicaView view, ResourcePlan resource)

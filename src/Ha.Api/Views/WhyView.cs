@@ -79,8 +79,8 @@ internal static class WhyView
         var found = view.Cib.Configuration.Resources
             .FirstOrDefault(resource => ResourceTree.Of(resource).Any(member => member.Id == name));
         return found is Clone ? null
-            : found is null ? $"{name} is a node, and cannot be promoted"
-            : $"{name} is no promotable clone ({found.Origin}), so nothing of it is promoted: ha why {name}";
+            : found is null ? $"{name} is a node. Only a promotable clone can be promoted."
+            : $"{name} is not a promotable clone ({found.Origin}). Run 'ha why {name}' without --promoted.";
     }
 
     private static WhyReply OfCollective(
@@ -95,8 +95,8 @@ internal static class WhyView
             return new WhyReply
             {
                 Resource = collective.Id,
-                Answer = $"{collective.Id} is a {collective.GetType().Name.ToLowerInvariant()}, which this version cannot run yet.",
-                Causes = [new CauseReply(Cause.NotSupported, "", "groups and primitives only", collective.Origin.ToString())],
+                Answer = $"{collective.Id} is a {collective.GetType().Name.ToLowerInvariant()} that contains no primitive resource, so there is nothing to explain.",
+                Causes = [new CauseReply(Cause.NotSupported, "", "only primitive resources can be explained", collective.Origin.ToString())],
                 Scores = [],
                 History = [],
                 Next = [],
@@ -107,7 +107,11 @@ internal static class WhyView
         // colocated with it.
         var explained = members.FirstOrDefault(member => member.Code.Length > 0) ?? members[0];
         var reply = OfResource(view, explained, on, events);
-        return reply with { Resource = collective.Id, Answer = $"{collective.Id}: {reply.Answer}" };
+        return reply with
+        {
+            Resource = collective.Id,
+            Answer = InstancesWhy.Answer(view, collective.Id, members, explained, on, reply.Answer),
+        };
     }
 
     /// <summary>Explains one primitive or clone instance.</summary>
@@ -147,7 +151,7 @@ internal static class WhyView
                             reason.Code, Signed(reason.Score), reason.Text, SourceText.Of(reason.Origin)))]))],
             Steps = [.. resource.Steps.Select(step => StepView.Of(step, resource.Id))],
             History = HistoryOf(events, item => item.Resource == resource.Id),
-            Next = [.. WhyNext.Of(view, resource)],
+            Next = [.. WhyNext.Of(view, resource, on)],
         };
     }
 
@@ -158,14 +162,14 @@ internal static class WhyView
         if (!view.IsActive && node.Name != view.Self && !view.LinkMembers.Contains(node.Name) && node.IsOnline)
         {
             node = view.Hosts.Contains(node.Name)
-                ? node with { Code = Cause.NodePending, Reason = "its host is up, but its daemon does not respond" }
-                : node with { IsUnclean = true, Code = Cause.NodeUnclean, Reason = $"it is unreachable from {view.Self}" };
+                ? WithState(node, Cause.NodePending, "pending", "its host is up but its ha daemon is not responding")
+                : WithState(node with { IsUnclean = true }, Cause.NodeUnclean, "unclean", $"it is unreachable from {view.Self}");
         }
 
         var causes = new List<CauseReply>();
         if (node.Code.Length > 0)
         {
-            causes.Add(new CauseReply(node.Code, node.Name, node.Reason, ""));
+            causes.Add(new CauseReply(node.Code, node.Name, node.Text, ""));
         }
 
         causes.AddRange(view.PeerProblems.Where(problem => problem.Node == node.Name)
@@ -175,25 +179,28 @@ internal static class WhyView
             causes.Add(new CauseReply(
                 Cause.WaitsForFencing, node.Name,
                 fencing.State == FencingState.Pending
-                    ? $"fencing is running on {fencing.Executor}: {fencing.Reason}"
-                    : $"fencing failed: {fencing.Error}",
+                    ? $"{fencing.Executor} is fencing it{CauseText.Detail(fencing.Reason)}"
+                    : $"fencing failed{CauseText.Detail(fencing.Error)}",
                 ""));
         }
 
         return new WhyReply
         {
             Resource = node.Name,
-            Answer = node.Code.Length == 0
-                ? $"{node.Name} is online; {plan.Resources.Count(resource => resource.ActiveOn.Contains(node.Name))} resources run there."
-                : $"{node.Name}: {node.Code}: {node.Reason}.",
+            Answer = WhyAnswer.OfNodeState(
+                node, plan.Resources.Count(resource => resource.ActiveOn.Contains(node.Name))),
             Causes = causes,
             Scores = [],
             History = HistoryOf(events, item => item.Node == node.Name),
-            Next = node.IsUnclean ? [$"ha node confirm-off {node.Name}     only after it was switched off by hand"]
+            Next = node.IsUnclean ? [WhyNext.ConfirmOff(node.Name)]
+                : node.Code == Cause.OnFailStandby ? [FeasibilityView.CleanupCommand(view.Cib, node.Name)]
                 : node.IsStandby ? [$"ha node undrain {node.Name}"]
                 : [],
         };
     }
+
+    private static NodePlan WithState(NodePlan node, string code, string state, string reason) =>
+        node with { Code = code, Reason = reason, Text = $"{node.Name} is {state} because {reason}" };
 
     private static List<string> HistoryOf(IReadOnlyList<EventReply> events, Func<EventReply, bool> isAbout) =>
         [.. events.Where(isAbout).TakeLast(HistoryLines)

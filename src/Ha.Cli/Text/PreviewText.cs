@@ -17,7 +17,7 @@ internal static class PreviewText
 
         if (plan.Actions.Count > 0)
         {
-            text.Append("What the cluster would do\n");
+            text.Append("Planned actions\n");
             foreach (var action in plan.Actions)
             {
                 text.Append("  ").Append(action).Append('\n');

@@ -3,6 +3,7 @@ using System.Text;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Cli.Text;
 
@@ -10,54 +11,91 @@ namespace Ha.Cli.Text;
 /// suggested commands.</summary>
 internal static class WhyText
 {
-    public static string Of(WhyReply why)
+    private static readonly string s_ban = Score.MinusInfinity.ToString();
+
+    /// <summary>Returns the normal output, which has each cause once and no cause codes.</summary>
+    public static string Of(WhyReply why) => Format(why, isVerbose: false);
+
+    /// <summary>Returns the output with the cause codes, every cause and the complete score table.</summary>
+    public static string Verbose(WhyReply why) => Format(why, isVerbose: true);
+
+    private static string Format(WhyReply why, bool isVerbose)
     {
         var text = new StringBuilder();
         text.Append(why.At is null ? "" : $"At {why.At}: ").Append(why.Answer).Append('\n');
-        if (why.Causes.Count > 0)
-        {
-            text.Append('\n');
-            foreach (var cause in why.Causes)
-            {
-                text.Append(CultureInfo.InvariantCulture, $"  {cause.Node,-10} {cause.Code,-24} {cause.Text}");
-                text.Append(cause.Source.Length == 0 ? "\n" : $"   {cause.Source}\n");
-            }
-        }
-
-        AppendScores(text, why);
+        AppendList(text, "Details", [.. CauseLines(why, isVerbose)]);
+        AppendScores(text, why, isVerbose);
         if (why.NextRule is { } turn)
         {
-            text.Append(CultureInfo.InvariantCulture, $"\nNext change by the clock: {turn.At}, the rule of {turn.Id} ")
-                .Append(turn.Holds ? "begins to hold" : "ends")
-                .Append(turn.Source.Length == 0 ? "\n" : $"   {turn.Source}\n");
+            var change = $"At {turn.At}, the time-based rule of {turn.Id} {(turn.Holds ? "starts" : "ceases")} to apply";
+            text.Append('\n').Append(StepView.WithSource(change, turn.Source)).Append(".\n");
         }
 
-        AppendList(text, "What will be done", [.. why.Steps.Where(step => step is not { Task: OperationName.Monitor, IntervalMs: > 0 })
-            .Select(step => $"{StepView.Phrase(step)}{(step.Number == 0 ? ", which cannot be done" : "")}"
-                + (StepView.ReasonText(step) is { Length: > 0 } because ? $"     {because}" : ""))]);
-        AppendList(text, "How it got here", why.History);
-        AppendList(text, "Next", why.Next);
+        AppendList(text, "Planned actions", [.. StepLines(why, isVerbose)]);
+        AppendList(text, "Recent events", why.History);
+        AppendList(text, "Next steps", why.Next);
         return text.ToString();
     }
 
-    private static void AppendScores(StringBuilder text, WhyReply why)
+    // One line for each cause, with all the nodes that have it.
+    private static IEnumerable<string> CauseLines(WhyReply why, bool isVerbose) => why.Causes
+        .Where((cause, index) => isVerbose || !IsInAnswer(why, cause, isMain: index == 0))
+        .GroupBy(cause => (cause.Code, cause.Text))
+        .Select(same =>
+        {
+            var nodes = string.Join(", ", same.Select(cause => cause.Node).Where(node => node.Length > 0).Distinct());
+            return (nodes.Length == 0 ? "" : $"{nodes}: ") + StepView.WithSource(same.Key.Text, same.First().Source)
+                + (isVerbose ? $" [{same.Key.Code}]" : "");
+        });
+
+    // The answer must also cover the cause's node, either by name or in an abbreviated list of nodes.
+    private static bool IsInAnswer(WhyReply why, CauseReply cause, bool isMain) => Mentions(why.Answer, cause.Text)
+        && (isMain || why.Answer.Contains(cause.Node, StringComparison.Ordinal)
+            || why.Causes.Count(other => other.Code == cause.Code) > CauseText.MaxListedNodes);
+
+    private static bool Mentions(string text, string cause) =>
+        text.Contains(CauseText.Core(cause), StringComparison.Ordinal);
+
+    private static IEnumerable<string> StepLines(WhyReply why, bool isVerbose)
     {
-        if (why.Scores.Count == 0)
+        // A reason that the answer or an earlier step already gave is not repeated.
+        var given = new HashSet<string>(StringComparer.Ordinal);
+        bool IsNew(string reason) => isVerbose || (!Mentions(why.Answer, reason) && given.Add(reason));
+        foreach (var step in why.Steps.Where(step => step is not { Task: OperationName.Monitor, IntervalMs: > 0 }))
+        {
+            var shown = step with
+            {
+                Code = step.Number > 0 && IsNew(step.Why) ? step.Code : Cause.None,
+                WaitsFor = [.. step.WaitsFor.Where(wait => IsNew(wait.Text))],
+            };
+            yield return $"{StepView.Phrase(step)}{(step.Number == 0 ? " (blocked)" : "")}"
+                + (StepView.ReasonText(shown, isVerbose) is { Length: > 0 } because ? $"     {because}" : "");
+        }
+    }
+
+    private static void AppendScores(StringBuilder text, WhyReply why, bool isVerbose)
+    {
+        // Bans that are listed as causes are omitted, and so is a table that would have only totals.
+        var rows = why.Scores
+            .SelectMany(score => score.Parts)
+            .Where(part => isVerbose || part.Score != s_ban
+                || !why.Causes.Any(cause => cause.Code == part.Code && Mentions(cause.Text, part.Text)))
+            .Select(part => (part.Code, part.Text, part.Source))
+            .Distinct()
+            .ToList();
+        if (why.Scores.Count == 0 || (rows.Count == 0 && !isVerbose))
         {
             return;
         }
 
         const int Width = 11;
-        var rows = why.Scores
-            .SelectMany(score => score.Parts.Select(part => (part.Code, part.Text, part.Source)))
-            .Distinct()
-            .ToList();
-        var label = Math.Max(30, rows.Count == 0 ? 0 : rows.Max(row => $"{row.Code} {row.Text}".Length) + 2);
+        string Label(string code, string reason) => isVerbose ? $"{reason} [{code}]" : reason;
+        var label = Math.Max(30, rows.Count == 0 ? 0 : rows.Max(row => Label(row.Code, row.Text).Length) + 2);
         text.Append(CultureInfo.InvariantCulture, $"\n{"Scores".PadRight(label)}  ");
         text.Append(string.Concat(why.Scores.Select(score => score.Node.PadLeft(Width)))).Append('\n');
         foreach (var row in rows)
         {
-            text.Append(CultureInfo.InvariantCulture, $"  {$"{row.Code} {row.Text}".PadRight(label)}");
+            text.Append(CultureInfo.InvariantCulture, $"  {Label(row.Code, row.Text).PadRight(label)}");
             foreach (var score in why.Scores)
             {
                 var part = score.Parts.FirstOrDefault(part =>

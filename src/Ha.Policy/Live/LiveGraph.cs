@@ -75,7 +75,7 @@ internal static class LiveGraph
     {
         Tasks.ClearFailCount or Tasks.Delete or Tasks.LrmDelete => !resource.IsRemoved,
         Tasks.Stop when action.CompletesMigration => true,
-        Tasks.Start or Tasks.Stop or Tasks.Demote => resource.NextRoleReason == "failed promotion",
+        Tasks.Start or Tasks.Stop or Tasks.Demote => resource.NextRoleReason == PacemakerReasons.FailedPromotion,
         _ => false,
     };
 

@@ -82,12 +82,12 @@ internal sealed class LiveHolds
 
         if (InProgress(resource.HistoryId, node.Name) is { } busy)
         {
-            holds.Add(new Hold(new Why(Cause.Running, $"{busy.Operation} is running on {node.Name}"), []));
+            holds.Add(new Hold(Why.InProgress(busy.Operation, node.Name), []));
         }
         else if (action.IntervalMs > 0 && !action.Is(Tasks.Cancel)
             && _recurring.Contains((ActionTable.Key(resource.HistoryId, action.Task, action.IntervalMs), node.Name)))
         {
-            holds.Add(new Hold(new Why(Cause.Running, $"it is being set up on {node.Name}"), []));
+            holds.Add(new Hold(new Why(Cause.Running, $"its recurring monitor is being started on {node.Name}"), []));
         }
 
         if (!action.Is(Tasks.Monitor) && !action.Is(Tasks.Cancel) && _reprobed.TryGetValue(
@@ -103,7 +103,7 @@ internal sealed class LiveHolds
         {
             // A newly started daemon probes resources one after another. A resource that has not been probed yet may be
             // one that this resource depends on.
-            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"not all is known yet of what runs on {node.Name}"), probes));
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), probes));
         }
 
         if (action.Is(Tasks.Promote))
@@ -139,12 +139,12 @@ internal sealed class LiveHolds
             if (source.IsUnclean)
             {
                 var fencing = _run.Actions.FindAll(other => other.Is(Tasks.Fence) && other.Node == source);
-                var why = new Why(Cause.WaitsForFencing, $"it was migrating from {source.Name}, which must be fenced first");
+                var why = new Why(Cause.WaitsForFencing, $"it was migrating from {source.Name}, which must be fenced first") { Subject = source.Name };
                 holds.Add(new Hold(why, fencing.Count > 0 ? fencing : null));
             }
             else if (source.IsOnline && migration.Departure.Status == OperationStatus.Pending)
             {
-                holds.Add(new Hold(new Why(Cause.Running, $"migrate_to is running on {source.Name}"), null));
+                holds.Add(new Hold(Why.InProgress(Tasks.MigrateTo, source.Name), null));
             }
             else if (!action.Is(Tasks.MigrateFrom) && LiveMigrations.IsArrivalAssumed(node.State, resource.HistoryId))
             {
@@ -184,7 +184,7 @@ internal sealed class LiveHolds
     {
         if (PromotedOnPendingNode(resource) is { } held)
         {
-            var why = new Why(Cause.NodePending, $"it may be promoted on {held.Name}, whose program has not joined yet");
+            var why = new Why(Cause.NodePending, $"it may be promoted on {held.Name}, whose ha daemon has not joined the cluster yet");
             holds.Add(new Hold(why, null));
         }
 
@@ -278,7 +278,7 @@ internal sealed class LiveHolds
     {
         if (_uncleanNode is not null)
         {
-            return new Why(Cause.NodeUnclean, $"{_uncleanNode.Name} is unclean: {NodeCauses.UncleanText(_run, _uncleanNode)}");
+            return NodeCauses.OfUnclean(_run, _uncleanNode);
         }
 
         foreach (var node in _pendingNodes)

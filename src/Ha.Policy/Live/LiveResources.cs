@@ -114,7 +114,7 @@ internal static class LiveResources
             if (instance.DanglingMigrations is [var source] && instance is { HasFailed: false, ActiveOn: [var target] }
                 && instance.IsManaged && !source.IsUnclean)
             {
-                return plan with { Code = Cause.Running, Text = $"it is migrating from {source.Name} to {target.Name}" };
+                return plan with { Code = Cause.Running, Text = $"it is migrating from {source.Name} to {target.Name}", Subject = null };
             }
         }
 

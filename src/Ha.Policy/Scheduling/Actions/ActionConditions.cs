@@ -47,7 +47,7 @@ internal static class ActionConditions
             if (action.Is(Tasks.Stop) && resource.IsManaged && !node.IsUnclean
                 && FencingRequests.IsUncleanIfStopUnrunnable(run, node))
             {
-                FencingRequests.Add(run, node, "stop is unrunnable", isDelayed: false);
+                FencingRequests.Add(run, node, PacemakerReasons.StopUnrunnable, isDelayed: false);
             }
         }
         else if (!action.IsOnCoordinator && node.IsPending && !KeepsRunning(run, resource, node))

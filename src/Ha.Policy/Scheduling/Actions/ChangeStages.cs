@@ -235,7 +235,7 @@ internal static class ChangeStages
     {
         var action = ActionTable.Get(
             run, resource, ActionTable.Key(resource.Id, task, interval), task, null, isOptional: false);
-        action.Reason = "resource definition change";
+        action.Reason = PacemakerReasons.DefinitionChange;
         action.Code = Cause.ParametersChanged;
         Unfencing.Trigger(run, resource, node, "Device parameters changed");
     }
@@ -264,7 +264,7 @@ internal static class ChangeStages
 
         resource.IsReloading = true;
         var reload = ActionTable.Get(run, resource, Tasks.ReloadAgent, node, isOptional: false);
-        reload.Reason = "resource definition change";
+        reload.Reason = PacemakerReasons.DefinitionChange;
         reload.Code = Cause.ParametersChanged;
         foreach (var task in (ReadOnlySpan<string>)[Tasks.Stop, Tasks.Demote])
         {

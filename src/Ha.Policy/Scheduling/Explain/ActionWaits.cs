@@ -25,8 +25,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         ?? new Why(
             action.Code.Length > 0 ? action.Code : Cause.WaitsFor,
             action.Resource is { } resource && action.Node is null
-                ? $"{resource.Id} has no node"
-                : "something that comes before it cannot be done");
+                ? $"{resource.Id} cannot run on any node"
+                : "an action that it depends on is blocked");
 
     /// <summary>Returns what a runnable action waits for, in this order: holds, fencing, the resource's own probes,
     /// actions of other resources, and the resource's other actions.</summary>
@@ -62,13 +62,13 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         if (first.Resource is not { } before || then.Resource is not { } after)
         {
             return SourceOf(then.Resource is null ? then : first) is { } some
-                ? ($" ({some.Id})", some.Origin)
+                ? ($" (constraint {some.Id})", some.Origin)
                 : ("", Origin.None);
         }
 
         if (OrderOf(before, first.Task, after) is { Source: { } source })
         {
-            return ($" ({source.Id})", source.Origin);
+            return ($" (constraint {source.Id})", source.Origin);
         }
 
         for (var group = after.Parent; group is not null; group = group.Parent)
@@ -132,21 +132,20 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         if (pending.Of(first.Resource!) is { } busy)
         {
             return new Why(
-                Cause.WaitsFor, $"{first.Resource!.Id}: {busy.Entry.Operation} is running on {busy.Node.Name}", origin);
+                Cause.WaitsFor, $"it is waiting for the {busy.Entry.Operation} operation of {first.Resource!.Id} on {busy.Node.Name}", origin);
         }
 
         var what = first.Task switch
         {
-            Tasks.Start or Tasks.Started => "does not run",
-            Tasks.Promote or Tasks.Promoted => "is not promoted",
+            Tasks.Start or Tasks.Started => "cannot start",
+            Tasks.Promote or Tasks.Promoted => "cannot be promoted",
             Tasks.Stop or Tasks.Stopped => "cannot be stopped",
             Tasks.Demote or Tasks.Demoted => "cannot be demoted",
-            Tasks.Monitor => "cannot be looked at",
-            var task => $"cannot {task}",
+            var task => $"cannot run its {task} action",
         };
         return first.Is(Tasks.Monitor)
-            ? new Why(Cause.WaitsForProbe, $"{first.Resource!.Id} {what} on {first.Node?.Name}", origin)
-            : new Why(Cause.PartnerCannotStart, $"{first.Resource!.Id} comes first{relation} and {what}", origin);
+            ? new Why(Cause.WaitsForProbe, $"{first.Resource!.Id} cannot be probed on {first.Node?.Name}", origin)
+            : new Why(Cause.PartnerCannotStart, $"it is ordered after {first.Resource!.Id}{relation}, which {what}", origin);
     }
 
     private Why? OfNode(PolicyAction action)
@@ -158,11 +157,11 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
 
         if (node.IsUnclean && !node.IsOnline)
         {
-            return new Why(Cause.NodeUnclean, $"{node.Name} is unclean: {NodeCauses.UncleanText(run, node)}");
+            return NodeCauses.OfUnclean(run, node);
         }
 
         return node.IsPending || (node.State is { IsMember: true } && !node.IsOnline)
-            ? new Why(Cause.NodePending, $"{node.Name} has not joined yet")
+            ? new Why(Cause.NodePending, $"{node.Name} has not joined the cluster yet")
             : !node.IsOnline && !node.IsGuest
                 ? new Why(Cause.NodeOffline, $"{node.Name} is offline")
                 : null;
@@ -180,16 +179,16 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         return run.Options.NoQuorum switch
         {
             QuorumPolicy.Freeze => new Why(
-                Cause.NoQuorumFreeze, "no quorum: nothing new is started, what runs goes on", origin),
-            QuorumPolicy.Demote => new Why(Cause.NoQuorumDemote, "no quorum: no-quorum-policy is demote", origin),
-            QuorumPolicy.Fence => new Why(Cause.NoQuorumStop, "no quorum: no-quorum-policy is fence", origin),
-            _ => new Why(Cause.NoQuorumStop, "no quorum: no-quorum-policy is stop", origin),
+                Cause.NoQuorumFreeze, "there is no quorum and no-quorum-policy is freeze, so running resources continue but no others start", origin),
+            QuorumPolicy.Demote => new Why(Cause.NoQuorumDemote, "there is no quorum and no-quorum-policy is demote", origin),
+            QuorumPolicy.Fence => new Why(Cause.NoQuorumStop, "there is no quorum and no-quorum-policy is fence", origin),
+            _ => new Why(Cause.NoQuorumStop, "there is no quorum and no-quorum-policy is stop", origin),
         };
     }
 
     private Why? OfColocation(PolicyAction action)
     {
-        const string Prefix = "colocation with ";
+        const string Prefix = PacemakerReasons.ColocationPrefix;
         if (action.Reason?.StartsWith(Prefix, StringComparison.Ordinal) != true)
         {
             return null;
@@ -203,12 +202,12 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                     primary, colocation.Primary) : colocation.Primary.Id == id))
             {
                 return new Why(
-                    Cause.PartnerCannotStart, $"it goes with {id} ({colocation.Id}), which cannot be there",
+                    Cause.PartnerCannotStart, $"it must run with {id} (constraint {colocation.Id}), which cannot start",
                     colocation.Origin);
             }
         }
 
-        return new Why(Cause.PartnerCannotStart, $"it goes with {id}, which cannot be there");
+        return new Why(Cause.PartnerCannotStart, $"it must run with {id}, which cannot start");
     }
 
     // Returns what blocks the enclosing group or clone; null if nothing does. An ordering on a group or clone also
@@ -246,7 +245,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                 {
                     return new Why(
                         Cause.PartnerCannotStart,
-                        $"{other.Id} comes first{relation} and does not run on {node.Name}", origin);
+                        $"it is ordered after {other.Id}{relation}, which will not run on {node.Name}", origin);
                 }
             }
         }
@@ -268,10 +267,10 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         }
 
         var source = SourceOf(point);
-        var who = firsts.Count == 0 ? "what comes first" : string.Join(", ", firsts);
+        var who = firsts.Count == 0 ? "the resources ordered before it" : string.Join(", ", firsts);
         return new Why(
             Cause.PartnerCannotStart,
-            $"too few of {who} can be there ({source?.Id ?? point.Key}): {point.RequiredRunnableBefore} needed",
+            $"it needs at least {point.RequiredRunnableBefore} of {who} to be active (constraint {source?.Id ?? point.Key}), but fewer can start",
             source?.Origin ?? Origin.None);
     }
 
@@ -331,27 +330,27 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
     {
         var name = fence.Node!.Name;
         return fence.Meta?.GetValueOrDefault("stonith_action") == "on"
-            ? new Why(Cause.WaitsForFencing, $"{name} is unfenced first")
-            : new Why(Cause.WaitsForFencing, $"{name} is fenced first: {NodeCauses.UncleanText(run, fence.Node)}");
+            ? new Why(Cause.WaitsForFencing, $"{name} must first be unfenced") { Subject = name }
+            : new Why(Cause.WaitsForFencing, $"{name} must first be fenced because {NodeCauses.UncleanText(run, fence.Node)}") { Subject = name };
     }
 
     private (int Rank, int Id, Why Why) DescribeWait(PolicyAction asked, PolicyAction input)
     {
         var resource = input.Resource!;
         var isOwn = resource == asked.Resource;
-        var who = isOwn ? "it" : resource.Id;
+        var mustBe = isOwn ? CauseText.OwnWait : $"{resource.Id} must first be ";
         var node = input.Node?.Name ?? "";
         if (input.Is(Tasks.Monitor) && input.IntervalMs == 0)
         {
             return (isOwn ? 1 : 4, input.Node?.Index ?? 0, new Why(
-                Cause.WaitsForProbe, $"{who} is looked at on {node} first"));
+                Cause.WaitsForProbe, $"{mustBe}probed on {node}"));
         }
 
         var (relation, origin) = Relation(input, asked);
         if (!isOwn && pending.Of(resource) is { } busy && busy.Entry.Operation == input.Task)
         {
             return (2, input.Id, new Why(
-                Cause.WaitsFor, $"{resource.Id}: {busy.Entry.Operation} is running on {busy.Node.Name}", origin));
+                Cause.WaitsFor, $"it is waiting for the {busy.Entry.Operation} operation of {resource.Id} on {busy.Node.Name}", origin));
         }
 
         var done = input.Task switch
@@ -362,13 +361,13 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             Tasks.Demote => "demoted",
             Tasks.MigrateTo or Tasks.MigrateFrom => "migrated",
             Tasks.ReloadAgent => "reloaded",
-            Tasks.Monitor => "checked",
-            _ => "dealt with",
+            Tasks.Monitor => "monitored",
+            var task => $"done with its {task} action",
         };
         var where = (input.Is(Tasks.Start) && input.Node != asked.Node) || isOwn ? $" on {node}" : "";
         return (isOwn ? 5 : 3, input.Id, IsSerialized(asked, input)
-            ? new Why(Cause.Serialized, $"{who} is {done}{where} first: not both at once{relation}", origin)
-            : new Why(Cause.WaitsFor, $"{who} is {done}{where} first{relation}", origin));
+            ? new Why(Cause.Serialized, $"{mustBe}{done}{where}, because the two actions are serialized{relation}", origin)
+            : new Why(Cause.WaitsFor, $"{mustBe}{done}{where}{relation}", origin));
     }
 
     private static bool IsSerialized(PolicyAction asked, PolicyAction input)

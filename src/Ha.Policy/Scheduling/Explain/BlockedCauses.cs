@@ -20,27 +20,26 @@ internal static class BlockedCauses
 
             var entry = failure.Entry;
             var isStop = entry.Operation == Tasks.Stop;
-            var exitReason = entry.ExitReason.Length > 0 ? $": {entry.ExitReason}" : "";
-            var text = $"{entry.Operation} failed on {failure.Node.Name}{exitReason}";
+            var text = $"its {entry.Operation} operation failed on {failure.Node.Name}{FailureTexts.ExitReasonSuffix(entry)}";
             if (isStop && !run.CanFence(failure.Node))
             {
                 return new Why(
-                    Cause.StopFailedBlocked, $"{text}; nothing can make sure that it is stopped", entry.Origin);
+                    Cause.StopFailedBlocked, $"{text} and the node cannot be fenced, so it may still be running", entry.Origin);
             }
 
             if (FenceLoopGuard.IsLooping(run, resource, failure.Node))
             {
                 return new Why(
                     Cause.StopFailedBlocked,
-                    $"{text}; {failure.Node.Name} was fenced for it again and again, which does not help: mend it, then "
-                        + $"ha cleanup {resource.Source.Id}",
+                    $"{text}; {failure.Node.Name} was fenced for this repeatedly without effect, so fix the cause and "
+                        + $"run 'ha cleanup {resource.Source.Id}'",
                     entry.Origin);
             }
 
             if (FailureSettings.Of(run, resource, entry.Operation, entry.Interval) == FailureResponse.Block)
             {
                 return new Why(
-                    isStop ? Cause.StopFailedBlocked : Cause.OnFailBlock, text, entry.Origin);
+                    isStop ? Cause.StopFailedBlocked : Cause.OnFailBlock, $"{text} and on-fail is block", entry.Origin);
             }
         }
 
@@ -48,7 +47,7 @@ internal static class BlockedCauses
         {
             return new Why(
                 Cause.ActiveOnSeveral,
-                $"it is active on {string.Join(" and ", SchedulerReport.Names(resource.ActiveOn))}, "
+                $"it is active on {CauseText.Join(SchedulerReport.Names(resource.ActiveOn))}, "
                     + "and multiple-active is block",
                 SettingOrigins.OfMeta(run, resource, "multiple-active"));
         }
@@ -61,12 +60,12 @@ internal static class BlockedCauses
                 {
                     return new Why(
                         Cause.TicketLost,
-                        $"ticket {ticket.TicketName} is not here, and the loss-policy of {ticket.Id} is freeze",
+                        $"ticket {ticket.TicketName} is not granted or is in standby, and the loss-policy of constraint {ticket.Id} is freeze",
                         ticket.Origin);
                 }
             }
         }
 
-        return new Why(Cause.OnFailBlock, "what it belongs to is blocked");
+        return new Why(Cause.OnFailBlock, "its group, clone or container is blocked");
     }
 }

@@ -7,13 +7,24 @@ namespace Ha.Policy.Scheduling.Explain;
 
 /// <summary>A <see cref="Cause"/> code with its explanation and the place in the configuration that causes
 /// it.</summary>
-internal readonly record struct Why(string Code, string Text, Origin Origin = default);
+internal readonly record struct Why(string Code, string Text, Origin Origin = default)
+{
+    /// <summary>See <see cref="ResourcePlan.Subject"/>.</summary>
+    public string? Subject { get; init; }
+
+    /// <summary>Returns the cause for an operation that is in progress.</summary>
+    public static Why InProgress(string operation, string node) =>
+        new(Cause.Running, $"its {operation} operation is in progress on {node}") { Subject = node };
+}
 
 /// <summary>Builds the messages that describe failed operations.</summary>
 internal static class FailureTexts
 {
+    // The start of the exit reason when a parameter refers to a secret that the node does not have.
+    private const string ParameterPrefix = "parameter ";
+
     /// <summary>Describes the failure, including the agent's exit reason.</summary>
-    public static string Describe(HistoryEntry entry) => entry.Operation
+    public static string Describe(HistoryEntry entry) => $"its {entry.Operation} operation"
         + (entry.Status == OperationStatus.Timeout ? " timed out" : $" failed with exit code {entry.ExitCode}")
         + ExitReasonSuffix(entry);
 
@@ -29,16 +40,16 @@ internal static class FailureTexts
             // The agent is present, but the host lacks something that the exit reason names. Either the agent is built
             // in, or a secret is missing, which gives a reason that starts with "parameter".
             (OperationStatus.NotInstalled, _) when exitReason.Length > 0
-                && (isBuiltIn || entry.ExitReason.StartsWith("parameter ", StringComparison.Ordinal)) =>
-                (Cause.HostUnfit, $"it cannot run there{exitReason}"),
+                && (isBuiltIn || entry.ExitReason.StartsWith(ParameterPrefix, StringComparison.Ordinal)) =>
+                (Cause.HostUnfit, $"the host lacks something that it needs{exitReason}"),
             (OperationStatus.NotInstalled, _) => (Cause.AgentMissing, exitReason.Length > 0
-                ? $"it cannot run there{exitReason}" : "its agent is not installed there"),
-            (_, 2) => (Cause.BadConfiguration, $"its agent refuses the parameters there (exit code 2){exitReason}"),
-            (_, 3) => (Cause.ActionMissing, $"its agent has no {entry.Operation}{exitReason}"),
-            (_, 4) => (Cause.NotPermitted, $"its agent lacks a permission there (exit code 4){exitReason}"),
+                ? $"its agent or service is not installed{exitReason}" : "its agent is not installed"),
+            (_, 2) => (Cause.BadConfiguration, $"its agent rejected the parameters with exit code 2{exitReason}"),
+            (_, 3) => (Cause.ActionMissing, $"its agent does not implement the {entry.Operation} action{exitReason}"),
+            (_, 4) => (Cause.NotPermitted, $"its agent reported insufficient privileges with exit code 4{exitReason}"),
             (_, 5) => (Cause.BinaryMissing,
-                $"something that its agent needs is not installed there (exit code 5){exitReason}"),
-            (_, 6) => (Cause.BadConfiguration, $"its agent refuses the parameters everywhere (exit code 6){exitReason}"),
+                $"its agent reported a missing program or file with exit code 5{exitReason}"),
+            (_, 6) => (Cause.BadConfiguration, $"its agent reported an invalid configuration with exit code 6{exitReason}"),
             _ => (Cause.StartFailed, Describe(entry)),
         };
     }
@@ -57,13 +68,13 @@ internal static class FailureTexts
         var expiry = resource.FailureTimeout > 0 && last > 0
             ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"; forgotten at {DateTimeOffset.FromUnixTimeSeconds(last + resource.FailureTimeout):HH:mm:ss} UTC")
-            : "; kept until ha cleanup";
+                $"; the failure expires at {DateTimeOffset.FromUnixTimeSeconds(last + resource.FailureTimeout):HH:mm:ss} UTC")
+            : $"; the ban lasts until you run 'ha cleanup {resource.Source.Id}'";
         var isFinal = count >= Scores.Infinity;
         var code = isFinal && failure is { Operation: Tasks.Start, Status: OperationStatus.Timeout }
             ? Cause.OperationTimeout
             : isFinal ? Cause.StartFailed : Cause.ThresholdReached;
-        var text = isFinal ? $"{what}{expiry}" : $"{what}; failure {count} of {resource.MigrationThreshold}{expiry}";
+        var text = isFinal ? $"{what}{expiry}" : $"{what} and its fail count of {count} reached migration-threshold {resource.MigrationThreshold}{expiry}";
         return new Why(code, text, failure?.Origin ?? Origin.None);
     }
 
@@ -83,7 +94,7 @@ internal static class FailureTexts
         return last;
     }
 
-    /// <summary>Returns the agent's exit reason preceded by a colon, for appending to a message; empty if there is
+    /// <summary>Returns the agent's exit reason in parentheses, for appending to a message; empty if there is
     /// none.</summary>
-    public static string ExitReasonSuffix(HistoryEntry entry) => entry.ExitReason.Length > 0 ? $": {entry.ExitReason}" : "";
+    public static string ExitReasonSuffix(HistoryEntry entry) => CauseText.Detail(entry.ExitReason);
 }

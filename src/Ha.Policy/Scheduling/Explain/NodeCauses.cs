@@ -12,7 +12,7 @@ internal static class NodeCauses
     /// <summary>Returns the node's state and its cause, for reports.</summary>
     public static NodePlan PlanOf(PolicyRun run, PolicyNode node)
     {
-        var why = Of(run, node);
+        var (code, state, detail, _) = StateOf(run, node);
         return new NodePlan
         {
             Name = node.Name,
@@ -23,25 +23,39 @@ internal static class NodeCauses
             IsMaintenance = node.IsInMaintenance,
             IsShuttingDown = node.IsShuttingDown,
             IsToBeFenced = node.IsToBeFenced,
-            Code = why.Code,
-            Reason = why.Text,
+            Code = code,
+            Reason = code.Length == 0 || detail.Length > 0 ? detail : $"it is {state}",
+            Text = CauseText.OnNode(node.Name, Of(run, node).Text),
         };
     }
 
     /// <summary>Returns why a node cannot run resources. The result has an empty cause code if it can.</summary>
-    public static Why Of(PolicyRun run, PolicyNode node) =>
-        node.IsUnclean || node.IsToBeFenced ? new Why(Cause.NodeUnclean, UncleanText(run, node))
-        : node.IsPending ? new Why(Cause.NodePending, "its program has not joined yet")
-        : !node.IsOnline ? new Why(Cause.NodeOffline, OfflineText(node))
-        : node.IsShuttingDown ? new Why(Cause.NodeShuttingDown, "it is stopping")
-        : node is { IsStandby: true, IsStandbyByFailure: true } ? new Why(
-            Cause.OnFailStandby, "an operation failed there and on-fail is standby")
-        : node.IsStandby ? new Why(Cause.NodeDrained, "it is drained", OriginOf(node, "standby"))
+    public static Why Of(PolicyRun run, PolicyNode node)
+    {
+        var (code, state, detail, origin) = StateOf(run, node);
+        return code.Length == 0 ? new Why(Cause.None, "")
+            : new Why(code, CauseText.NodeIs + state + (detail.Length > 0 ? CauseText.Because + detail : ""), origin);
+    }
+
+    /// <summary>Returns the cause for a resource or action that an unclean node holds up.</summary>
+    public static Why OfUnclean(PolicyRun run, PolicyNode node) =>
+        new(Cause.NodeUnclean, $"{node.Name} is unclean because {UncleanText(run, node)}") { Subject = node.Name };
+
+    private static (string Code, string State, string Detail, Origin Origin) StateOf(PolicyRun run, PolicyNode node) =>
+        node.IsUnclean || node.IsToBeFenced ? (Cause.NodeUnclean, "unclean", UncleanText(run, node), Origin.None)
+        : node.IsPending ? (Cause.NodePending, "pending", "its ha daemon has not joined the cluster yet", Origin.None)
+        : !node.IsOnline ? (Cause.NodeOffline, "offline", OfflineText(node), Origin.None)
+        : node.IsShuttingDown ? (Cause.NodeShuttingDown, "shutting down", "", Origin.None)
+        : node is { IsStandby: true, IsStandbyByFailure: true }
+            ? (Cause.OnFailStandby, "in standby", "an operation with on-fail=standby failed there", Origin.None)
+        : node.IsStandby ? (Cause.NodeDrained, "drained", "", OriginOf(node, "standby"))
         : node.IsInMaintenance || run.Options.IsInMaintenance
-            ? new Why(Cause.MaintenanceNode, "it is in maintenance", OriginOf(node, "maintenance"))
-        : new Why(Cause.None, "");
+            ? (Cause.MaintenanceNode, "in maintenance mode", "", OriginOf(node, "maintenance"))
+        : (Cause.None, "", "", Origin.None);
 
     /// <summary>Explains why a node is unclean and, if it is not being fenced, what prevents the fencing.</summary>
+    /// <remarks>The text is stored as the reason of a fencing request, where <see cref="FenceLoopGuard"/> searches it
+    /// for <see cref="FenceLoopGuard.FailureMarker"/>.</remarks>
     public static string UncleanText(PolicyRun run, PolicyNode node)
     {
         var reason = FencingReasonText(run, node);
@@ -50,11 +64,11 @@ internal static class NodeCauses
             return $"{reason}{WatchdogText(run, node)}";
         }
 
-        var whyNot = !run.Options.IsFencingEnabled ? "fencing is switched off"
-            : !run.HasFencingDevice && !run.Options.HasWatchdog ? "no fencing device is configured"
-            : !run.CanFence(node) ? "there is no quorum to fence it"
-            : "nothing of the cluster is managed";
-        return $"{reason}; {whyNot}";
+        var whyNot = !run.Options.IsFencingEnabled ? "fencing is disabled"
+            : !run.HasFencingDevice && !run.Options.HasWatchdog ? "no fence device is configured"
+            : !run.CanFence(node) ? "there is no quorum"
+            : "the cluster is not managing any resources";
+        return $"{reason}; it cannot be fenced while {whyNot}";
     }
 
     // Describes what happens to an unreachable node if its watchdog is the only fencing method.
@@ -68,38 +82,38 @@ internal static class NodeCauses
         }
 
         return WatchdogPromise.Of(node.State) is { } promise
-            ? $"; its watchdog restarts it, and {HoconUnits.Show(promise)} after its loss it counts as dead"
-            : $"; it had not said that its watchdog restarts it: if it is surely off, ha node confirm-off {node.Name}";
+            ? $"; its watchdog will reset it, so it counts as fenced {HoconUnits.Show(promise)} after contact was lost"
+            : $"; it had not reported a working watchdog, so verify that it is powered off and then run 'ha node confirm-off {node.Name}'";
     }
 
     private static string OfflineText(PolicyNode node) =>
-        node.IsGuest ? $"it is offline: its container {node.RemoteResource!.Launcher!.Id} does not run"
-        : node.IsRemote ? $"it is offline: its connection {node.RemoteResource?.Id ?? node.Name} is not up"
-        : "it is offline";
+        node.IsGuest ? $"its container {node.RemoteResource!.Launcher!.Id} is not running"
+        : node.IsRemote ? $"its connection resource {node.RemoteResource?.Id ?? node.Name} is not running"
+        : "";
 
     private static string FencingReasonText(PolicyRun run, PolicyNode node) => node.FencingReason switch
     {
-        null when node.IsGuest => $"its container {node.RemoteResource!.Launcher!.Id} is recovered",
-        null => "it was never seen",
-        "peer is no longer part of the cluster" => "it was lost",
-        "peer has not been seen by the cluster" => "it was never seen",
-        "peer process is no longer available" or "peer is unexpectedly down" => GoneText(run, node),
-        "cluster does not have quorum" => "this partition lost quorum",
-        "fencing was requested" => "its termination was asked for",
-        "peer failed Pacemaker membership criteria" => "it may not join",
-        "peer pending timed out on joining the process group" => "it took too long to join",
-        "peer was in an unknown state" => "its state makes no sense",
-        "stop is unrunnable" => "what is to be stopped there cannot be stopped",
-        "deadman ticket was lost" => "a ticket was lost, and the loss-policy is fence",
-        "remote connection is unrecoverable" => "its connection is lost and cannot be made again",
+        null when node.IsGuest => $"its container {node.RemoteResource!.Launcher!.Id} is being recovered",
+        null => "it has not been seen since the cluster started",
+        PacemakerReasons.PeerLeft => "it left the cluster unexpectedly",
+        PacemakerReasons.PeerUnseen => "it has not been seen since the cluster started",
+        PacemakerReasons.PeerProcessGone or PacemakerReasons.PeerDown => GoneText(run, node),
+        PacemakerReasons.NoQuorum => "its partition lost quorum",
+        PacemakerReasons.FencingRequested => "fencing was requested for it",
+        PacemakerReasons.PeerRejected => "it is not allowed to join the cluster",
+        PacemakerReasons.JoinTimeout => "it did not join within node-pending-timeout",
+        PacemakerReasons.PeerUnknown => "its membership state is inconsistent",
+        PacemakerReasons.StopUnrunnable => "a resource on it cannot be stopped",
+        PacemakerReasons.TicketLost => "a ticket with loss-policy=fence was revoked",
+        PacemakerReasons.ConnectionLost => "its remote connection was lost and cannot be recovered",
         var reason when reason.EndsWith(FenceLoopGuard.FailureMarker, StringComparison.Ordinal)
             => FailedText(run, node, reason),
         var reason => reason,
     };
 
     private static string GoneText(PolicyRun run, PolicyNode node) => node.State is { ProcessSince: > 0 and var since }
-        ? string.Create(CultureInfo.InvariantCulture, $"its cluster program has been gone for {run.Now - since} s")
-        : "its cluster program is gone";
+        ? string.Create(CultureInfo.InvariantCulture, $"its ha daemon has been down for {run.Now - since} s")
+        : "its ha daemon is down";
 
     private static string FailedText(PolicyRun run, PolicyNode node, string reason)
     {

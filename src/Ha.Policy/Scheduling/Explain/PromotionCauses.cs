@@ -13,7 +13,7 @@ internal static class PromotionCauses
     {
         var instance = ColocationScores.PromotableOf(resource) ?? resource;
         var score = Scores.Text(instance.PromotionPriority);
-        return new Why(Cause.PromotionScore, $"it is to be promoted: its promotion score is {score}");
+        return new Why(Cause.PromotionScore, $"it was chosen for promotion with a promotion score of {score}");
     }
 
     /// <summary>Returns the reason for a demotion.</summary>
@@ -58,7 +58,7 @@ internal static class PromotionCauses
                 Cause.NoPromotionScore, $"the agent has set no promotion score on {node?.Name ?? "any node"}"),
             < 0 => new Why(
                 Cause.PromotionScoreNegative, $"its promotion score on {node!.Name} is {Scores.Text(score.Value)}"),
-            _ => new Why(Cause.PromotedMax, "it cannot be promoted where it is"),
+            _ => new Why(Cause.PromotedMax, "it cannot be promoted on its node"),
         };
     }
 

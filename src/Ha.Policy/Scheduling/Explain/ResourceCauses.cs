@@ -9,8 +9,6 @@ namespace Ha.Policy.Scheduling.Explain;
 /// actions.</summary>
 internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, ActionWaits waits)
 {
-    private const int MaxListedNodes = 3;
-
     /// <summary>Returns the main reason why a resource is not running as configured. The cause code is empty if nothing
     /// is wrong.</summary>
     /// <param name="resource">A primitive.</param>
@@ -65,32 +63,32 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         : action.Task switch
         {
             Tasks.Monitor when action.IntervalMs == 0 => new Why(
-                Cause.WaitsForProbe, "its state there is not known yet"),
-            Tasks.Cancel => new Why(Cause.None, "it is no longer to be watched like that"),
+                Cause.WaitsForProbe, "its state on the node is not known yet"),
+            Tasks.Cancel => new Why(Cause.None, "this monitor no longer applies"),
             Tasks.ClearFailCount => ClearWhy(action),
             Tasks.Delete or Tasks.LrmDelete => resource.IsRemoved
-                ? new Why(Cause.Removed, "it left the configuration")
-                : new Why(Cause.None, "what is known of it there is out of date"),
+                ? new Why(Cause.Removed, "it was removed from the configuration")
+                : new Why(Cause.None, "its operation history on the node is out of date"),
             Tasks.ReloadAgent => new Why(Cause.ParametersChanged, "its parameters changed", resource.Source.Origin),
             Tasks.Start or Tasks.Stop or Tasks.Promote or Tasks.Demote or Tasks.MigrateTo or Tasks.MigrateFrom =>
                 ExplainChange(resource, action),
-            Tasks.Monitor => new Why(Cause.None, "it is to be watched", action.Origin),
+            Tasks.Monitor => new Why(Cause.None, "it has a recurring monitor", action.Origin),
             _ => new Why(Cause.None, ""),
         };
 
     private Why OfOther(PolicyAction action) =>
         action.Is(Tasks.Fence) && action.Node is { } node
             ? action.Meta?.GetValueOrDefault("stonith_action") == "on"
-                ? new Why(Cause.None, "it may be used again")
+                ? new Why(Cause.None, "the node needs access to its shared devices")
                 : new Why(Cause.NodeUnclean, NodeCauses.UncleanText(run, node))
-            : action.Is(Tasks.Shutdown) ? new Why(Cause.NodeShuttingDown, "it was asked to stop")
+            : action.Is(Tasks.Shutdown) ? new Why(Cause.NodeShuttingDown, "a shutdown of the node was requested")
             : new Why(Cause.None, "");
 
     private Why? BusyOrUnmanaged(PolicyResource resource)
     {
         if (pending.Of(resource) is { } busy)
         {
-            return new Why(Cause.Running, $"{busy.Entry.Operation} is running on {busy.Node.Name}");
+            return Why.InProgress(busy.Entry.Operation, busy.Node.Name);
         }
 
         if (resource.IsBlocked)
@@ -103,24 +101,28 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             return null;
         }
 
-        const string Text = "hands off";
         if (run.Options.IsInMaintenance)
         {
-            return new Why(Cause.MaintenanceCluster, Text, SettingOrigins.OfOption(run, "maintenance-mode"));
+            return new Why(
+                Cause.MaintenanceCluster, "the cluster is in maintenance mode, so no resource is started, stopped or monitored",
+                SettingOrigins.OfOption(run, "maintenance-mode"));
         }
 
         if (BooleanText.Parse(resource.Meta.GetValueOrDefault("maintenance"), false))
         {
-            return new Why(Cause.MaintenanceResource, Text, SettingOrigins.OfMeta(run, resource, "maintenance"));
+            return new Why(
+                Cause.MaintenanceResource, "it is in maintenance mode, so it is not started, stopped or monitored",
+                SettingOrigins.OfMeta(run, resource, "maintenance"));
         }
 
         if (resource.IsInMaintenance)
         {
-            return new Why(Cause.MaintenanceNode, Text);
+            return new Why(Cause.MaintenanceNode, "its node is in maintenance mode, so it is not started, stopped or monitored");
         }
 
+        const string Text = "it is unmanaged, so it is monitored but not started, stopped or moved";
         return resource.Meta.TryGetValue("is-managed", out var isManagedText) && !BooleanText.Parse(isManagedText, true)
-            ? new Why(Cause.Unmanaged, Text, SettingOrigins.OfMeta(run, resource, "is-managed"))
+            ? new Why(Cause.Unmanaged, $"{Text} while is-managed is false", SettingOrigins.OfMeta(run, resource, "is-managed"))
             : WithoutFencing() ?? new Why(Cause.Unmanaged, Text);
     }
 
@@ -142,12 +144,12 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             if (node.IsUnclean)
             {
-                return new Why(Cause.NodeUnclean, $"{node.Name} is unclean: {NodeCauses.UncleanText(run, node)}");
+                return NodeCauses.OfUnclean(run, node);
             }
         }
 
         return new Why(
-            Cause.NoFencingDevice, "fencing is wanted, and no fencing device is configured: nothing is touched",
+            Cause.NoFencingDevice, "fencing is enabled but no fence device is configured, so no resource is started or stopped",
             SettingOrigins.OfOption(run, "fencing-enabled", "stonith-enabled"));
     }
 
@@ -176,19 +178,19 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             {
                 var count = clone.Max == 1 ? "one instance" : $"{clone.Max} instances";
                 return new Why(
-                    Cause.CloneMax, $"{whole.Id} has {count}, as many as it shall have",
+                    Cause.CloneMax, $"clone-max limits {whole.Id} to {count}",
                     SettingOrigins.OfMeta(run, whole, "clone-max"));
             }
         }
 
-        return new Why(Cause.Removed, "it left the configuration");
+        return new Why(Cause.Removed, "it was removed from the configuration");
     }
 
     private Why OfUnassigned(PolicyResource resource, List<Reason> reasons)
     {
-        if (resource.NextRoleReason is "remote shutdown" or "remote reset")
+        if (resource.NextRoleReason is PacemakerReasons.RemoteShutdown or PacemakerReasons.RemoteReset)
         {
-            return new Why(Cause.NodeOffline, $"its node is let go ({resource.NextRoleReason})");
+            return new Why(Cause.NodeOffline, $"its remote node is being {(resource.NextRoleReason == PacemakerReasons.RemoteReset ? "reset" : "shut down")}");
         }
 
         // Lost quorum only blocks starts, so first check for a ban from all nodes.
@@ -216,11 +218,11 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .ThenBy(reason => reason.Node, StringComparer.Ordinal)
             .ThenBy(reason => reason.Text, StringComparer.Ordinal)
             .FirstOrDefault();
-        return best is not null ? new Why(best.Code, $"{NodesWithSameBan(bans, best)}: {best.Text}", best.Origin)
+        return best is not null ? OfBan(bans, best)
             : worst is not null ? new Why(
-                worst.Code, $"{worst.Node}: {worst.Text}, whose {worst.Score} leaves it below zero", worst.Origin)
+                worst.Code, $"its score on {worst.Node} is negative because {worst.Text} ({worst.Score})", worst.Origin)
             : run.Nodes.Exists(node => node.IsAvailable)
-                ? new Why(Cause.Location, "its scores are below zero everywhere")
+                ? new Why(Cause.Location, "its score is negative on every node")
                 : new Why(Cause.NodeOffline, "no node is available");
     }
 
@@ -236,8 +238,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         return others.Count > 0 ? others : bans;
     }
 
-    // Formats the names of the nodes that have the same ban, such as "n1 and n2".
-    private string NodesWithSameBan(List<Reason> bans, Reason best)
+    // Describes a ban once for all nodes that have the same one.
+    private Why OfBan(List<Reason> bans, Reason best)
     {
         var names = bans
             .Where(reason => reason.Code == best.Code && reason.Text == best.Text)
@@ -245,10 +247,10 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .Distinct()
             .Order(StringComparer.Ordinal)
             .ToList();
-        return names.Count > MaxListedNodes && names.Count == run.Nodes.Count ? $"all {names.Count} nodes"
-            : names.Count > MaxListedNodes ? $"{names[0]} and {names.Count - 1} more"
-            : names.Count == 1 ? names[0]
-            : $"{string.Join(", ", names[..^1])} and {names[^1]}";
+        return new Why(best.Code, CauseText.OfBan(names, best.Text, run.Nodes.Count), best.Origin)
+        {
+            Subject = best.Code == Cause.NodeUnclean ? best.Node : best.Subject,
+        };
     }
 
     // Ranks causes for reporting, lowest first. Causes specific to the resource come before an unavailable node.
@@ -286,7 +288,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             foreach (var wait in waits.Of(start))
             {
-                if (wait.Code != Cause.WaitsFor || !wait.Text.StartsWith("it is ", StringComparison.Ordinal))
+                if (wait.Code != Cause.WaitsFor || !CauseText.IsOwnWait(wait.Text))
                 {
                     return wait;
                 }
@@ -322,7 +324,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         var node = NodeCauses.Of(run, from);
         if (node.Code.Length > 0)
         {
-            return node with { Text = $"{from.Name}: {node.Text}" };
+            return node with { Text = CauseText.OnNode(from.Name, node.Text), Subject = from.Name };
         }
 
         if (reasons.Find(reason => reason.Code == Cause.Move) is { } asked)
@@ -334,9 +336,9 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .Where(reason => reason.Score.IsBan && reason.Node == from.Name)
             .OrderBy(reason => ReportingRank(reason.Code))
             .FirstOrDefault();
-        return ban is not null ? new Why(ban.Code, $"{ban.Node}: {ban.Text}", ban.Origin)
+        return ban is not null ? OfBan([ban], ban)
             : DecisiveReason(reasons, from.Name, resource.AssignedTo!.Name) is { } part
-                ? otherwise with { Text = $"{otherwise.Text}: {part.Code} {part.Text}", Origin = part.Origin }
+                ? otherwise with { Text = $"{otherwise.Text}, mainly because {part.Text} ({part.Score} on {part.Node})", Origin = part.Origin }
                 : otherwise;
     }
 
@@ -358,7 +360,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     {
         if (resource.AssignedTo is null && action.Task is Tasks.Stop or Tasks.Demote)
         {
-            return new Why(Cause.TargetStopped, "it is not to run");
+            return new Why(Cause.TargetStopped, "it is disabled or cannot run on any node");
         }
 
         if (resource.ActiveOn.Count > 1 && resource.DanglingMigrations.Count == 0)
@@ -369,17 +371,17 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         var current = resource.CurrentNode;
         if (current is null)
         {
-            return action.Is(Tasks.Promote) ? PromotionCauses.OfPromotion(resource) : new Why(Cause.None, "it is to run");
+            return action.Is(Tasks.Promote) ? PromotionCauses.OfPromotion(resource) : new Why(Cause.None, "it is configured to run");
         }
 
         if (current.IsToBeFenced || (current.IsUnclean && action.Is(Tasks.Start)))
         {
-            return new Why(Cause.NodeUnclean, "its node was lost");
+            return new Why(Cause.NodeUnclean, $"{current.Name} is unclean") { Subject = current.Name };
         }
 
         if (resource.AssignedTo is { } target && target != current)
         {
-            return new Why(Cause.Better, $"it does better on {target.Name}");
+            return new Why(Cause.Better, $"{target.Name} is the preferred node");
         }
 
         return ExplainChangeOnSameNode(resource, action);
@@ -391,8 +393,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             var failure = FailureTexts.Last(run, resource, resource.CurrentNode);
             return failure is null
-                ? new Why(Cause.MonitorFailed, "something that it needs failed")
-                : new Why(Cause.MonitorFailed, $"its {failure.Operation} failed", failure.Origin);
+                ? new Why(Cause.MonitorFailed, "a resource that it depends on failed")
+                : new Why(Cause.MonitorFailed, FailureTexts.Describe(failure), failure.Origin);
         }
 
         if (action.Is(Tasks.Promote) && resource.Role != Role.Promoted)
@@ -407,14 +409,14 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
         foreach (var own in resource.Actions)
         {
-            if (own is { IsOptional: false, Reason: "resource definition change" })
+            if (own is { IsOptional: false, Reason: PacemakerReasons.DefinitionChange })
             {
                 return new Why(Cause.ParametersChanged, "its parameters changed", resource.Source.Origin);
             }
 
             if (!own.IsOptional && own.Node == resource.CurrentNode && own.Task is Tasks.Delete or Tasks.LrmDelete)
             {
-                return new Why(Cause.ParametersChanged, "its agent is another one now", resource.Source.Origin);
+                return new Why(Cause.ParametersChanged, "its agent was changed", resource.Source.Origin);
             }
         }
 
@@ -427,7 +429,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             }
         }
 
-        return RestartedWith(resource) ?? new Why(Cause.WaitsFor, "what it depends on is restarted");
+        return RestartedWith(resource) ?? new Why(Cause.WaitsFor, "a resource that it depends on is being restarted");
     }
 
     // Finds a resource ordered before this one whose restart forces this one to restart.
@@ -444,7 +446,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
                 && !Contains(other, resource))
             {
                 var (relation, origin) = waits.Relation(input, start);
-                return new Why(Cause.WaitsFor, $"{other.Id} comes first{relation} and is restarted", origin);
+                return new Why(Cause.WaitsFor, $"it is ordered after {other.Id}{relation}, which is being restarted", origin);
             }
         }
 
@@ -472,16 +474,16 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             {
                 return expired.Reason switch
                 {
-                    "it expired" => new Why(
+                    PacemakerReasons.Expired => new Why(
                         Cause.FailureExpired, "its failures are older than failure-timeout",
                         SettingOrigins.OfMeta(run, expired.Resource, "failure-timeout")),
-                    "resource parameters have changed" => new Why(
+                    PacemakerReasons.ParametersChanged => new Why(
                         Cause.ParametersChanged, "its parameters changed since it failed"),
                     var reason => new Why(Cause.FailureExpired, reason),
                 };
             }
         }
 
-        return new Why(Cause.FailureExpired, "its failures count no more");
+        return new Why(Cause.FailureExpired, "its failures no longer count");
     }
 }

@@ -161,6 +161,7 @@ internal sealed class SchedulerReport
             Steps = StepsOf(resource),
             Code = main.Code,
             Text = main.Text,
+            Subject = main.Subject,
             Origin = main.Origin,
         };
     }
@@ -194,11 +195,11 @@ internal sealed class SchedulerReport
             var score = PromotionScores.Of(_run, instance, node);
             reasons.Add(score is null
                 ? new Reason(
-                    resource.Id, node.Name, Cause.NoPromotionScore, Score.Of(-1), "the agent has set no score", Origin.None)
+                    resource.Id, node.Name, Cause.NoPromotionScore, Score.Of(-1), "the agent has set no promotion score", Origin.None)
                 : new Reason(
                     resource.Id, node.Name,
                     score < 0 ? Cause.PromotionScoreNegative : Cause.PromotionScore, Score.Of(score.Value),
-                    "set by the agent", Origin.None));
+                    score < 0 ? "the agent set a negative promotion score" : "the agent set this promotion score", Origin.None));
         }
 
         return reasons;

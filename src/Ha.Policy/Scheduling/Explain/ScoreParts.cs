@@ -85,13 +85,13 @@ internal static class ScoreParts
         var isAllowed = resource.Allowed.Has(node.Index);
         if (isAllowed && run.Options.IsSymmetric && node.Configured is { Score.Value: not 0 } configured)
         {
-            Add(Cause.NodeScore, configured.Score.Value, "the node's own score", configured.Origin);
+            Add(Cause.NodeScore, configured.Score.Value, "the node has a configured base score", configured.Origin);
         }
 
         var score = resource.Allowed[node.Index];
         if (score >= Scores.Infinity && node.RemoteResource?.Launcher is { } own && RunsIn(resource, own))
         {
-            Add(Cause.InContainer, score, $"it runs inside of {own.Id}", resource.Source.Origin);
+            Add(Cause.InContainer, score, $"it runs inside {own.Id}", resource.Source.Origin);
         }
 
         if (score > Scores.MinusInfinity
@@ -102,16 +102,16 @@ internal static class ScoreParts
 
         if (NodeAttributes.IsBundled(resource) || resource.Launcher is not null)
         {
-            Add(Cause.InContainer, score, "its container is not there, or is no place for it", resource.Source.Origin);
+            Add(Cause.InContainer, score, "its container is on another node or is not available to it", resource.Source.Origin);
         }
         else if (node.RemoteResource is not null)
         {
-            Add(Cause.NotOnRemote, score, "this remote or guest node is no place for it", Origin.None);
+            Add(Cause.NotOnRemote, score, "it is not allowed on this remote or guest node", Origin.None);
         }
         else if (!run.Options.IsSymmetric && !isAllowed)
         {
             Add(
-                Cause.OptIn, score, "symmetric-cluster is false, and no location constraint names this node",
+                Cause.OptIn, score, "symmetric-cluster is false and no location constraint allows the node",
                 SettingOrigins.OfOption(run, "symmetric-cluster"));
         }
     }

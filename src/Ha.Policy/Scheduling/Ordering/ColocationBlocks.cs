@@ -53,7 +53,7 @@ internal static class ColocationBlocks
             if (action.IsRunnable && action.Is(task))
             {
                 action.IsRunnable = false;
-                action.Reason ??= $"colocation with {because.Id}";
+                action.Reason ??= PacemakerReasons.ColocationPrefix + because.Id;
                 action.Code = action.Code.Length > 0 ? action.Code : Cause.PartnerCannotStart;
                 BlockDependents(propagation, action);
                 propagation.Update(action);

@@ -108,7 +108,7 @@ internal static class OrderConstraints
         }
         else
         {
-            run.Warnings.Add($"order '{order.Id}': what undoes '{firstAction}' then '{thenAction}' is not known");
+            run.Warnings.Add($"order '{order.Id}': the order '{firstAction}' then '{thenAction}' cannot be reversed");
         }
     }
 

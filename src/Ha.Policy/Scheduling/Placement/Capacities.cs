@@ -106,13 +106,13 @@ internal static class Capacities
             var left = Remaining(node, name);
             if (amount > left)
             {
-                var who = resource.Utilization?.GetValueOrDefault(name) == amount ? "it" : "it and what goes with it";
-                return $"{who} needs {name} {amount}, and {left} is left there".Replace(
-                    "with it needs", "with it need", StringComparison.Ordinal);
+                var who = resource.Utilization?.GetValueOrDefault(name) == amount
+                    ? "it needs" : "it and the resources colocated with it need";
+                return $"{who} {name}={amount} and the node has only {left} free";
             }
         }
 
-        return "the node has no room for it";
+        return "the node has too little free capacity";
     }
 
     private static void Change(Dictionary<string, int>? left, PolicyResource resource, int sign)

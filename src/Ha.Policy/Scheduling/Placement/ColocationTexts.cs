@@ -20,7 +20,7 @@ internal static class ColocationTexts
     {
         var place = primary.AssignedTo;
         var whole = Describe(dependent, primary, colocation)
-            + (place is null ? $", and {primary.Id} is nowhere" : $", which is on {place.Name}");
+            + (place is null ? ", which is disabled or cannot run anywhere" : $", which is placed on {place.Name}");
         foreach (var node in run.Nodes)
         {
             if (!dependent.Allowed.Has(node.Index))
@@ -61,9 +61,9 @@ internal static class ColocationTexts
         var isPromoted = colocation.PrimaryRole == Role.Promoted;
         var where = (isNowhere, score) switch
         {
-            (true, _) => isPromoted ? $", and nothing of {primary.Id} is promoted" : $", and {primary.Id} is nowhere",
-            (_, null) => isPromoted ? ", which is not promoted there" : ", which is not there",
-            _ => isPromoted ? ", which is promoted there" : ", which is there",
+            (true, _) => isPromoted ? ", but no instance is promoted" : ", which is disabled or cannot run anywhere",
+            (_, null) => isPromoted ? ", which is not promoted there" : ", which does not run there",
+            _ => isPromoted ? ", which is promoted there" : ", which runs there",
         };
         run.Explain(
             dependent, node, CodeOf(dependent, colocation), score ?? Scores.MinusInfinity,
@@ -85,8 +85,8 @@ internal static class ColocationTexts
 
         var isWith = colocation.Score >= 0;
         var relation = colocation.IsExplicit
-            ? $"{colocation.Dependent.Id} {(isWith ? "goes with it" : "keeps away from it")} ({colocation.Id})"
-            : $"{colocation.Dependent.Id} goes where it is";
+            ? $"{colocation.Dependent.Id} {(isWith ? "is colocated with it" : "is anti-colocated with it")} (constraint {colocation.Id})"
+            : $"{colocation.Dependent.Id} must run with it";
         foreach (var node in run.Nodes)
         {
             if (!before.Has(node.Index) || before[node.Index] == primary.Allowed[node.Index])
@@ -96,9 +96,9 @@ internal static class ColocationTexts
 
             var after = primary.Allowed[node.Index];
             var change = after <= Scores.MinusInfinity || after >= Scores.Infinity ? after : after - before[node.Index];
-            var preference = change <= Scores.MinusInfinity && isWith ? "and cannot be there"
-                : (change > 0) == isWith ? "and would be there"
-                : "and would rather be elsewhere";
+            var preference = change <= Scores.MinusInfinity && isWith ? "and cannot run on the node"
+                : (change > 0) == isWith ? "and prefers the node"
+                : "and prefers another node";
             run.Explain(
                 primary, node, Cause.DependentWishes, change, $"{relation} {preference}",
                 OriginOf(colocation.Dependent, colocation));
@@ -111,26 +111,33 @@ internal static class ColocationTexts
         run.ExplainPromotion(
             instance, Roles.NodeOf(instance, isCurrent: false),
             colocation.Score < 0 ? Cause.AntiColocation : Cause.ColocationWith, score,
-            run.PromotionReasons is null ? "" : Describe(instance, colocation.Primary, colocation), colocation.Origin);
+            run.PromotionReasons is null ? "" : $"{Describe(instance, colocation.Primary, colocation)} when promoted",
+            colocation.Origin);
 
     private static string Describe(PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
     {
         if (!colocation.IsExplicit)
         {
             return IsInGroup(dependent, colocation)
-                ? $"goes where {primary.Id} is, which is before it in group {dependent.Parent!.Id}"
-                : $"goes where {primary.Id} is, which it needs";
+                ? $"it must run with {primary.Id} (group {dependent.Parent!.Id})"
+                : $"it must run with {primary.Id} (implicit colocation)";
         }
 
-        var attribute = colocation.NodeAttribute == NodeAttributes.Name ? "" : $", by {colocation.NodeAttribute}";
+        var attribute = colocation.NodeAttribute == NodeAttributes.Name ? "" : $", by node attribute {colocation.NodeAttribute}";
         var role = colocation.PrimaryRole switch
         {
             Role.Promoted => "promoted ",
             Role.Unpromoted => "unpromoted ",
             _ => "",
         };
-        return $"{colocation.Dependent.Id} {(colocation.Score < 0 ? "away from" : "with")} {role}{colocation.Primary.Id} "
-            + $"({colocation.Id}{attribute})";
+        var relation = colocation.Score switch
+        {
+            >= Scores.Infinity => "must run",
+            >= 0 => "prefers to run",
+            > Scores.MinusInfinity => "prefers not to run",
+            _ => "must not run",
+        };
+        return $"{colocation.Dependent.Id} {relation} with {role}{colocation.Primary.Id} (constraint {colocation.Id}{attribute})";
     }
 
     private static string CodeOf(PolicyResource dependent, PolicyColocation colocation) =>

@@ -52,7 +52,7 @@ internal static class InstanceAssignment
             if (assigned >= maximum)
             {
                 Locations.BanEverywhere(
-                    run, instance, Cause.CloneMax, $"there are {maximum} instances, as many as there shall be",
+                    run, instance, Cause.CloneMax, $"the limit of {maximum} on the number of instances is reached",
                     SettingOrigins.OfMeta(run, collection, "clone-max"));
 
                 BanUnavailable(run, instance, maximumPerNode);
@@ -266,16 +266,16 @@ internal static class InstanceAssignment
             {
                 run.Explain(
                     instance, node, Cause.BelowZero, Scores.MinusInfinity,
-                    $"{collection.Id} has {Scores.Text(top[node.Index])} there, which is below zero", default);
+                    $"{collection.Id} has a negative score there ({Scores.Text(top[node.Index])})", default);
             }
 
             return;
         }
 
-        var count = maximum == 1 ? "an instance" : $"{maximum} instances";
+        var count = maximum == 1 ? "one instance" : $"{maximum} instances";
         run.Explain(
             instance, node, Cause.CloneNodeMax, Scores.MinusInfinity,
-            $"it has {count} of {collection.Id}, as many as it may have",
+            $"the node already has {count} of {collection.Id}, which is the limit per node",
             SettingOrigins.OfMeta(run, collection, "clone-node-max"));
     }
 }

@@ -57,7 +57,7 @@ internal static class LocationConstraints
         var isNegated = pattern.StartsWith('!');
         if (Compile(isNegated ? pattern[1..] : pattern) is not { } expression)
         {
-            run.Warnings.Add($"location '{location.Id}' is ignored: '{pattern}' is no regular expression");
+            run.Warnings.Add($"location '{location.Id}' is ignored: '{pattern}' is not a valid regular expression");
             return;
         }
 
@@ -199,8 +199,8 @@ internal static class LocationConstraints
     // Returns a message suffix if the constraint was left in the configuration by Pacemaker's move or ban command;
     // otherwise an empty string.
     private static string LeftoverNote(string id) =>
-        id.StartsWith("cli-ban-", StringComparison.Ordinal) ? ", which an earlier ban left behind"
-        : id.StartsWith("cli-prefer-", StringComparison.Ordinal) ? ", which an earlier move left behind"
+        id.StartsWith("cli-ban-", StringComparison.Ordinal) ? " (left by an earlier ban)"
+        : id.StartsWith("cli-prefer-", StringComparison.Ordinal) ? " (left by an earlier move)"
         : "";
 
     private static int ScoreOf(string? text) => Scores.Parse(text, 0);
@@ -216,19 +216,36 @@ internal static class LocationConstraints
 
         foreach (var (node, score) in location.Nodes)
         {
-            var name = location.Code != Cause.Flapping ? location.Id
-                : $"it kept failing soon after its start on {node.Name} (to allow the node again: ha cleanup {location.Resource.Id})";
+            var text = TextOf(location, node, score);
             if (location.Role == Role.Promoted)
             {
                 run.ExplainPromotion(
-                    location.Resource, node, location.Code, score, $"{name}, when promoted", location.Origin);
+                    location.Resource, node, location.Code, score, $"{text} for the promoted role", location.Origin);
             }
             else
             {
-                var text = location.Code != Cause.Move ? $"{name}{LeftoverNote(location.Id)}"
-                    : $"a person moves it {(score < 0 ? "away from" : "to")} {node.Name}";
-                run.Explain(location.Resource, node, location.Code, score, text, location.Origin);
+                var reason = new Reason(
+                    location.Resource.Id, node.Name, location.Code, Score.Of(score), text, location.Origin);
+                run.Reasons.Add(reason with { Subject = location.Id });
             }
         }
+    }
+
+    private static string TextOf(PolicyLocation location, PolicyNode node, int score)
+    {
+        var effect = score switch
+        {
+            <= Scores.MinusInfinity => "bans it",
+            < 0 => "avoids the node",
+            0 => "allows the node",
+            _ => "prefers the node",
+        };
+        return location.Code switch
+        {
+            Cause.Flapping =>
+                $"it kept failing soon after starting on {node.Name} (run 'ha cleanup {location.Resource.Id}' to allow the node again)",
+            Cause.Move => $"a move {(score < 0 ? "away from" : "to")} {node.Name} was requested",
+            _ => $"location constraint {location.Id}{LeftoverNote(location.Id)} {effect}",
+        };
     }
 }

@@ -59,7 +59,7 @@ internal static class NodeChoice
             {
                 run.Explain(
                     resource, chosen, Cause.TieBroken, 0,
-                    "equal scores: fewer resources, then where it is, then by name", Origin.None);
+                    CauseText.TieBreak, Origin.None);
                 return;
             }
         }

@@ -115,7 +115,7 @@ internal static class NodeCriteria
             {
                 Locations.ApplyNow(
                     run, resource, node, Scores.MinusInfinity, Cause.ShutdownLock,
-                    $"it is kept for {locked.Name}, which was shut down (shutdown-lock)",
+                    $"shutdown-lock reserves it for {locked.Name}, which was shut down",
                     SettingOrigins.OfOption(run, "shutdown-lock"));
             }
         }
@@ -149,7 +149,7 @@ internal static class NodeCriteria
         if (run.Options.IsSymmetric || resource.Allowed.Has(node.Index))
         {
             Locations.ApplyNow(
-                run, resource, node, resource.Stickiness, Cause.Stickiness, "resource-stickiness",
+                run, resource, node, resource.Stickiness, Cause.Stickiness, "resource-stickiness applies to its current node",
                 SettingOrigins.OfMeta(run, resource, "resource-stickiness"));
         }
     }
@@ -206,7 +206,7 @@ internal static class NodeCriteria
             table.Set(node.Index, Scores.MinusInfinity);
             run.Explain(
                 resource, node, Cause.DiscoveryExclusive, Scores.MinusInfinity,
-                "resource-discovery is exclusive, and no such constraint names this node",
+                "a constraint with resource-discovery=exclusive limits it to other nodes",
                 SettingOrigins.OfExclusive(run, resource));
         }
     }

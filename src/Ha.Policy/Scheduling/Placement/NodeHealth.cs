@@ -33,7 +33,7 @@ internal static class NodeHealth
                 {
                     Locations.Add(
                         run, resource, node, score, strategy, Cause.NodeUnhealthy,
-                        run.Reasons is null ? "" : $"the node's health, by node-health-strategy {strategy}",
+                        run.Reasons is null ? "" : $"the node's health attributes apply (node-health-strategy is {strategy})",
                         SettingOrigins.OfOption(run, "node-health-strategy"));
                 }
             }

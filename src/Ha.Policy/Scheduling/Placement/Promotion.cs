@@ -145,7 +145,7 @@ internal static class Promotion
                 Locations.BanEverywhere(run, clone);
                 run.ExplainPromotion(
                     clone, null, Cause.TicketLost, Scores.MinusInfinity,
-                    $"ticket {ticket.TicketName} is not here, and {ticket.Id} needs it for a promotion", ticket.Origin);
+                    $"ticket {ticket.TicketName} is not granted or is in standby, and constraint {ticket.Id} requires the ticket for promotion", ticket.Origin);
             }
         }
 

@@ -110,7 +110,7 @@ internal static class TicketConstraints
         {
             if (stops)
             {
-                Ban(run, ticket, resource, "not here");
+                Ban(run, ticket, resource, "not granted");
             }
         }
         else
@@ -135,7 +135,7 @@ internal static class TicketConstraints
                 Ban(run, ticket, resource, "lost");
                 foreach (var node in resource.ActiveOn)
                 {
-                    FencingRequests.Add(run, node, "deadman ticket was lost", isDelayed: false);
+                    FencingRequests.Add(run, node, PacemakerReasons.TicketLost, isDelayed: false);
                 }
 
                 break;
@@ -147,6 +147,6 @@ internal static class TicketConstraints
 
     private static void Ban(PolicyRun run, PolicyTicket ticket, PolicyResource resource, string state) =>
         Locations.BanEverywhere(
-            run, resource, Cause.TicketLost, $"ticket {ticket.TicketName} is {state}, and {ticket.Id} needs it",
+            run, resource, Cause.TicketLost, $"ticket {ticket.TicketName} is {state} and constraint {ticket.Id} requires the ticket",
             ticket.Origin);
 }

@@ -8,8 +8,6 @@ namespace Ha.Policy.Scheduling.Unpack;
 /// failure".</summary>
 internal static class FailureExpiry
 {
-    private const string ParametersChangedReason = "resource parameters have changed";
-
     /// <summary>Checks a history entry for expiry, and schedules clearing of the fail count if needed.</summary>
     /// <returns>True if the entry has expired.</returns>
     public static bool Check(HistoryReplay walk, HistoryEntry entry)
@@ -51,7 +49,7 @@ internal static class FailureExpiry
                 // All failures of a resource on a node expire together, so none expires while the fail count is in
                 // effect.
                 isExpired = unexpired == 0;
-                reason = isExpired ? "it expired" : null;
+                reason = isExpired ? PacemakerReasons.Expired : null;
             }
             else if (isLastFailure && resource.RemoteReconnectMs > 0)
             {
@@ -69,7 +67,7 @@ internal static class FailureExpiry
             }
             else if (HaveParametersChanged(run, resource, node, entry))
             {
-                reason = ParametersChangedReason;
+                reason = PacemakerReasons.ParametersChanged;
             }
         }
 
@@ -93,7 +91,7 @@ internal static class FailureExpiry
             if (HaveParametersChanged(run, resource, node, entry)
                 && FailCounts.Of(run, resource, node, isEffective: true, withLaunched: false).Count != 0)
             {
-                HistoryCleanup.ClearFailures(run, resource, node, ParametersChangedReason);
+                HistoryCleanup.ClearFailures(run, resource, node, PacemakerReasons.ParametersChanged);
             }
         }
     }

@@ -130,7 +130,7 @@ internal static class HistoryOutcome
                 break;
             case FailureResponse.Ban:
                 Bans.Add(
-                    run, resource, node, Cause.OnFailBan, "an operation of it failed there and on-fail is ban",
+                    run, resource, node, Cause.OnFailBan, "an operation with on-fail=ban failed there",
                     resource.Source.Origin);
                 break;
             case FailureResponse.Stop:
@@ -177,7 +177,7 @@ internal static class HistoryOutcome
         FencingRequests.MarkFailed(resource);
         if (run.Options.IsFencingEnabled && resource.RemoteNode is { IsRemote: true, WasRemoteFenced: false } remote)
         {
-            FencingRequests.Add(run, remote, "remote connection is unrecoverable", false);
+            FencingRequests.Add(run, remote, PacemakerReasons.ConnectionLost, false);
         }
 
         if (resource.Role > Role.Stopped)
@@ -189,7 +189,7 @@ internal static class HistoryOutcome
         if (resource.RemoteReconnectMs > 0)
         {
             resource.NextRole = Role.Stopped;
-            resource.NextRoleReason = "remote reset";
+            resource.NextRoleReason = PacemakerReasons.RemoteReset;
         }
     }
 
@@ -215,7 +215,7 @@ internal static class HistoryOutcome
         if (!node.IsOnline && (!node.IsGuest || node.NeedsRemoteReset) && resource.IsManaged && !node.IsUnclean
             && FencingRequests.IsUncleanIfStopUnrunnable(run, node))
         {
-            FencingRequests.Add(run, node, "stop is unrunnable", isDelayed: false);
+            FencingRequests.Add(run, node, PacemakerReasons.StopUnrunnable, isDelayed: false);
         }
     }
 

@@ -290,7 +290,7 @@ internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resou
                 if (resource.NextRole is Role.Unknown or > Role.Unpromoted)
                 {
                     resource.NextRole = Role.Unpromoted;
-                    resource.NextRoleReason = "failed promotion";
+                    resource.NextRoleReason = PacemakerReasons.FailedPromotion;
                 }
 
                 break;
@@ -319,8 +319,8 @@ internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resou
             || (response == FailureResponse.ResetRemote && resource.RemoteReconnectMs > 0))
         {
             var text = response == FailureResponse.Stop
-                ? $"its {entry.Operation} failed on {node.Name} and on-fail is stop"
-                : $"its {entry.Operation} failed on {node.Name}, and it is not connected again yet";
+                ? $"its {entry.Operation} operation failed on {node.Name} and on-fail is stop"
+                : $"its {entry.Operation} operation failed on {node.Name} and it has not reconnected yet";
             if (resource.NextRole == Role.Unknown)
             {
                 // Stop the resource even if it is a connection whose host is offline, because the remote node goes down

@@ -12,8 +12,6 @@ internal static class NodeStates
     /// resources. Used only in a running cluster.</summary>
     public const string IncompleteShutdown = "shutdown-cut-short";
 
-    private const string LeftClusterReason = "peer is no longer part of the cluster";
-
     /// <summary>Reads the states of all nodes and the relevant operation histories.</summary>
     public static void Read(PolicyRun run, HistoryReading histories)
     {
@@ -43,7 +41,7 @@ internal static class NodeStates
             if (node.IsShuttingDown && node.RemoteResource is { } connection)
             {
                 connection.NextRole = Role.Stopped;
-                connection.NextRoleReason = "remote shutdown";
+                connection.NextRoleReason = PacemakerReasons.RemoteShutdown;
             }
 
             if (!node.IsHistoryRead)
@@ -140,7 +138,7 @@ internal static class NodeStates
                 : IsOnlineWithoutFencing(run, node, state));
         if (node.IsOnline && !run.HasQuorum && run.Options.NoQuorum == QuorumPolicy.Fence)
         {
-            FencingRequests.Add(run, node, "cluster does not have quorum", false);
+            FencingRequests.Add(run, node, PacemakerReasons.NoQuorum, false);
         }
     }
 
@@ -164,7 +162,7 @@ internal static class NodeStates
 
         if (node.IsExpectedUp)
         {
-            FencingRequests.Add(run, node, "peer is unexpectedly down", false);
+            FencingRequests.Add(run, node, PacemakerReasons.PeerDown, false);
         }
 
         return false;
@@ -181,11 +179,11 @@ internal static class NodeStates
 
         if (state.IsMember is null)
         {
-            FencingRequests.Add(run, node, "peer has not been seen by the cluster", false);
+            FencingRequests.Add(run, node, PacemakerReasons.PeerUnseen, false);
         }
         else if (state.Join == "banned")
         {
-            FencingRequests.Add(run, node, "peer failed Pacemaker membership criteria", false);
+            FencingRequests.Add(run, node, PacemakerReasons.PeerRejected, false);
         }
         else if (!isTerminating && state.Expected is null or "down")
         {
@@ -197,15 +195,15 @@ internal static class NodeStates
         }
         else if (!isMember)
         {
-            FencingRequests.Add(run, node, LeftClusterReason, true);
+            FencingRequests.Add(run, node, PacemakerReasons.PeerLeft, true);
         }
         else if (!isUp)
         {
-            FencingRequests.Add(run, node, "peer process is no longer available", false);
+            FencingRequests.Add(run, node, PacemakerReasons.PeerProcessGone, false);
         }
         else if (isTerminating)
         {
-            FencingRequests.Add(run, node, "fencing was requested", false);
+            FencingRequests.Add(run, node, PacemakerReasons.FencingRequested, false);
         }
         else if (state.Join is "pending" or "down")
         {
@@ -213,7 +211,7 @@ internal static class NodeStates
         }
         else if (state.Join != "member")
         {
-            FencingRequests.Add(run, node, "peer was in an unknown state", false);
+            FencingRequests.Add(run, node, PacemakerReasons.PeerUnknown, false);
         }
 
         return isMember;
@@ -238,7 +236,7 @@ internal static class NodeStates
     {
         if (IsPendingTooLong(run, state))
         {
-            FencingRequests.Add(run, node, "peer pending timed out on joining the process group", false);
+            FencingRequests.Add(run, node, PacemakerReasons.JoinTimeout, false);
         }
         else if (state.IsMember is true || state.IsProcessUp is true)
         {

@@ -69,7 +69,7 @@ internal sealed class ResourceReading
         var whole = source is Primitive primitive ? TemplateCompletion.Complete(primitive, _templates) : source;
         if (whole is Primitive { Agent: null })
         {
-            _run.Warnings.Add($"{source.Id} has no agent; it is left out");
+            _run.Warnings.Add($"{source.Id} is ignored because it has no agent");
             return null;
         }
 
@@ -178,7 +178,7 @@ internal sealed class ResourceReading
         resource.IsRemovedLaunched = history.Container is not null;
         if (_run.Options.IsStoppingRemoved)
         {
-            Bans.Add(_run, resource, null, Cause.Removed, "it left the configuration", history.Origin);
+            Bans.Add(_run, resource, null, Cause.Removed, "it was removed from the configuration", history.Origin);
         }
         else
         {
@@ -275,7 +275,7 @@ internal sealed class ResourceReading
         {
             if (settings.IsPromotable && child is Primitive && agent is not { Class: "ocf" or "ha" })
             {
-                _run.Warnings.Add($"{clone.Id} cannot be promotable: its agent {agent} has no promotion");
+                _run.Warnings.Add($"{clone.Id} cannot be promotable: its agent {agent} does not support promotion");
                 return false;
             }
 
