@@ -33,7 +33,7 @@ public sealed class FailoverTests
         var second = lab.Where(other)[0];
         Assert.Equal(0, lab.Ha(other, "node", "drain", second, "--wait=60s").Code);
         Assert.NotEqual(second, Assert.Single(lab.HaveAddress()));
-        Assert.Contains("node-drained", lab.Ha(other, "why", "www").Output, StringComparison.Ordinal);
+        Assert.Contains("node-drained", lab.Ha(other, "why", "www", "--json").Output, StringComparison.Ordinal);
         Assert.Equal(0, lab.Ha(other, "node", "undrain", second, "--wait=60s").Code);
 
         // The program ends and starts again: what runs goes on.

@@ -152,7 +152,7 @@ public sealed class CommandTests : IAsyncLifetime
         Assert.DoesNotContain(" b ", output, StringComparison.Ordinal);
         (code, _, var error) = await CommandLine.Run(_node, "status", "powr");
         Assert.Equal(ExitCode.NoSuchObject, code);
-        Assert.Contains("no resource or node 'powr'; did you mean power?", error, StringComparison.Ordinal);
+        Assert.Contains("no resource or node 'powr'. Did you mean power?", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -270,7 +270,7 @@ public sealed class CommandTests : IAsyncLifetime
         _node.Become(CibChanges.Apply(Running("a n1", "b n2", "power n1"), new CibChange.SetAttribute("n2", "standby", "on", true, "")).Cib);
         var (code, _, error) = await CommandLine.Run(_node, "move", "a", "--to", "n2");
         Assert.Equal(ExitCode.CannotBeReached, code);
-        Assert.Contains("a would not go to n2: node-drained: it is drained; ha why a --on n2", error, StringComparison.Ordinal);
+        Assert.Contains("a cannot move to n2: n2 is drained. For details, run 'ha why a --on n2'", error, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
     }
 
@@ -345,7 +345,7 @@ public sealed class CommandTests : IAsyncLifetime
         listener.Listen();
         var (code, _, error) = await CommandLine.Run(null, "status", "--socket", path, "--timeout", "100ms");
         Assert.Equal(ExitCode.TimedOut, code);
-        Assert.Contains("did not answer within 0.1 s; a longer wait: --timeout 60s", error, StringComparison.Ordinal);
+        Assert.Contains("did not respond within 0.1 s. To wait longer, use an option such as --timeout 60s", error, StringComparison.Ordinal);
     }
 
     [Fact]

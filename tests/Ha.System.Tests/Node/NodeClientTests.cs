@@ -12,11 +12,11 @@ public sealed class NodeClientTests
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
 
     [Theory]
-    [InlineData("", 124, "the change may or may not take effect")]
-    [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 9", 124, "the change may or may not take effect")]
-    [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{\"out", 124, "the change may or may not take effect")]
-    [InlineData("HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n", 124, "the change may or may not take effect")]
-    [InlineData("HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n", 1, "the node answered 503")]
+    [InlineData("", 124, "The change may or may not take effect")]
+    [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 9", 124, "The change may or may not take effect")]
+    [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{\"out", 124, "The change may or may not take effect")]
+    [InlineData("HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n", 124, "The change may or may not take effect")]
+    [InlineData("HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n", 1, "The ha daemon replied with HTTP status 503")]
     public async Task A_change_that_was_sent_and_not_answered_has_an_unknown_end(string answer, int code, string text)
     {
         using var folder = new Folder();

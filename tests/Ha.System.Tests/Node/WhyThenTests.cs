@@ -3,7 +3,6 @@ using Ha.Api;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
-using Ha.Policy;
 
 namespace Ha.Tests.Node;
 
@@ -40,7 +39,7 @@ public sealed class WhyThenTests : IAsyncLifetime
         var (code, text, error) = await CommandLine.Run(_node, "why", "a", "--at", at);
         Assert.True(code == ExitCode.Ok, error);
         Assert.Matches(@"^At 2026-02-28T03:\d\d:\d\d\.\d{3}Z: ", text);
-        Assert.True(isSo == text.Contains(Cause.TargetStopped, StringComparison.Ordinal), text);
+        Assert.True(isSo == text.Contains("target-role is Stopped", StringComparison.Ordinal), text);
         Assert.DoesNotContain("ha start a", text, StringComparison.Ordinal);
     }
 
@@ -53,7 +52,7 @@ public sealed class WhyThenTests : IAsyncLifetime
         Keep();
         var (code, text, error) = await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T03:15");
         Assert.True(code == ExitCode.Ok, error);
-        Assert.Contains(Cause.TargetStopped, text, StringComparison.Ordinal);
+        Assert.Contains("target-role is Stopped", text, StringComparison.Ordinal);
     }
 
     [Fact]

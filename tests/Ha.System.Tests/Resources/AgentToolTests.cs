@@ -365,7 +365,7 @@ public sealed class AgentToolTests
             },
             CancellationToken.None);
         Assert.Equal(0, result.ExitCode);
-        Assert.StartsWith("crm_node: no node answers at", await File.ReadAllTextAsync(folder.File("out")), StringComparison.Ordinal);
+        Assert.StartsWith("crm_node: Cannot connect to the ha daemon at", await File.ReadAllTextAsync(folder.File("out")), StringComparison.Ordinal);
     }
 
     private static ToolOutcome Decide(string line, ToolContext? scene = null)

@@ -11,7 +11,7 @@ namespace Ha.Tests.Node;
 
 /// <summary>One script for each cause: a cluster file, commands that lead to a state in which this is truly the cause,
 /// and the first line of what `ha why` then says, with the commands that it advises below; four dashes between them.
-/// A file is named by the code that the line must name. HA_WRITE_SCRIPTS=1 writes what came instead of comparing.
+/// A file is named by the code that the reply must have. HA_WRITE_SCRIPTS=1 writes what came instead of comparing.
 /// </summary>
 public sealed class WhyScriptTests
 {
@@ -59,13 +59,69 @@ public sealed class WhyScriptTests
         if (code == "as-wanted")
         {
             Assert.DoesNotContain(why.Causes, cause => cause.Code.Length == 0);
-            Assert.EndsWith("as wanted.", line, StringComparison.Ordinal);
+            Assert.EndsWith("as configured.", line, StringComparison.Ordinal);
             return;
         }
 
-        Assert.Contains($": {code}: ", line, StringComparison.Ordinal);
         Assert.Equal(code, why.Causes[0].Code);
+        Assert.Contains(why.Causes[0].Text, line, StringComparison.Ordinal);
+        Assert.DoesNotContain($"[{code}]", WhyText.Of(why), StringComparison.Ordinal);
+        Assert.Contains($"[{code}]", WhyText.Verbose(why), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("start-failed-here", "no port")]
+    [InlineData("start-failed-here+there", "no port")]
+    [InlineData("host-unfit", "there is no interface eth7")]
+    [InlineData("group-predecessor+missing", "must run with a")]
+    [InlineData("colocation-with+failed", "must run with b")]
+    [InlineData("node-drained", "drained")]
+    [InlineData("node-shutting-down", "shutting down")]
+    [InlineData("location", "constraint l1")]
+    [InlineData("location", "constraint l2")]
+    public void A_cause_is_printed_once(string name, string cause)
+    {
+        var text = WhyText.Of(Play(name));
+        Assert.True(text.Split(cause).Length == 2, text);
+        Assert.DoesNotContain($"{name.Split('+')[0]}:", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_reply_keeps_the_cause_of_each_node() => Assert.Equal(
+        ["n1", "n2"],
+        Play("start-failed-here").Causes.Where(cause => cause.Code == Cause.StartFailed).Select(cause => cause.Node));
+
+    [Theory]
+    [InlineData("start-failed-here", "n1 and n2")]
+    [InlineData("start-failed-here+there", "n1")]
+    [InlineData("op-timeout", "n1 and n2")]
+    [InlineData("on-fail-stop", "n1")]
+    public void A_failed_unit_leads_to_its_journal(string name, string nodes) =>
+        Assert.Equal($"journalctl -u a.service     run on {nodes} to see why the unit failed", Play(name).Next[0]);
+
+    [Theory]
+    [InlineData("agent-missing")]
+    [InlineData("active-on-several-nodes")]
+    [InlineData("as-wanted")]
+    public void A_unit_that_has_not_failed_leads_to_no_journal(string name) =>
+        Assert.DoesNotContain(Play(name).Next, next => next.StartsWith("journalctl", StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData("on-fail-standby", "ha cleanup a --node n1")]
+    [InlineData("start-failed-here+there", "ha cleanup a --node n1")]
+    [InlineData("node-drained+there", "ha node undrain n2")]
+    public void The_advice_lifts_the_ban_on_the_node(string name, string command) =>
+        Assert.StartsWith(command, Play(name).Next[^1], StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(1, "the node is drained", "n1 is drained")]
+    [InlineData(2, "the node is pending because it is slow", "n1 and n2 are pending")]
+    [InlineData(5, "the node is offline", "all 5 nodes are offline")]
+    [InlineData(3, "it failed", "it cannot run on n1, n2 or n3 because it failed")]
+    [InlineData(4, "it failed", "it cannot run on n1 or 3 other nodes because it failed")]
+    [InlineData(5, "it failed", "it cannot run on any of the 5 nodes because it failed")]
+    public void A_ban_names_its_nodes_together(int count, string text, string expected) => Assert.Equal(
+        expected, CauseText.OfBan([.. Enumerable.Range(1, count).Select(number => $"n{number}")], text, 5));
 
     [Fact]
     public void Enough_causes_have_a_script()
@@ -78,6 +134,12 @@ public sealed class WhyScriptTests
     [Fact]
     public void A_name_that_nobody_has_gets_no_answer() =>
         Assert.Null(WhyView.Of(View(new PolicyWorld(0), null), PolicyEngine.Plan(Cib.Empty, 0), "nobody", null, []));
+
+    private static WhyReply Play(string name)
+    {
+        var parts = File.ReadAllText(Path.Combine(Folder, $"{name}.txt")).Split(Divider);
+        return Play(parts[0], parts[1].Split('\n', StringSplitOptions.RemoveEmptyEntries)).Why;
+    }
 
     private static (WhyReply Why, string FirstLine) Play(string configuration, string[] commands)
     {

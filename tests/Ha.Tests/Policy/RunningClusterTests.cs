@@ -181,7 +181,7 @@ public sealed class RunningClusterTests
     {
         Begin(Guest);
         var preview = PreviewView.Of(_world.Cib, new CibChange.RequestMove("app", "n2", "", _world.Now), _world.Now);
-        Assert.Equal("0 stops, 0 starts, 1 live migrations.", preview.Reply.Summary);
+        Assert.Equal("0 stops, 0 starts, 1 live migration.", preview.Reply.Summary);
     }
 
     [Theory]

@@ -40,7 +40,7 @@ public sealed class ReasonScriptTests : IDisposable
         var codes = CodesOf(reply.RootElement).ToHashSet(StringComparer.Ordinal);
         if (cause == "as-wanted")
         {
-            Assert.EndsWith("as wanted.", text.Split('\n')[0], StringComparison.Ordinal);
+            Assert.EndsWith("as configured.", text.Split('\n')[0], StringComparison.Ordinal);
             return;
         }
 
@@ -65,7 +65,7 @@ public sealed class ReasonScriptTests : IDisposable
         await File.WriteAllTextAsync(file, (await ScriptFile.Read("reasons", "colocation-with.xml")).Given);
         var (code, _, error) = await CommandLine.Run(null, "why", "powr", "--cib", file);
         Assert.Equal(105, code);
-        Assert.Contains("did you mean power?", error, StringComparison.Ordinal);
+        Assert.Contains("Did you mean power?", error, StringComparison.Ordinal);
     }
 
     // Of causes, of the parts of scores, and of steps with what they wait for.

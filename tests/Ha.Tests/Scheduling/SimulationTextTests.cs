@@ -50,23 +50,23 @@ public sealed class SimulationTextTests : IDisposable
         string[] expected =
         [
             "DOWN, then DEGRADED     2 nodes, quorate, fencing on, at 2023-11-14 22:15:00 UTC",
-            "  ! n1: node-unclean: it was lost",
+            "  ! n1 is unclean because it left the cluster unexpectedly",
             "",
-            "What will be done, in order",
-            "    1  fence n1 (reboot)              node-unclean: it was lost",
-            "       look for app, idle, web on n2",
-            "    2  start web on n2                was on n1; node-unclean: its node was lost; "
-                + "waits-for-fencing: n1 is fenced first: it was lost",
-            "    3  start app on n2                waits-for-fencing: n1 is fenced first: it was lost; "
-                + "web is started first (web-then-app)",
+            "Planned actions, in order",
+            "    1  fence n1 (reboot)             it left the cluster unexpectedly",
+            "       probe app, idle, web on n2",
+            "    2  start web on n2               was on n1; n1 is unclean; "
+                + "n1 must first be fenced because it left the cluster unexpectedly",
+            "    3  start app on n2               n1 must first be fenced because it left the cluster unexpectedly; "
+                + "web must first be started (constraint web-then-app)",
             "",
-            "What stays as it is, and why",
-            "  idle      stopped       target-stopped: target-role is Stopped (cib.xml:10:33)",
+            "Resources that stay as they are, and why",
+            "  idle      stopped       target-role is Stopped (cib.xml:10:33)",
             "",
-            "After",
+            "Resulting placement",
             "  n2            web, app, power",
-            "  nowhere       idle",
-            "  ! n1: node-offline: it is offline",
+            "  stopped       idle",
+            "  ! n1 is offline",
             "",
             "Nothing was changed.",
             "",
@@ -87,7 +87,7 @@ public sealed class SimulationTextTests : IDisposable
             """);
         Assert.StartsWith("DOWN, then HEALTHY     2 nodes, quorate, fencing on\n", text, StringComparison.Ordinal);
         Assert.Contains("    2  start a on n1\n", text, StringComparison.Ordinal);
-        Assert.Contains("watch a on n1 every 10s\n", text, StringComparison.Ordinal);
+        Assert.Contains("monitor a on n1 every 10s\n", text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class AlertCommandTests
 
         (code, _, error) = await CommandLine.Run(node, "alerts", "test", "lok");
         Assert.Equal(ExitCode.NoSuchObject, code);
-        Assert.Contains("did you mean log?", error, StringComparison.Ordinal);
+        Assert.Contains("Did you mean log?", error, StringComparison.Ordinal);
     }
 
     private static void Configure(TestNode node, params Alert[] alerts) => node.Become(node.View.Cib with
