@@ -70,10 +70,10 @@ public sealed class AgentInspectionTests : IDisposable
     [InlineData("resources.r { agent = \"ocf:test:a\", params { ip = x, port = many } }",
         "refused: error HA2124 'r': port is 'many'; write a whole number")]
     [InlineData("resources.r { agent = \"ocf:test:a\" }, groups.g.members = [r]",
-        "refused: error HA2121 'r' has no ip, which ocf:test:a needs (write params { ip = ... })")]
+        "refused: error HA2121 'r' lacks the parameter ip, which ocf:test:a requires (write params { ip = ... })")]
     [InlineData("templates.t { agent = \"ocf:test:a\", params { ip = x } }, resources.r { template = t }", "usable")]
     [InlineData("templates.t { agent = \"ocf:test:a\" }, resources.r { template = t }",
-        "refused: error HA2121 'r' has no ip, which ocf:test:a needs (write params { ip = ... })")]
+        "refused: error HA2121 'r' lacks the parameter ip, which ocf:test:a requires (write params { ip = ... })")]
     [InlineData("resources.r { agent = \"ocf:test:none\" }",
         "usable: warning HA2120 'r': its agent ocf:test:none is not installed on this host (install it on every node that may run the resource)")]
     [InlineData("resources.r { agent = \"ocf:test:mute\" }",

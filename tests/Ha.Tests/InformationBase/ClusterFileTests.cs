@@ -149,7 +149,7 @@ public sealed class ClusterFileTests
         "1:13 HA2031 two nodes have the id 2; give each node a unique id")]
     [InlineData(
         "nodes.gamma { id = 3, addresses = [10.0.0.3], votes = 999 }",
-        "1:13 HA2032 node 'gamma' has 999 votes; write 0 to 255")]
+        "1:13 HA2032 node 'gamma' has 999 votes; use a number from 0 to 255")]
     [InlineData(
         "nodes.gamma { id = 3, addresses = [10.0.0.2] }",
         "1:13 HA2037 the node address 10.0.0.2 is listed more than once")]
