@@ -1,6 +1,7 @@
 using Akka.Event;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
+using Ha.Actors.Replication;
 using Ha.Resources.Agents;
 using Ha.Simulation.Fakes;
 
@@ -52,7 +53,7 @@ public sealed partial class SimulatedCluster
     {
         if (host.Truth.IsPowered)
         {
-            Record(host.Name, "watchdog restarts the host");
+            Record(host.Name, "watchdog resets the host");
             PowerOff(host.Name);
             BootSoon(host);
         }
@@ -61,12 +62,12 @@ public sealed partial class SimulatedCluster
     private void Log(string name, LogEvent line)
     {
         var text = $"{line.Message}{(line.Cause is { } cause ? $" ({cause})" : "")}";
-        if (line.LogLevel() != LogLevel.DebugLevel)
+        if (line.LogLevel() != LogLevel.DebugLevel || text.StartsWith("epoch ", StringComparison.Ordinal))
         {
             Record(name, text);
         }
 
-        if (line.LogLevel() == LogLevel.ErrorLevel && !(HasCorruptedEntry && IsAboutAltered(text)))
+        if (line.LogLevel() == LogLevel.ErrorLevel && !(HasCorruptedEntry && DivergenceErrors.IsReportedBy(text)))
         {
             Violate($"an error was logged: {name}: {text}");
         }
@@ -82,14 +83,9 @@ public sealed partial class SimulatedCluster
     {
         if (lost.Message.GetType().Namespace?.StartsWith("Ha.", StringComparison.Ordinal) is true)
         {
-            Violate($"S29: nobody took a {lost.Message.GetType().Name} for {lost.Recipient.Path} of {name}");
+            Violate($"S29: a {lost.Message.GetType().Name} for {lost.Recipient.Path} on {name} was not handled");
         }
     }
-
-    // Matches the errors that replicas are expected to log when one replica's log differs from the others.
-    private static bool IsAboutAltered(string text) =>
-        text.Contains("differs between this node", StringComparison.Ordinal)
-        || text.StartsWith("a majority differs from this node", StringComparison.Ordinal);
 
     private sealed class AgentPort(SimulatedCluster cluster) : IAgentWitness
     {
@@ -107,7 +103,7 @@ public sealed partial class SimulatedCluster
     {
         public void FencingBegins(string by, FenceRequest request)
         {
-            cluster.Record(by, $"fence agent of {request.Target} begins ({request.Action})");
+            cluster.Record(by, $"fence agent for {request.Target} starts ({request.Action})");
             cluster.NotifyWitnesses(witness => witness.FencingBegins(cluster[by], request));
         }
 
@@ -117,7 +113,7 @@ public sealed partial class SimulatedCluster
 
         public void FencingEnds(string by, FenceRequest request, FenceResult result)
         {
-            cluster.Record(by, $"fence agent of {request.Target} ends: {(result.Succeeded ? "done" : result.Text)}");
+            cluster.Record(by, $"fence agent for {request.Target} exits: {(result.Succeeded ? "done" : result.Text)}");
             cluster.NotifyWitnesses(witness => witness.FencingEnds(cluster[by], incarnation, request, result));
         }
     }

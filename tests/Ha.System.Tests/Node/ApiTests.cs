@@ -43,7 +43,7 @@ public sealed class ApiTests : IAsyncLifetime
         var reply = JsonSerializer.Deserialize(
             await _http.GetStringAsync("/v1/status?usage=true"), ReplyJson.Default.StatusReply)!;
         Assert.Equal(new UsageReply("n1", 3, 52_400_000, 7.25, 1320), reply.Resources.Single(one => one.Id == "a").Usage);
-        Assert.Contains("    on n1: 3 processes, 52.4 MB, 7.3 s of processor time in 22 min\n", StatusText.Of(reply));
+        Assert.Contains("    on n1: 3 processes, 52.4 MB, 7.3 s of CPU time in 22 min\n", StatusText.Of(reply));
         Assert.DoesNotContain("usage", await _http.GetStringAsync("/v1/status"));
     }
 
@@ -51,12 +51,12 @@ public sealed class ApiTests : IAsyncLifetime
     [InlineData("GET", "/v1/nothing", 404, 105, "there is no /v1/nothing; there are: /v1/status")]
     [InlineData("GET", "/", 404, 105, "there is no /")]
     [InlineData("GET", "/v1/why/", 404, 105, "there is no /v1/why/")]
-    [InlineData("GET", "/v1/why/nobody", 404, 105, "no resource or node 'nobody'; there are: a, b, power, n1, n2")]
-    [InlineData("GET", "/v1/why/a?on=n3", 404, 105, "no node 'n3'; did you mean n1?")]
+    [InlineData("GET", "/v1/why/nobody", 404, 105, "There is no resource or node 'nobody'. Known names: a, b, power, n1, n2.")]
+    [InlineData("GET", "/v1/why/a?on=n3", 404, 105, "There is no node 'n3'. Did you mean n1?")]
     [InlineData("GET", "/v1/why/a?on=n1&on=n2", 400, 64, "on is written 2 times")]
     [InlineData("GET", "/v1/why/a?promoted=maybe", 400, 64, "promoted is 'maybe'; write true or false")]
-    [InlineData("GET", "/v1/why/a?promoted=true", 409, 113, "a is no promotable clone (cluster.conf:5:")]
-    [InlineData("GET", "/v1/why/a%1b%5b31m", 404, 105, "no resource or node 'a\\u001b[31m'")]
+    [InlineData("GET", "/v1/why/a?promoted=true", 409, 113, "a is not a promotable clone (cluster.conf:5:")]
+    [InlineData("GET", "/v1/why/a%1b%5b31m", 404, 105, "There is no resource or node 'a\\u001b[31m'")]
     [InlineData("DELETE", "/v1/status", 405, 64, "/v1/status does not take DELETE; it takes GET")]
     [InlineData("POST", "/v1/status", 405, 64, "/v1/status does not take POST; it takes GET")]
     [InlineData("GET", "/v1/change", 405, 64, "/v1/change does not take GET; it takes POST")]

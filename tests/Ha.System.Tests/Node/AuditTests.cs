@@ -38,7 +38,7 @@ public sealed class AuditTests : IAsyncLifetime
         Assert.Equal(("ana", "ana"), (principal, off.Person));
         Assert.Equal("looked\\u000a12:00:00.000  1  fence  forged\\u001b[2J", off.Reason);
         Assert.InRange(off.At, 1_700_000_000, long.MaxValue);
-        Assert.Contains(_lines, line => line.StartsWith("InfoLevel ana vouches that n2 is off: committed", StringComparison.Ordinal));
+        Assert.Contains(_lines, line => line.StartsWith("InfoLevel ana manually confirmed that n2 is powered off: committed", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class AuditTests : IAsyncLifetime
         var before = _node.View.Cib.Configuration;
         var bad = before with { Nodes = before.Nodes.SetItem(0, before.Nodes[0] with { Name = "n1', 'x" }) };
         var reply = await Change(new CibChange.SetConfiguration(bad, "", null, ""));
-        Assert.Contains("cannot be a name: it has ' in it", reply, StringComparison.Ordinal);
+        Assert.Contains("cannot be a name: it contains the character '", reply, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
     }
 
