@@ -50,6 +50,10 @@ internal static class ChangeGuard
     public static GuardVerdict Check(Cib cib, bool isActive, GuardedChange request, long now)
     {
         var change = request.Change;
+        if (request.IsDryRun && !isActive && change is CibChange.ConfirmOff off)
+        {
+            return new GuardVerdict.DryRun(PreviewView.OfConfirmationWithoutQuorum(cib, off, now), [], null);
+        }
 
         // A preview runs the scheduler twice, so it is skipped when nothing would use it.
         var preview = request.IsDryRun || request is { IsForced: false, Allowed: not null }

@@ -67,6 +67,28 @@ internal static class PreviewView
             ?.Why.Text ?? action.Reason;
     }
 
+    /// <summary>Previews a manual confirmation on a node without quorum, whose CIB still shows the target as a
+    /// member. The outcome is certain only if one other member is left, which is then this node.</summary>
+    public static PlanReply OfConfirmationWithoutQuorum(Cib cib, CibChange.ConfirmOff off, long now)
+    {
+        if (cib.Status.Nodes.Where(node => node.IsMember == true && node.Name != off.Node).ToList() is not [var left])
+        {
+            return new PlanReply
+            {
+                Changes = [],
+                Actions = [],
+                Summary = "This node has no quorum, so it cannot predict which resources would start.",
+                Revision = cib.Revision,
+            };
+        }
+
+        return Of(
+            cib,
+            new CibChange.StartEpoch(
+                0, [new EpochMember(left.Name, left.Incarnation)], [left.Name], left.Name, [off.Node], now),
+            now).Reply;
+    }
+
     private static string SummaryOf(TransitionGraph graph)
     {
         int Count(string task) => graph.Actions.Count(action => action.Task == task && IsRealAction(action));

@@ -7,7 +7,7 @@ import { why } from './why.js';
 const tried = /^ha (move|start|stop|restart|cleanup|pause|resume|node (drain|undrain|maintenance|fence|confirm-off))\b/;
 
 /** True for a command that the change screen takes. */
-export const canTry = command => tried.test(command);
+export const canTry = command => tried.test(command) && !/\bNODE\b/.test(command);
 
 /** Where the change screen tries it. */
 export const placeOf = command => `#change/${encodeURIComponent(command)}`;
@@ -37,7 +37,7 @@ export function help(next) {
   }
   // A remark stands behind the command, after some room.
   const [command, remark] = next.split(/ {2,}/);
-  return command.startsWith('ha ')
+  return /^(ha|journalctl) /.test(command)
     ? h('span', { class: 'help' }, code(command),
       canTry(command) && h('a', { href: placeOf(command), 'data-key': `try ${command}` }, 'Preview'),
       remark && h('span', { class: 'soft' }, remark))

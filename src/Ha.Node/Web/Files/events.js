@@ -53,7 +53,10 @@ async function read(isNew) {
   isReading = true;
   try {
     const reply = await ask(isNew ? `/v1/events?sinceMs=${period.value}` : `/v1/events?after=${last}`);
-    events = isNew ? reply.events : [...events, ...reply.events];
+    // Older releases recorded membership events in another wording.
+    const arrived = reply.events.filter(item => !item.text.startsWith('Membership unchanged: ')).map(item =>
+      ({ ...item, text: item.text.replace(/^epoch \d+: (.*); coordinator (\S+)$/, 'Membership changed: $1 (coordinator $2)') }));
+    events = isNew ? arrived : [...events, ...arrived];
     trouble = reply.trouble ?? '';
     last = Math.max(last, reply.last);
     if (isNew || reply.events.length > 0) {

@@ -10,7 +10,8 @@ export function plan(reply) {
   return [
     reply.changes.length > 0 && h('ul', { class: 'changes' }, reply.changes.map(text => h('li', {}, text))),
     reply.actions.length > 0 && [h('h2', {}, 'Planned actions'),
-      h('ol', { class: 'story' }, reply.actions.map(text => h('li', {}, text)))],
+      h('ol', { class: 'story' }, reply.actions.map(text => text.split(/ {2,}/)).map(([action, reason]) =>
+        h('li', {}, action, reason && h('span', { class: 'soft' }, ` (${reason})`))))],
     h('p', {}, reply.summary.replace(/\b1 (stop|start)s/g, '1 $1')),
   ].flat();
 }
