@@ -112,7 +112,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         {
             return With(
                 state,
-                new CauseReply(Cause.NodePending, view.Self, $"{view.Self} is waiting for the cluster membership to form{CauseText.Detail(inactive.Reason)}", ""));
+                new CauseReply(Cause.NodePending, view.Self, $"{view.Self} is waiting for the cluster membership to form. {inactive.Reason.TrimEnd('.')}", ""));
         }
 
         var policy = view.Cib.Configuration.Properties

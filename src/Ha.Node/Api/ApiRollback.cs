@@ -70,7 +70,8 @@ internal sealed class ApiRollback(INodeGateway node, ApiChanges changes)
         await (preview.Refusal.Length > 0
             ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.Refused, preview.Refusal)
             : ApiServer.Write(
-                context, preview.Reply with { Changes = Difference(context, cib, cib with { Configuration = restored }) },
+                context,
+                preview.Reply with { Changes = Difference(context, cib, cib with { Configuration = restored }) },
                 ReplyJson.Default.PlanReply));
     }
 

@@ -132,7 +132,7 @@ public sealed class DatabaseMachineTests
         Assert.Equal(expected, ServerDialect.WithoutData(error));
 
     [Theory]
-    [InlineData("--binlog_do_db=blog", "binlog_do_db keeps")]
+    [InlineData("--binlog_do_db=blog", "binlog_do_db excludes")]
     [InlineData("--replicate-ignore-table=a.b", "replicate_ignore_table makes")]
     [InlineData("--innodb_log_group_home_dir=/srv/redo", "the server's configuration sets innodb-log-group-home-dir")]
     [InlineData("--innodb_log_group_home_dir=./", "")]

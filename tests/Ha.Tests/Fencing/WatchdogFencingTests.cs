@@ -61,9 +61,9 @@ public sealed class WatchdogFencingTests
     [InlineData("20s", null, 3, 10, "20000")]
     [InlineData("-1", "stop", 3, 10, "20000")]        // twice the watchdog's time
     [InlineData("13s", null, 3, 10, "13000")]
-    [InlineData("12s", null, 3, 10, "HOST NEEDS 13s")]
-    [InlineData("20s", "freeze", 3, 10, "GOES ON")]
-    [InlineData("20s", null, 2, 10, "THREE NODES")]   // each loss would be everybody's
+    [InlineData("12s", null, 3, 10, "watchdog needs at least 13s")]
+    [InlineData("20s", "freeze", 3, 10, "keeps running its resources")]
+    [InlineData("20s", null, 2, 10, "three voting nodes")] // each loss would be everybody's
     [InlineData("0", null, 3, 10, "")]
     public void A_node_promises_what_it_can_keep(
         string option, string? policy, int nodes, int watchdog, string expected)
@@ -77,7 +77,7 @@ public sealed class WatchdogFencingTests
         else
         {
             Assert.Null(promise);
-            Assert.Contains(expected.Replace("HOST ", "", StringComparison.Ordinal), why, StringComparison.OrdinalIgnoreCase);
+            Assert.Contains(expected, why, StringComparison.Ordinal);
         }
     }
 

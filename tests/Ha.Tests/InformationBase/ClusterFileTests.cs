@@ -110,7 +110,7 @@ public sealed class ClusterFileTests
         "groups { g { members = [vip] }, h { members = [vip] } }",
         "1:47 HA2023 'vip' is already in 'g', so it cannot also be in 'h'; remove it from one of them")]
     [InlineData("groups.g { members = [] }", "1:22 HA2021 group 'g' has no members; write members = [first, second]")]
-    [InlineData("groups.vip { members = [web] }", "1:12 HA2030 the id 'vip' is used twice; rename one")]
+    [InlineData("groups.vip { members = [web] }", "1:12 HA2030 the id 'vip' is used twice; rename one of them")]
     [InlineData("clones.c { of = nothing }", "1:17 HA2022 clone 'c': there is no resource or group 'nothing'")]
     [InlineData(
         "fencing.g { agent = fence_x, targets = [alhpa] }",
@@ -181,7 +181,7 @@ public sealed class ClusterFileTests
         + "nodes?")]
     [InlineData(
         "vrrp.routers.r { vrid = 300, interface = e, addresses = [x], members { alpha { } } }",
-        "1:25 HA2011 vrrp.routers.r.vrid is '300'; write a number from 1 to 255")]
+        "1:25 HA2011 vrrp.routers.r.vrid is '300'; use a number from 1 to 255")]
     [InlineData("resources = 5", "1:13 HA2012 resources must be an object { ... }, not a number")]
     [InlineData("resources.vip = 5", "1:11 HA2002 resources.vip must be an object { ... }, not a number")]
     [InlineData("tags { t = [vip, nothing] }", "1:18 HA2022 tags.t: there is no resource 'nothing'")]
@@ -352,9 +352,14 @@ public sealed class ClusterFileTests
     {
         var path = Path.Combine(SourceTree.Root, "hocon", "reference.conf");
         var expected = ReferenceText.Write(BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.Validation.Sections);
+        if (Environment.GetEnvironmentVariable("HA_WRITE_SCRIPTS") == "1")
+        {
+            File.WriteAllText(path, expected);
+        }
+
         Assert.True(
-            File.Exists(path) && File.ReadAllText(path) == expected,
-            $"hocon/reference.conf is not what the catalogue says; write ReferenceText.Write() into it:\n{expected}");
+            File.ReadAllText(path) == expected,
+            "hocon/reference.conf is out of date. To regenerate it, run this test with HA_WRITE_SCRIPTS=1.");
         var read = ClusterFileReader.ReadText(expected, "reference.conf", BuiltInAgents.Catalog.Validation);
         Assert.Equal([], read.Diagnostics.Select(item => item.ToString()));
         foreach (var definition in PropertyCatalog.Cluster.Where(definition =>

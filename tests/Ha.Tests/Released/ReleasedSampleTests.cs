@@ -37,7 +37,12 @@ public sealed class ReleasedSampleTests
         var plan = PolicyEngine.Plan(cib, now);
         Assert.Equal(["n2"], plan.Nodes.Where(one => one.IsStandby).Select(one => one.Name));
         var status = StatusView.Of(node.View, plan, now);
-        AssertSame(Recorded("status.json"), JsonSerializer.SerializeToNode(status, ReplyJson.Default.StatusReply));
+        var recorded = Recorded("status.json")!;
+
+        // This sentence for humans has been reworded since the recording.
+        Assert.Equal("state: n2: it is drained", (string?)recorded["attention"]![1]!["text"]);
+        recorded["attention"]![1]!["text"] = "state: n2 is drained";
+        AssertSame(recorded, JsonSerializer.SerializeToNode(status, ReplyJson.Default.StatusReply));
     }
 
     [Theory]

@@ -27,7 +27,7 @@ public sealed class VrrpMistakesTests
     [InlineData("vrid = 51", "vrid = 256", "v.conf:2:10:", "is '256'", "1 to 255")]
     [InlineData("vrid = 51", "", "v.conf:1:16:", "has no vrid", "1 to 255")]
     [InlineData("vrid = 51", "vrid = 51, color = red", "v.conf:2:14:", "unknown key color", "")]
-    [InlineData("version = 3", "version = 4", "v.conf:3:13:", "is '4'", "2, 3")]
+    [InlineData("version = 3", "version = 4", "v.conf:3:13:", "invalid value '4'", "2, 3")]
     [InlineData("1s", "5ms", "v.conf:6:24:", "is '5ms'", "10ms, up to 40950ms")]
     [InlineData("1s", "41s", "v.conf:6:24:", "is '41s'", "10ms, up to 40950ms")]
     [InlineData("1s", "0", "v.conf:6:24:", "is '0", "10ms, up to 40950ms")]
