@@ -61,7 +61,7 @@ internal static class FencingChecks
         + "disks before it uses them), which is not supported";
 
     /// <summary>The suggested fix that accompanies <see cref="CannotUnfence"/>.</summary>
-    public const string InsteadOfUnfencing = "use a power fence device, or fence_sbd with a shared disk";
+    public const string InsteadOfUnfencing = "use a power fence device, or watchdog fencing with three or more nodes";
 
     private static void CheckUnfencing(Primitive device, DiagnosticList diagnostics)
     {
@@ -81,6 +81,13 @@ internal static class FencingChecks
                     "HA2135", pair.Origin, $"'{device.Id}': {pair.Name}={done} does not power off the node, but the node would be considered fenced",
                     $"write {pair.Name} = off", diagnostics);
             }
+        }
+
+        if (device.Agent?.Type == "fence_sbd")
+        {
+            Warn(
+                "HA2179", device.Origin, $"'{device.Id}': fence_sbd reports success even if the target's sbd daemon is not running, "
+                + "and ha neither starts nor checks that daemon, so two nodes could write to the same data", InsteadOfUnfencing, diagnostics);
         }
 
         // method=cycle is safe for fence_sbd: the sender of the poison pill waits until the target must have reset

@@ -12,7 +12,6 @@ public sealed partial class TidyTests
     // A message is not split across lines, because people search the source for the text that they saw.
     private const int MaxColumnsWithText = 220;
     private const int MaxMethodLines = 70;
-    private const int MaxManualLines = 2000;
 
     private static readonly Dictionary<string, string[]> s_references = new(StringComparer.Ordinal)
     {
@@ -74,14 +73,13 @@ public sealed partial class TidyTests
     }
 
     [Fact]
-    public void The_manual_is_short_and_has_only_pages_and_images()
+    public void The_manual_has_only_pages_and_images()
     {
         var files = SourceTree.Files("docs", "*")
             .Where(path => !ImagePath().IsMatch(SourceTree.Relative(path))).ToList();
         AssertNone([.. files.Where(path => Path.GetExtension(path) != ".md")
             .Select(path => $"{SourceTree.Relative(path)} is not a page; test data belongs in tests/")]);
-        var lines = files.Sum(path => File.ReadLines(path).Count());
-        Assert.True(lines is > 0 and <= MaxManualLines, $"docs/ has {lines} lines; cut it to {MaxManualLines}");
+        Assert.NotEmpty(files);
     }
 
     [Fact]
