@@ -11,8 +11,8 @@ AutoReqProv: no
 %global __os_install_post %{nil}
 
 %description
-Keeps services, virtual IPs and databases running on whichever hosts still work, and never on two at once. It does
-Pacemaker's job, in Pacemaker's words, with OCF and fence agents unchanged, and it says why something does not run.
+HaCluster keeps services, virtual IPs and databases running on a group of hosts, with automatic failover and fencing.
+It uses Pacemaker's terms, runs OCF and fence agents unchanged, and explains why a resource is not running.
 
 %install
 cp -a %{tree}/. %{buildroot}/
@@ -33,7 +33,16 @@ cp -a %{tree}/. %{buildroot}/
 
 %post
 getent group haclient > /dev/null || groupadd --system haclient
-if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
+# Earlier releases created these files for root only. They hold no secret, and members of haclient must read them.
+for file in /etc/ha/node.conf /etc/ha/nodes.conf; do
+  if [ -f $file ] && [ -n "$(find $file -user root -perm 600)" ]; then chgrp haclient $file; chmod 640 $file; fi
+done
+if [ -d /run/systemd/system ]; then
+  systemctl daemon-reload
+  if [ "$1" = 1 ] && [ -e /var/lib/ha/log.db ] && ! systemctl is-enabled -q ha; then
+    echo "This host belongs to a cluster, but ha.service is disabled. To rejoin, run 'systemctl enable --now ha'."
+  fi
+fi
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then

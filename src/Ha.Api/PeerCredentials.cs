@@ -1,4 +1,6 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Ha.InformationBase.Model;
 using Ha.Resources.Linux;
 
 namespace Ha.Api;
@@ -9,6 +11,8 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
 {
     private const int SocketLevel = 1;
     private const int PeerCredentialOption = 17;
+    private const int PeerGroupsOption = 59;
+    private const int MaxGroups = 1024;
 
     /// <summary>Members of this group may use the API, as in Pacemaker.</summary>
     public const string ClientGroup = "haclient";
@@ -25,6 +29,7 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
             return socket.GetRawSocketOption(SocketLevel, PeerCredentialOption, answer) == 12
                 ? new PeerCredentials(
                     BitConverter.ToInt32(answer), BitConverter.ToInt32(answer[4..]), BitConverter.ToInt32(answer[8..]))
+                { Groups = GroupsOf(socket) }
                 : null;
         }
         catch (SocketException)
@@ -36,10 +41,31 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
     /// <summary>True if this user may use the API: root, the daemon's own user or a member of haclient. Group
     /// membership is looked up on every call.</summary>
     public bool MayUseApi(int ownUserId, IAccounts accounts) =>
-        UserId == 0 || UserId == ownUserId || accounts.IsInGroup(UserId, GroupId, ClientGroup);
+        UserId == 0 || UserId == ownUserId || IsIn(ClientGroup, accounts);
+
+    /// <summary>The supplementary groups of the process, which may come from LDAP or a systemd unit.</summary>
+    public ValueList<int> Groups { get; init; }
+
+    /// <summary>True if the process has the group, or the group lists the user.</summary>
+    public bool IsIn(string group, IAccounts accounts) =>
+        Groups.Prepend(GroupId).Any(id => accounts.IsInGroup(UserId, id, group));
 
     /// <summary>Returns the user name for the audit log, or "uid N" if the user has no name.</summary>
     public string Principal(IAccounts accounts) => accounts.NameOf(UserId) ?? $"uid {UserId}";
+
+    private static ValueList<int> GroupsOf(Socket socket)
+    {
+        var ids = new int[MaxGroups];
+        try
+        {
+            var bytes = socket.GetRawSocketOption(SocketLevel, PeerGroupsOption, MemoryMarshal.AsBytes(ids.AsSpan()));
+            return ids.Take(bytes / sizeof(int)).ToValueList();
+        }
+        catch (SocketException)
+        {
+            return [];
+        }
+    }
 }
 
 /// <summary>Looks up this host's users and groups.</summary>

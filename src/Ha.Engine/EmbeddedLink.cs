@@ -39,6 +39,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
     private MemberList? _committed;
     private NodeList _list = new();
     private ValueList<PeerProblem> _problems = [];
+    private ClusterKey? _key;
     private TlsMesh? _mesh;
     private ClusterMembership? _membership;
     private TimeSpan _polledAt;
@@ -50,6 +51,9 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
     /// <summary>Receives a description of each new membership.</summary>
     public Action<string> OnView { get; set; } = static _ => { };
+
+    /// <summary>Answers the <see cref="PeerRequests"/> of other nodes; null to accept none.</summary>
+    public Func<byte[], CancellationToken, Task<byte[]>>? OnRequest { get; init; }
 
     /// <summary>The addresses of all nodes in the node list.</summary>
     public IReadOnlyCollection<IPAddress> RingAddresses => _addresses;
@@ -107,6 +111,24 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         Add(new ViewInput.TimePassed(), int.MaxValue);
     }
 
+    /// <summary>Reads the key file again and uses it for new connections. Open connections are not affected.</summary>
+    /// <returns>An error message; empty on success.</returns>
+    public string ReloadKey()
+    {
+        var next = files.ReadKey(out var error);
+        lock (_gate)
+        {
+            if (next is not null && _key is not null)
+            {
+                _key.ReplaceWith(next);
+                return "";
+            }
+        }
+
+        next?.Dispose();
+        return error;
+    }
+
     private bool Add(ViewInput input, int maxQueued)
     {
         lock (_gate)
@@ -158,8 +180,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         if (list.Nodes.FirstOrDefault(node => node.Name == self) is not { } own)
         {
-            return $"the cluster has no node '{self}': it has {string.Join(", ", list.Nodes.Select(node => node.Name))}; "
-                + $"add it there (ha node add {self}=ADDRESS), or set name in node.conf";
+            return $"this host's node name '{self}' is not in nodes.conf, which lists {string.Join(", ", list.Nodes.Select(node => node.Name))}; "
+                + $"run 'ha node add {self}=ADDRESS' on a cluster node, or correct the name in node.conf";
         }
 
         using var key = files.ReadKey(out error);
@@ -176,6 +198,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             OnWarning(missing);
         }
 
+        _key = key;
         _mesh = new TlsMesh(MeshOf(member, key), new MeshEventHandler(this));
         try
         {
@@ -187,7 +210,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
         catch (SocketException e)
         {
-            return $"the engine cannot listen on port {list.Port}: {e.Message}";
+            return $"the ha daemon cannot listen on TCP port {list.Port}: {e.Message}";
         }
         finally
         {
@@ -195,6 +218,10 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             _membership = null;
             _mesh.DisposeAsync().AsTask().GetAwaiter().GetResult();
             _mesh = null;
+            lock (_gate)
+            {
+                _key = null;
+            }
         }
     }
 
@@ -228,7 +255,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
                 SendNodeList(known.Nodes);
                 if (_list.Nodes.All(node => node.Id != member.NodeId) || _list.Port != known.Port)
                 {
-                    return _list.Port == known.Port ? $"'{self}' was removed from the cluster" : "the engine's port is another one now";
+                    return _list.Port == known.Port ? $"'{self}' was removed from the cluster" : "the port in nodes.conf has changed";
                 }
 
                 _mesh!.Change(MeshOf(member, key));
@@ -312,8 +339,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             string.Join(", ", nodes.Select(id => _list.Nodes.FirstOrDefault(node => node.Id == id)?.Name ?? $"node {id}"));
         var members = view.Members.Select(member => member.NodeId).ToList();
         var others = view.Hosts.Where(host => !members.Contains(host)).ToList();
-        return $"{NamesOf(members)} {(members.Count == 1 ? "is alone" : "are together")}"
-            + (others.Count == 0 ? "" : $"; no program answers on {NamesOf(others)}, whose host is up");
+        return $"Membership: {NamesOf(members)}{(members.Count == 1 ? " only" : "")}."
+            + (others.Count == 0 ? "" : $" The ha daemon is not responding on {NamesOf(others)}, although the host is reachable.");
     }
 
     // Checks the connections, and reloads the node list if an administrator or a command has changed its file.
@@ -328,7 +355,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         PeerLinks? LinksOf(uint node) => _mesh!.LinksOf(node) is { } links
             ? links with { IsInView = state.View?.Members.Any(member => member.NodeId == node) is true } : null;
         _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node.Id))), _list.Port, Now);
-        if (_linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)) is var problems && problems != _problems)
+        var problems = _linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)).AddRange(AddressProblems(state));
+        if (problems != _problems)
         {
             _onEvent(new LinkEvent.ProblemsChanged(_problems = problems));
         }
@@ -342,7 +370,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         _stamp = stamp;
         if (files.ReadNodes(out var error) is not { } list)
         {
-            OnWarning($"{error}; the nodes stay as they were");
+            OnWarning($"The change to nodes.conf is ignored: {error}");
         }
         else if (list.Revision > _list.Revision)
         {
@@ -350,14 +378,21 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
         else if (list.Revision < _list.Revision)
         {
-            OnWarning($"nodes.conf was replaced by the older revision {list.Revision}. Restoring revision {_list.Revision}");
+            OnWarning($"nodes.conf was replaced by the older revision {list.Revision}. Restoring revision {_list.Revision}.");
             SaveNodeList(_list);
         }
         else if (list != _list)
         {
-            OnWarning("the file of the nodes was changed without a higher revision: the nodes stay as they were");
+            OnWarning("The change to nodes.conf is ignored, because its revision was not increased.");
         }
     }
+
+    // Listing the interfaces is expensive, so it is done only while this node has no peer.
+    private IEnumerable<PeerProblem> AddressProblems(ViewState state) =>
+        _list.Nodes.Count > 1 && state.View is not { Members.Count: > 1 }
+        && _list.Nodes.FirstOrDefault(node => node.Name == self) is { } own
+        && LocalAddresses.Missing(own) is { Length: > 0 } missing
+            ? [new PeerProblem(self, PeerProblemKind.AddressMissing, missing + ".")] : [];
 
     // The committed list also replaces a different list of the same revision, which an edit by hand can produce.
     private void AdoptCommitted()
@@ -370,7 +405,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
         {
-            OnWarning($"The committed member list is invalid ({error}). Correct nodes.conf and give it revision {list.Revision + 1}");
+            OnWarning($"The committed member list is invalid ({error}). Correct nodes.conf and give it revision {list.Revision + 1}.");
             return;
         }
 
@@ -382,7 +417,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         var error = files.WriteNodes(list);
         if (error.Length > 0)
         {
-            OnWarning($"the new list of nodes cannot be kept: {error}");
+            OnWarning($"Cannot save the new nodes.conf: {error}");
         }
 
         _stamp = files.Stamp;
@@ -424,7 +459,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         member, key, _list.EndpointsOf(_list.Nodes.First(node => node.Id == member.NodeId)),
         _list.Nodes.Where(node => node.Id != member.NodeId)
             .Select(node => new MeshPeer(node.Id, _list.EndpointsOf(node))).ToValueList(),
-        _list.LostAfter, files);
+        _list.LostAfter, files)
+    { OnRequest = OnRequest };
 
     private sealed class MeshEventHandler(EmbeddedLink link) : IMeshEvents
     {
@@ -442,7 +478,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             }
             else
             {
-                link.OnWarning($"node {from.NodeId} sent what is no message ({error}); install the same version of ha on all hosts");
+                link.OnWarning($"The node with ID {from.NodeId} sent a message that cannot be decoded ({error}). Install the same version of ha on all hosts.");
             }
         }
 

@@ -29,6 +29,6 @@ public static class LocalAddresses
             .ToList();
         return missing.Count == 0 ? ""
             : $"This host does not have {string.Join(", ", missing)}, where the other nodes expect {node.Name}. "
-                + "Configure the address on this host, or correct it in nodes.conf";
+                + $"Configure the address on this host, or run 'ha node set-address {node.Name}=ADDRESS' here";
     }
 }

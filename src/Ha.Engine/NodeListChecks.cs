@@ -16,22 +16,22 @@ public static class NodeListChecks
         var addresses = nodes.SelectMany(node => node.Addresses).ToList();
         return list switch
         {
-            _ when nodes.IsEmpty => "there is no node in it",
-            _ when nodes.Count > NodeList.MaxNodes => $"{nodes.Count} nodes; {NodeList.MaxNodes} at most are taken",
-            { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is none: write one from 1 to {ushort.MaxValue}",
-            _ when list.Heartbeat < s_shortestHeartbeat => "heartbeat is shorter than 50ms: a busy host would count as lost",
+            _ when nodes.IsEmpty => "the node list is empty",
+            _ when nodes.Count > NodeList.MaxNodes => $"there are {nodes.Count} nodes, and the limit is {NodeList.MaxNodes}",
+            { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is invalid; use a port from 1 to {ushort.MaxValue}",
+            _ when list.Heartbeat < s_shortestHeartbeat => "heartbeat must be at least 50ms, or a busy host would be considered failed",
             _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_maxLostAfter =>
-                "lost-after must be three heartbeats at least, and a minute at most",
-            _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"'{name}' is there twice",
+                "lost-after must be at least three heartbeats and at most one minute",
+            _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"the node '{name}' is listed twice",
             _ when FirstDuplicate(nodes.Select(node => $"{node.Id}")) is { } id => $"two nodes have the id {id}",
-            _ when nodes.Any(node => node.Id == 0) => "a node has the id 0: ids begin with 1",
+            _ when nodes.Any(node => node.Id == 0) => "a node has the id 0, but ids start at 1",
             _ when nodes.Any(node => node.Id > list.LastId) => "last-id is lower than a node's id",
             _ when nodes.All(node => node.Votes == 0) => "no node has a vote",
-            _ when nodes.FirstOrDefault(node => node.Votes is < 0 or > 255) is { } node => $"'{node.Name}' has {node.Votes} votes; 0 to 255 are possible",
+            _ when nodes.FirstOrDefault(node => node.Votes is < 0 or > 255) is { } node => $"'{node.Name}' has {node.Votes} votes; the valid range is 0 to 255",
             _ when nodes.FirstOrDefault(node => node.Addresses.Count is 0 or > NodeList.MaxNetworks) is { } node =>
-                $"'{node.Name}' has {node.Addresses.Count} addresses; write one for each network, {NodeList.MaxNetworks} at most",
-            _ when FirstDuplicate(addresses.Select(address => address.ToString())) is { } address => $"{address} is there twice",
-            _ when addresses.FirstOrDefault(IsNotUnicast) is { } address => $"{address} is no address of a host",
+                $"'{node.Name}' has {node.Addresses.Count} addresses; give one for each network, up to {NodeList.MaxNetworks}",
+            _ when FirstDuplicate(addresses.Select(address => address.ToString())) is { } address => $"the address {address} is listed twice",
+            _ when addresses.FirstOrDefault(IsNotUnicast) is { } address => $"{address} is not a unicast address",
             _ => "",
         };
     }

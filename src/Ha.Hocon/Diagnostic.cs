@@ -62,7 +62,7 @@ public sealed record Diagnostic(
     public string Render(string source)
     {
         var line = IsPrivate ? null : LineOf(source, At.Line);
-        if (line is null || At.Column > MaxShownColumns || SecretNames.AreSetIn(line))
+        if (line is null || At.Column > MaxShownColumns || SecretNames.AreSetIn(line) || EmbeddedSecrets.AreIn(line))
         {
             return ToString();
         }

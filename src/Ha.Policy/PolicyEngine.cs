@@ -57,7 +57,8 @@ public static class PolicyEngine
         earliest = Rules.RuleOutcome.Earlier(earliest, DampenedValues.NextDue(cib.Status, now));
         foreach (var state in cib.Status.Nodes)
         {
-            if (LiveInput.GraceEndsAt(state) is { } end && end > now && (earliest is null || end < earliest))
+            if ((LiveInput.GraceEndsAt(state) ?? LiveInput.OfflineAt(state)) is { } end
+                && end > now && (earliest is null || end < earliest))
             {
                 earliest = end;
             }

@@ -179,7 +179,7 @@ public sealed class DoorTests : IAsyncLifetime
         var (_, list, _) = await _cluster.Run("token", "list", "--state", _cluster.Folder);
         Assert.StartsWith("ana                     operator  until ", list, StringComparison.Ordinal);
         var (code, _, error) = await _cluster.Run("token", "add", "ana", "--state", _cluster.Folder);
-        Assert.Equal((ExitCode.Refused, "ha: ana has a token; first: ha token remove ana\n"), (code, error));
+        Assert.Equal((ExitCode.Refused, "ha: ana already has a token. To replace it, run 'ha token remove ana' first.\n"), (code, error));
         var tokens = WebTokenStore.Of(_cluster.Folder);
         var now = TimeProvider.System.GetUtcNow();
         Assert.NotNull(tokens.Find(token, now.AddDays(89)));

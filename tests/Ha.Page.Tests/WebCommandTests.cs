@@ -33,7 +33,7 @@ public sealed class WebCommandTests
         using var interrupt = Process.Start("kill", ["-INT", $"{program.Id}"]);
         await program.WaitForExitAsync();
         Assert.Equal(0, program.ExitCode);
-        Assert.Contains("Ctrl-C ends the page", await program.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
+        Assert.Contains("Press Ctrl-C", await program.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
         await Assert.ThrowsAnyAsync<Exception>(async () => (await waiting).EnsureSuccessStatusCode());
     }
 }

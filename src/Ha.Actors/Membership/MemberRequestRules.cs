@@ -20,7 +20,7 @@ public static class MemberRequestRules
     {
         if (list.Find(name) is not null)
         {
-            return Refuse($"{name} is already a node of this cluster. For a new join token, run ha node add {name}");
+            return Refuse($"{name} is already a node of this cluster. For a new join token, run 'ha node add {name}'.");
         }
 
         var learner = new ClusterMember(list.LastId + 1, name, 0, addresses) { WantedVotes = votes };
@@ -36,6 +36,15 @@ public static class MemberRequestRules
                 cib, list.With(member with { WantedVotes = votes }), $"set the votes of node {member.Name} to {votes}", reason)
             : Refuse($"The online nodes would lose quorum if {member.Name} had {votes} votes. Start the offline nodes first.");
 
+    /// <summary>Gives the members the addresses that they have in <paramref name="wanted"/>.</summary>
+    public static MemberDecision SetAddresses(Cib cib, MemberList list, MemberList wanted, string reason)
+    {
+        var next = list.With(list.Members.Select(
+            member => member with { Addresses = (wanted.Find(member.Name) ?? member).Addresses }));
+        var changed = next.Members.Except(list.Members).Select(member => $"{member.Name} to {string.Join(", ", member.Addresses)}");
+        return Accept(cib, next, $"changed the address of node {string.Join(" and of node ", changed)}", reason);
+    }
+
     /// <summary>Invalidates all join tokens of a member.</summary>
     public static MemberDecision RevokeTokens(
         Cib cib, MemberList list, ClusterMember member, string description, string reason) =>
@@ -47,13 +56,13 @@ public static class MemberRequestRules
     {
         if (present.Contains(name))
         {
-            return Refuse($"{name} is online. Run systemctl disable --now ha on {name}, then ha node remove {name} on another node.");
+            return Refuse($"{name} is online. Run 'ha cluster leave' on {name}. Or stop ha there, and repeat this command on another node.");
         }
 
         if (!MembershipRules.IsDown(cib, name))
         {
             return Refuse($"{name} did not shut down cleanly and has not been fenced, so its resources may still be running. "
-                + $"If you have verified that it is powered off, run ha node confirm-off {name} first.");
+                + $"If you have verified that it is powered off, run 'ha node confirm-off {name}' first.");
         }
 
         if (list.Find(name) is { } member)

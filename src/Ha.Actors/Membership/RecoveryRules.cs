@@ -52,8 +52,48 @@ public static class RecoveryRules
             Revision = cib.Revision + 1,
             Configuration = cib.Configuration with { Nodes = [node with { Votes = 1 }] },
         };
+        return (NewLog(log, cib, clusterId, person), members);
+    }
+
+    /// <summary>Returns the first log of a cluster that is restored from a backup on empty hosts. This node has the
+    /// only vote, and the others are learners. The cluster is in maintenance mode, because the hosts may not have their
+    /// data yet.</summary>
+    /// <param name="empty">An empty log.</param>
+    /// <param name="backup">The configuration from the backup.</param>
+    /// <param name="nodes">The nodes, with the votes that they will have once they have joined.</param>
+    /// <param name="self">This node, which must be in <paramref name="nodes"/>.</param>
+    /// <param name="clusterId">A new random cluster ID.</param>
+    /// <param name="person">The administrator.</param>
+    public static (ReplicaLog Log, MemberList Members) Restore(
+        ReplicaLog empty, CibChange.SetConfiguration backup, MemberList nodes, string self, string clusterId,
+        string person)
+    {
+        var members = nodes with
+        {
+            Members = nodes.Members.Select(node => new ClusterMember(
+                node.Id, node.Name, node.Name == self ? 1 : 0, node.Addresses)
+            {
+                WantedVotes = node.Name == self && node.Votes == 1 ? null : node.WantedVotes ?? node.Votes,
+            }).ToValueList(),
+        };
+        var configured = members.Members.Select(member =>
+        {
+            var node = backup.Configuration.Nodes.FirstOrDefault(one => one.Name == member.Name)
+                ?? new Node { Name = member.Name, Id = member.Name };
+            return node with { Votes = member.Votes, Addresses = node.Addresses.IsEmpty ? [] : member.Addresses };
+        });
+        var configuration = backup.Configuration with { Nodes = configured.ToValueList() };
+        var cib = CibChanges.Apply(Cib.Empty, backup with { Configuration = configuration, ExpectedRevision = null })
+            .Cib;
+        cib = CibChanges.Apply(cib, members.Replacing(cib.Configuration, "")).Cib;
+        cib = CibChanges.Apply(cib, new CibChange.SetProperty("maintenance-mode", "true", "")).Cib;
+        return (NewLog(empty, cib, clusterId, person), members);
+    }
+
+    private static ReplicaLog NewLog(ReplicaLog log, Cib cib, string clusterId, string person)
+    {
         var (index, epoch) = (log.LastIndex + 1, log.Meta.Promised + 1);
-        var recovered = new ReplicaLog
+        return new ReplicaLog
         {
             Meta = new LogMeta(clusterId, epoch, epoch, index, []),
             SnapshotIndex = index,
@@ -62,7 +102,6 @@ public static class RecoveryRules
             CommitIndex = index,
             Cib = cib,
         };
-        return (recovered, members);
     }
 
     /// <summary>Writes a recovered log over the old one in one transaction.</summary>

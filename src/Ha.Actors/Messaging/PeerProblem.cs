@@ -28,4 +28,7 @@ public enum PeerProblemKind
 
     /// <summary>The peer's daemon can connect to this node, but connections in the other direction fail.</summary>
     PortClosed,
+
+    /// <summary>This host does not have an address that the node list gives it. The problem names this node.</summary>
+    AddressMissing,
 }

@@ -11,6 +11,9 @@ internal sealed record MembershipReply
 
     /// <summary>The nodes that are invited to join.</summary>
     public required IReadOnlyList<InvitationReply> Invited { get; init; }
+
+    /// <summary>False for a dry run, and if everything was already as requested.</summary>
+    public bool Changed { get; init; }
 }
 
 /// <summary>A single-use invitation to join the cluster, valid for one hour.</summary>

@@ -361,6 +361,15 @@ internal sealed record SecretsReply
     public string Schema { get; init; } = "ha/secrets/1";
 
     public required IReadOnlyList<string> Names { get; init; }
+
+    /// <summary>Those of the names that have the cluster-wide value on this node.</summary>
+    public IReadOnlyList<string>? Shared { get; init; }
+
+    /// <summary>Whether the command changed anything; omitted for a list.</summary>
+    public bool? Changed { get; init; }
+
+    /// <summary>The outcome on each node; omitted for a list.</summary>
+    public IReadOnlyList<HostAnswer>? Nodes { get; init; }
 }
 
 /// <summary>A shell completion script. Schema ha/completion/1.</summary>
@@ -394,6 +403,9 @@ internal sealed record CompletionReply
 [JsonSerializable(typeof(HelpReply))]
 [JsonSerializable(typeof(CompletionReply))]
 [JsonSerializable(typeof(SecretsReply))]
+[JsonSerializable(typeof(HostRequest))]
+[JsonSerializable(typeof(HostsReply))]
+[JsonSerializable(typeof(RestoreReply))]
 [JsonSerializable(typeof(MembershipReply))]
 [JsonSerializable(typeof(JoinTokensReply))]
 [JsonSerializable(typeof(BackupReply))]

@@ -72,6 +72,9 @@ internal sealed record TokenReply
     /// <summary>The expiry time in ISO 8601 format (UTC).</summary>
     public required string Until { get; init; }
 
+    /// <summary>Whether the command changed anything; omitted in a list.</summary>
+    public bool? Changed { get; init; }
+
     /// <summary>The secret token value, returned only when the token is created.</summary>
     public string? Token { get; init; }
 }

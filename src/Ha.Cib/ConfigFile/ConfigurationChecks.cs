@@ -21,6 +21,7 @@ internal static class ConfigurationChecks
         CheckNodes(configuration, diagnostics);
         CheckOrders(configuration, diagnostics);
         CheckFencing(configuration, diagnostics);
+        ExposureChecks.Check(configuration, diagnostics);
         if (configuration.Properties.FindFirst(ClusterTimeZone.Option) is { Value: { } zone } option
             && ClusterTimeZone.Find(zone) is null)
         {

@@ -67,6 +67,9 @@ public static class ConfigurationDiff
             HoconWriter.Object(body.Fields.Select(field => (field.Name, Masked(field.Name, field.Value)))),
         HoconScalar scalar when SecretChecks.IsSecret(name) && !SecretChecks.IsReference(scalar.Text) =>
             HoconWriter.Text("*****"),
+        HoconScalar scalar when EmbeddedSecrets.AreIn(scalar.Text) =>
+            HoconWriter.Text(EmbeddedSecrets.Hidden(scalar.Text)),
+        HoconArray list when EmbeddedSecrets.AreIn(HoconWriter.Line(list)) => HoconWriter.Text("*****"),
         _ => value,
     };
 }

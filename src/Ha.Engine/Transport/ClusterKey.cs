@@ -16,20 +16,24 @@ public sealed class ClusterKey : IDisposable
     /// both are accepted.</summary>
     public const int MaxKeys = 2;
 
+    /// <summary>The first line of a key file.</summary>
+    public const string Heading = "# The cluster key, identical on all nodes. Keep it secret: it gives full control of the cluster.\n";
+
     private static readonly DateTimeOffset s_from = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset s_until = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly X509Certificate2 _certificate;
-    private readonly List<byte[]> _accepted;
+    // Replaced certificates are kept until disposal, because a handshake may still use them.
+    private readonly List<X509Certificate2> _certificates;
+    private volatile List<byte[]> _accepted;
 
     private ClusterKey(X509Certificate2 certificate, List<byte[]> accepted)
     {
-        _certificate = certificate;
+        _certificates = [certificate];
         _accepted = accepted;
         Context = SslStreamCertificateContext.Create(certificate, null, offline: true);
     }
 
-    internal SslStreamCertificateContext Context { get; }
+    internal SslStreamCertificateContext Context { get; private set; }
 
     /// <summary>The public key that this daemon presents.</summary>
     public byte[] PublicKey => _accepted[0];
@@ -86,7 +90,7 @@ public sealed class ClusterKey : IDisposable
             var secret = new byte[Bytes];
             if (!Convert.TryFromBase64String(line, secret, out var length) || length != Bytes)
             {
-                error = $"a line is no key of {Bytes} bytes in base64; copy the file from another node as it is";
+                error = $"a line is not a base64 key of {Bytes} bytes; copy the file from another node";
                 return null;
             }
 
@@ -95,8 +99,8 @@ public sealed class ClusterKey : IDisposable
 
         error = secrets.Count switch
         {
-            0 => "there is no key in it; copy the file from another node as it is",
-            > MaxKeys => $"there are {secrets.Count} keys in it; {MaxKeys} at most are taken, while one follows another",
+            0 => "the file contains no key; copy it from another node",
+            > MaxKeys => $"the file contains {secrets.Count} keys; the limit is {MaxKeys}, for use during key rotation",
             _ => "",
         };
         if (error.Length > 0)
@@ -105,14 +109,13 @@ public sealed class ClusterKey : IDisposable
         }
 
         var key = Of(secrets[0], secrets.Count > 1 ? secrets[1] : null);
-        error = key is null ? "a key in it is a number that no key can be; copy the file from another node as it is" : "";
+        error = key is null ? "the file contains an invalid key; copy it from another node" : "";
         return key;
     }
 
     /// <summary>Returns the contents of a key file for a secret.</summary>
     public static string Write(byte[] secret) => new StringBuilder()
-        .Append("# The key of this cluster: who has it can command the cluster. The same on all its nodes.\n")
-        .Append(Convert.ToBase64String(secret)).Append('\n').ToString();
+        .Append(Heading).Append(Convert.ToBase64String(secret)).Append('\n').ToString();
 
     /// <summary>Returns the public key of a secret, or null if the secret is not a valid P-256 private key.</summary>
     public static byte[]? PublicKeyOf(byte[] secret)
@@ -122,7 +125,14 @@ public sealed class ClusterKey : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _certificate.Dispose();
+    public void Dispose() => _certificates.ForEach(certificate => certificate.Dispose());
+
+    /// <summary>Makes all later handshakes use another key, and takes ownership of it.</summary>
+    internal void ReplaceWith(ClusterKey next)
+    {
+        _certificates.AddRange(next._certificates);
+        (_accepted, Context) = (next._accepted, next.Context);
+    }
 
     internal bool IsOurs(byte[] publicKey) =>
         _accepted.Exists(ours => CryptographicOperations.FixedTimeEquals(ours, publicKey));

@@ -141,7 +141,7 @@ public static class EngineCodec
     {
         if (!IPAddress.TryParse(reader.Text(), out var address))
         {
-            reader.Fail("an address that is none");
+            reader.Fail("an invalid address");
         }
 
         return address ?? IPAddress.None;

@@ -59,7 +59,7 @@ internal static class Handshake
         await stream.WriteAsync(EncodeIdentity(self, wanted), cancel);
         var (peer, _) = await ReadIdentity(stream, cancel);
         return peer.NodeId == wanted ? peer
-            : throw new InvalidDataException($"node {peer.NodeId} answers there, and not node {wanted}");
+            : throw new InvalidDataException($"the node at this address has ID {peer.NodeId}, but nodes.conf lists ID {wanted} for it");
     }
 
     /// <summary>Performs the client side of the TLS handshake.</summary>
@@ -67,12 +67,15 @@ internal static class Handshake
     /// <param name="shown">The client certificate to present.</param>
     /// <param name="isRight">Returns true if the server's public key is trusted.</param>
     /// <param name="cancel">Cancels the handshake.</param>
+    /// <param name="protocol">The application protocol to offer; null for the engine's own.</param>
     public static Task Secure(
-        SslStream stream, SslStreamCertificateContext shown, Func<byte[], bool> isRight, CancellationToken cancel) =>
+        SslStream stream, SslStreamCertificateContext shown, Func<byte[], bool> isRight, CancellationToken cancel,
+        SslApplicationProtocol? protocol = null) =>
         stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = "ha",
+                ApplicationProtocols = protocol is { } offered ? [offered] : null,
                 ClientCertificateContext = shown,
                 EnabledSslProtocols = SslProtocols.Tls13,
                 CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
@@ -90,10 +93,11 @@ internal static class Handshake
     /// <param name="stream">The connection.</param>
     /// <param name="key">The cluster key.</param>
     /// <param name="isInvited">Returns true if a public key belongs to a valid join token.</param>
+    /// <param name="servesRequests">True to offer the protocol of <see cref="PeerRequests"/>.</param>
     /// <param name="cancel">Cancels the handshake.</param>
     /// <returns>The public key of a joining host, or null if the client has the cluster key.</returns>
     public static async Task<byte[]?> Secure(
-        SslStream stream, ClusterKey key, Func<byte[], bool> isInvited, CancellationToken cancel)
+        SslStream stream, ClusterKey key, Func<byte[], bool> isInvited, bool servesRequests, CancellationToken cancel)
     {
         byte[]? joinerKey = null;
         await stream.AuthenticateAsServerAsync(
@@ -101,6 +105,7 @@ internal static class Handshake
             {
                 ServerCertificateContext = key.Context,
                 ClientCertificateRequired = true,
+                ApplicationProtocols = servesRequests ? [PeerRequests.Protocol] : null,
                 EnabledSslProtocols = SslProtocols.Tls13,
                 CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
                 AllowTlsResume = false,
@@ -123,7 +128,7 @@ internal static class Handshake
         var (peer, wanted) = await ReadIdentity(stream, cancel);
         await stream.WriteAsync(EncodeIdentity(self, peer.NodeId), cancel);
         return wanted == self.NodeId ? peer
-            : throw new InvalidDataException($"node {peer.NodeId} looks for node {wanted} here, and this is node {self.NodeId}");
+            : throw new InvalidDataException($"the node with ID {peer.NodeId} expects ID {wanted} at this address, but this node has ID {self.NodeId}; compare nodes.conf on both hosts");
     }
 
     /// <summary>Returns true if the connection was refused, reset or closed from the other side.</summary>
@@ -152,6 +157,6 @@ internal static class Handshake
         await stream.ReadExactlyAsync(bytes, cancel);
         uint Field(int at) => BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(at));
         return Field(0) == Magic ? (new LinkMember(Field(8), Field(12)), Field(4))
-            : throw new InvalidDataException("it speaks another version: install the same version of ha on all hosts");
+            : throw new InvalidDataException("the peer uses an incompatible protocol; install the same version of ha on all hosts");
     }
 }

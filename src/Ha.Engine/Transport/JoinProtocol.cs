@@ -50,15 +50,15 @@ public static class JoinProtocol
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
-                why = $"nobody answers at {endpoint}: is ha running there, and does a firewall let TCP port {endpoint.Port} through?";
+                why = $"Cannot connect to {endpoint}. Check that ha is running there and that the firewall allows TCP port {endpoint.Port}.";
             }
             catch (AuthenticationException)
             {
-                return $"{endpoint} belongs to another cluster than the token";
+                return $"The node at {endpoint} belongs to another cluster, or the cluster key was rotated. For a new token, run 'ha node add {token.Node}' in the cluster.";
             }
             catch (Exception e) when (e is IOException or InvalidDataException)
             {
-                return $"{endpoint} rejected the token, because it is used, revoked or older than an hour. For a new one, run ha node add {token.Node} there";
+                return $"{endpoint} rejected the token, because it is used, revoked or older than an hour. For a new one, run 'ha node add {token.Node}' there.";
             }
         }
 
@@ -105,7 +105,7 @@ public static class JoinProtocol
 
         if (data is null)
         {
-            throw new InvalidDataException("no gift");
+            throw new InvalidDataException("no join data");
         }
 
         var error = keep(data);

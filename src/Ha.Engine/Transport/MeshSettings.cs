@@ -14,7 +14,11 @@ namespace Ha.Engine.Transport;
 /// it.</param>
 internal sealed record MeshSettings(
     LinkMember Self, ClusterKey Key, ValueList<IPEndPoint> Listen, ValueList<MeshPeer> Peers, TimeSpan LostAfter,
-    IInvitations Invitations);
+    IInvitations Invitations)
+{
+    /// <summary>Answers <see cref="PeerRequests"/>; null if this daemon accepts none.</summary>
+    public Func<byte[], CancellationToken, Task<byte[]>>? OnRequest { get; init; }
+}
 
 /// <summary>Another node of the mesh.</summary>
 /// <param name="Node">The node's ID.</param>

@@ -230,8 +230,8 @@ internal sealed class PeerConnection(
     {
         var why = fault switch
         {
-            AuthenticationException => $"{address} has another key than this node: the file of the key must be the same on all nodes",
-            InvalidDataException => $"{address}: {fault.Message}",
+            AuthenticationException => $"The node at {address} has a different cluster key. /etc/ha/cluster.key must be the same on all nodes.",
+            InvalidDataException => $"Cannot connect to {address}: {fault.Message}.",
             _ => "",
         };
         if (why.Length > 0 && why != _lastWarning)

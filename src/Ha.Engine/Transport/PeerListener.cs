@@ -16,6 +16,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
     private const int Backlog = 512;
     private const int MemberSlots = 64;
     private const int UnknownSlots = 8;
+    private const int RequestSlots = 8;
 
     // The maximum number of addresses to warn about. Each is reported only once.
     private const int MaxReported = 32;
@@ -23,6 +24,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
     private readonly Dictionary<IPEndPoint, Socket> _sockets = [];
     private readonly SemaphoreSlim _members = new(MemberSlots);
     private readonly SemaphoreSlim _unknown = new(UnknownSlots);
+    private readonly SemaphoreSlim _requests = new(RequestSlots);
     private readonly HashSet<IPAddress> _reported = [];
     private volatile HashSet<IPAddress> _known = [];
     private volatile HashSet<uint> _nodes = [];
@@ -119,9 +121,18 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
             try
             {
                 if (await Handshake.Secure(
-                    stream, settings.Key, settings.Invitations.IsInvited, limit.Token) is { } guest)
+                    stream, settings.Key, settings.Invitations.IsInvited, settings.OnRequest is not null, limit.Token)
+                    is { } guest)
                 {
                     await ServeJoin(stream, guest, from, limit.Token);
+                    return;
+                }
+
+                if (stream.NegotiatedApplicationProtocol == PeerRequests.Protocol)
+                {
+                    isWaiting = false;
+                    slots.Release();
+                    await ServeRequest(socket, stream, cancel);
                     return;
                 }
 
@@ -156,6 +167,24 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         }
     }
 
+    private async Task ServeRequest(Socket socket, SslStream stream, CancellationToken cancel)
+    {
+        if (!await _requests.WaitAsync(Handshake.Timeout, cancel))
+        {
+            return;
+        }
+
+        try
+        {
+            Handshake.Prepare(socket, PeerRequests.StallTimeout);
+            await PeerRequests.Serve(stream, settings, _nodes, cancel);
+        }
+        finally
+        {
+            _requests.Release();
+        }
+    }
+
     // The token is used up before the key is sent. Otherwise several hosts could fetch the key at the same time, or one
     // could keep the token valid by never confirming.
     private async Task ServeJoin(SslStream stream, byte[] joinerKey, IPAddress from, CancellationToken cancel)
@@ -176,7 +205,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         }
 
         await stream.ShutdownAsync();
-        throw new InvalidDataException($"node {daemon.NodeId} has this cluster's key, and is none of its nodes");
+        throw new InvalidDataException($"the daemon with node ID {daemon.NodeId} has the cluster key, but is not a member of this cluster");
     }
 
     private async Task Read(SslStream stream, LinkMember daemon, CancellationToken cancel)
@@ -204,8 +233,8 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         {
             if (_reported.Count < MaxReported && _reported.Add(from))
             {
-                events.OnWarning(fault is InvalidDataException ? $"{from}: {fault.Message}"
-                    : $"{from} called without this cluster's key, and was refused; if it is a node, copy the file of the key to it");
+                events.OnWarning(fault is InvalidDataException ? $"Refused a connection from {from}: {fault.Message}."
+                    : $"Refused a connection from {from}, which does not have the cluster key. If it is a cluster node, copy /etc/ha/cluster.key to it.");
             }
         }
     }

@@ -44,6 +44,8 @@ internal sealed class TlsMesh : IAsyncDisposable
     /// ones.</summary>
     public void Change(MeshSettings settings)
     {
+        // Outbound connections are bound to this node's addresses, so all are replaced if those change.
+        var isReaddressed = settings.Listen != _settings.Listen;
         _settings = settings;
         _listener.SetPeers(settings.Peers);
         _listener.Open(settings.Listen, _ended.Token);
@@ -52,7 +54,8 @@ internal sealed class TlsMesh : IAsyncDisposable
             // Keep the message sequence numbers of a node whose address changed. That node would drop messages with
             // lower numbers as duplicates.
             var numbers = _outbound.ToDictionary(lane => lane.Key, lane => lane.Value.Connection.Number);
-            foreach (var (node, called) in _outbound.Where(lane => !settings.Peers.Contains(lane.Value.Peer)).ToList())
+            foreach (var (node, called) in _outbound
+                .Where(lane => isReaddressed || !settings.Peers.Contains(lane.Value.Peer)).ToList())
             {
                 // Keep the old connections open briefly, so that a removed node still receives the new node list.
                 called.End.CancelAfter(Handshake.Timeout);

@@ -81,6 +81,11 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
 
     private static async Task<DeliveryResult> RunProgram(AlertNotification notification, CancellationToken cancel)
     {
+        if (AlertProgramChecks.Refusal(notification.Alert.Path) is { Length: > 0 } refusal)
+        {
+            return new DeliveryResult(refusal, IsFinal: false);
+        }
+
         var variables = notification.Variables.Concat(notification.Alert.Parameters).DistinctBy(pair => pair.Key)
             .ToValueMap(pair => pair.Key, pair => pair.Value);
         var (error, mayTryAgain) = await AlertProgram.Call(

@@ -26,10 +26,14 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
         isAgent ? LogLevel.DebugLevel : LogLevel.InfoLevel,
         PlainText.Line($"{EventLog.Describe(principal, change)}: " + outcome switch
         {
-            ChangeOutcome.Ok ok => $"committed in epoch {ok.Epoch} at {ok.Index}",
+            ChangeOutcome.Ok => "committed",
             ChangeOutcome.Fail fail => $"refused: {fail.Reason}",
-            _ => "it is not known whether it was committed",
+            _ => "outcome unknown; the change may still take effect",
         }));
+
+    /// <summary>Logs an action outside the replicated log, such as setting a secret.</summary>
+    public void LogAction(string principal, string action) =>
+        log(LogLevel.InfoLevel, PlainText.Line($"{principal} requested: {action}"));
 
     /// <summary>Logs a denial, at most once a minute for each user. The message includes the number of denials
     /// suppressed since the previous one.</summary>
@@ -54,6 +58,6 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
         }
 
         log(
-            LogLevel.WarningLevel, PlainText.Line(text) + (more == 0 ? "" : $" ({more} times more before)"));
+            LogLevel.WarningLevel, PlainText.Line(text) + (more == 0 ? "" : $" ({more} more denials were not logged)"));
     }
 }

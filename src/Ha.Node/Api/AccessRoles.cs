@@ -46,7 +46,7 @@ internal static class AccessRoles
 
         var user = accounts.NameOf(peer.UserId);
         return given.Where(one => one.Names.Any(name => name.StartsWith('@')
-                ? accounts.IsInGroup(peer.UserId, peer.GroupId, name[1..])
+                ? peer.IsIn(name[1..], accounts)
                 : name == user))
             .Select(one => one.Role).FirstOrDefault(AccessRole.None);
     }
@@ -64,7 +64,7 @@ internal static class AccessRoles
     public static string? Refusal(string principal, AccessRole has, AccessRole needed) => has >= needed
         ? null
         : has == AccessRole.None
-            ? $"{principal} has no role in this cluster; an admin can name him: {Options[^1].Option}"
+            ? $"{principal} has no role in this cluster. An admin can add the user to the cluster option {Options[^1].Option}."
             : $"{principal} is {NameWithArticle(has)}, and this needs {NameWithArticle(needed)}";
 
     /// <summary>Returns the role's name as users write it.</summary>

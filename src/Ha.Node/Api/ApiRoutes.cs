@@ -19,6 +19,7 @@ internal sealed class ApiRoutes
 {
     private readonly INodeGateway _node;
     private readonly PlanCache _plans;
+    private readonly AccessLog _log;
     private readonly ApiChanges _changes;
     private readonly ApiRehearsal _rehearsals;
     private readonly MetricsCollector? _metrics;
@@ -32,7 +33,8 @@ internal sealed class ApiRoutes
         INodeGateway node, AccessLog? log = null, PlanCache? plans = null, MetricsCollector? metrics = null)
     {
         (_node, _plans, _metrics) = (node, plans ?? new PlanCache(), metrics);
-        _changes = new ApiChanges(node, Now, log ?? AccessLog.None);
+        _log = log ?? AccessLog.None;
+        _changes = new ApiChanges(node, Now, _log);
         _rehearsals = new ApiRehearsal(node, _changes);
     }
 
@@ -40,7 +42,7 @@ internal sealed class ApiRoutes
     public static IReadOnlyList<string> Paths { get; } =
     [
         "/v1/status", "/v1/why/NAME", "/v1/events", "/v1/cib", "/v1/settled", "/v1/change", "/v1/configuration",
-        "/v1/tool", "/v1/command", "/v1/revisions", "/v1/revisions/N", "/v1/access", "/v1/act", "/v1/rehearsal", "/metrics",
+        "/v1/tool", "/v1/command", "/v1/revisions", "/v1/revisions/N", "/v1/access", "/v1/act", "/v1/rehearsal", "/v1/hosts", "/metrics",
     ];
 
     /// <summary>Registers the routes.</summary>
@@ -58,7 +60,7 @@ internal sealed class ApiRoutes
             ? MetricsServer.Handle(context, metrics)
             : ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                "this node measures nothing; metrics.listen in its node.conf turns that on")));
+                "Metrics are disabled on this node. Set metrics.listen in node.conf to enable them.")));
         app.MapPost("/v1/change", _changes.Change);
         app.MapPost("/v1/configuration", _changes.Configuration);
         app.MapPost("/v1/tool", RequireViewer(new ApiTools(_node, _changes).Run));
@@ -75,6 +77,7 @@ internal sealed class ApiRoutes
         app.MapGet("/v1/configuration", RequireViewer(new ApiClusterFile(_node).Handle));
         app.MapGet("/v1/rehearsal", RequireViewer(_rehearsals.GetState));
         app.MapPost("/v1/rehearsal", RequireViewer(_rehearsals.Start));
+        app.MapPost("/v1/hosts", new ApiHosts(_node, _changes, _log).Handle);
     }
 
     // Wraps a handler so that it requires at least the viewer role.
@@ -173,7 +176,7 @@ internal sealed class ApiRoutes
         }
         else
         {
-            await ApiServer.Refuse(context, StatusCodes.Status408RequestTimeout, ExitCode.TimedOut, "still in progress");
+            await ApiServer.Refuse(context, StatusCodes.Status408RequestTimeout, ExitCode.TimedOut, "The cluster is still carrying out the change.");
         }
     }
 

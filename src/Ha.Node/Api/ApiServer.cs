@@ -39,7 +39,7 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         ExceptionHandler = context => Refuse(
             context, StatusCodes.Status500InternalServerError, ExitCode.Failed,
-            "the node failed to answer; its log says more: journalctl -u ha"),
+            "The ha daemon had an internal error. Run 'journalctl -u ha' for details."),
     };
 
     /// <summary>Starts listening on <paramref name="socket"/>, replacing any stale socket left by a crashed
@@ -146,8 +146,8 @@ internal sealed class ApiServer : IAsyncDisposable
         {
             await Refuse(context, e.StatusCode, ExitCode.BadData, e.StatusCode switch
             {
-                StatusCodes.Status413PayloadTooLarge => $"the body is longer than {MaxBodySizeOf(context)} bytes",
-                StatusCodes.Status408RequestTimeout => "the body came too slowly",
+                StatusCodes.Status413PayloadTooLarge => $"The request body is longer than {MaxBodySizeOf(context)} bytes.",
+                StatusCodes.Status408RequestTimeout => "The request body was sent too slowly.",
                 _ => e.Message,
             });
             return;
@@ -164,12 +164,12 @@ internal sealed class ApiServer : IAsyncDisposable
             case StatusCodes.Status404NotFound:
                 await Refuse(
                     context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                    $"there is no {path}; there are: {string.Join(", ", ApiRoutes.Paths)}");
+                    $"There is no {path}. The valid paths are {string.Join(", ", ApiRoutes.Paths)}.");
                 break;
             case StatusCodes.Status405MethodNotAllowed:
                 await Refuse(
                     context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage,
-                    $"{path} does not take {UserText.Printable(method)}; it takes {context.Response.Headers.Allow}");
+                    $"{path} does not support {UserText.Printable(method)}. Use {context.Response.Headers.Allow}.");
                 break;
         }
     }

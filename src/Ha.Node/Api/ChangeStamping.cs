@@ -45,7 +45,7 @@ internal static class ChangeStamping
             CibChange.SetConfiguration set => NameChecks.FirstProblem(set.Configuration),
             CibChange.ConfirmOff off => ValidateNode(cib, off.Node),
             CibChange.RequestFencing { Record: var record } when !s_fencingActions.Contains(record.Action) =>
-                $"'{NameChecks.ForDisplay(record.Action)}' is no way to fence; write one of: {string.Join(", ", s_fencingActions)}",
+                $"'{NameChecks.ForDisplay(record.Action)}' is not a fencing action; use one of {string.Join(", ", s_fencingActions)}",
             CibChange.RequestFencing { Record: var record } => ValidateName(record.Id) ?? ValidateNode(
                 cib, record.Target),
             CibChange.SetAttribute set => ValidateName(set.Name),
@@ -59,7 +59,7 @@ internal static class ChangeStamping
     }
 
     private static string? ValidateName(string name) => NameChecks.Problem(name) is { } problem
-        ? $"'{NameChecks.ForDisplay(name)}' cannot be a name: {problem}"
+        ? $"'{NameChecks.ForDisplay(name)}' is not a valid name: {problem}"
         : null;
 
     // Also accepts a node that appears only in the status, as a node does after it has joined but before it is added to

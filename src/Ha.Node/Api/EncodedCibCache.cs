@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
@@ -29,7 +30,7 @@ internal static class EncodedCibCache
 
     private static Cib DecodeRedacted(Cib cib) =>
         CibCodec.TryDecode(BytesFor(AccessRole.Viewer, cib), out Cib? open, out var error) ? open!
-        : throw new InvalidOperationException($"a state without secrets cannot be read: {error}");
+        : throw new InvalidOperationException($"the redacted CIB cannot be decoded: {error}");
 
     // Redacts the generic JSON tree instead of specific properties, so that new CIB fields are covered automatically.
     private static byte[] EncodeRedacted(Cib cib)
@@ -50,9 +51,19 @@ internal static class EncodedCibCache
         switch (node)
         {
             case JsonArray array:
-                foreach (var item in array)
+                foreach (var item in array.ToList())
                 {
                     Redact(item);
+                }
+
+                break;
+            case JsonValue scalar when scalar.TryGetValue(out string? text):
+                var isRecipient = scalar.Parent is JsonArray { Parent: JsonObject } list
+                    && list.GetPropertyName() == nameof(Alert.Recipients);
+                if ((isRecipient ? EmbeddedSecrets.HostOnly(text) : EmbeddedSecrets.Hidden(text)) is var shown
+                    && shown != text)
+                {
+                    scalar.ReplaceWith(shown);
                 }
 
                 break;
@@ -69,7 +80,7 @@ internal static class EncodedCibCache
                     body[nameof(NameValue.Value)] = Hidden;
                 }
 
-                foreach (var (_, inner) in body)
+                foreach (var (_, inner) in body.ToList())
                 {
                     Redact(inner);
                 }

@@ -16,6 +16,9 @@ internal interface INodeGateway
     /// <summary>What this daemon has observed outside the log.</summary>
     LocalFacts Local => LocalFacts.None;
 
+    /// <summary>Carries out requests for the cluster's hosts; null if the node supports none.</summary>
+    Hosts.HostService? HostService => null;
+
     /// <summary>Completes at the next committed change or epoch change.</summary>
     Task NextChange(CancellationToken cancel);
 

@@ -26,6 +26,8 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
     /// <summary>The key in the connection's <c>Items</c> under which the socket path is stored.</summary>
     public const string SocketItem = "socket";
 
+    private static readonly TimeSpan s_refusalTimeout = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<int, int> _open = [];
 
@@ -41,16 +43,16 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
         if (peer is null || !peer.MayUseApi(ownUserId, accounts))
         {
             await Refuse(connection, peer, 403, "Forbidden", ExitCode.NotPermitted,
-                $"{peer?.Principal(accounts) ?? "nobody known"} may not use this node: "
-                + $"be root or a member of the group {PeerCredentials.ClientGroup}");
+                $"{peer?.Principal(accounts) ?? "An unknown user"} may not use the ha daemon. "
+                + $"Run the command as root or as a member of the group {PeerCredentials.ClientGroup}.");
             return;
         }
 
         if (!Enter(peer.UserId))
         {
             await Refuse(connection, peer, 503, "Service Unavailable", ExitCode.Unreachable,
-                $"{peer.Principal(accounts)} has {ApiLimits.MaxConnectionsOfUser} connections open already; "
-                + "close some, and try again");
+                $"{peer.Principal(accounts)} already has {ApiLimits.MaxConnectionsOfUser} open connections to the ha daemon. "
+                + "Close some and try again.");
             return;
         }
 
@@ -98,13 +100,26 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
     private async Task Refuse(
         ConnectionContext connection, PeerCredentials? peer, int status, string word, int code, string text)
     {
-        log?.LogDenial($"{peer?.UserId}", $"refused process {peer?.ProcessId} of user {peer?.UserId}: {text}");
+        log?.LogDenial($"{peer?.UserId}", $"Refused process {peer?.ProcessId} of user {peer?.UserId}: {text}");
         var body = JsonSerializer.SerializeToUtf8Bytes(
             new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply);
         var head = $"HTTP/1.1 {status} {word}\r\nContent-Type: application/json\r\nConnection: close\r\n"
             + $"Content-Length: {body.Length}\r\n\r\n";
         await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(head));
         await connection.Transport.Output.WriteAsync(body);
+
+        // If the socket were closed before the client has written its request, the client would see only a broken pipe.
+        using var limit = new CancellationTokenSource(s_refusalTimeout);
+        try
+        {
+            var read = await connection.Transport.Input.ReadAsync(limit.Token);
+            connection.Transport.Input.AdvanceTo(read.Buffer.End);
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException)
+        {
+            // The client sent nothing.
+        }
+
         await connection.Transport.Output.CompleteAsync();
     }
 }

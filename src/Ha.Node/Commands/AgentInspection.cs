@@ -37,6 +37,7 @@ internal static class AgentInspection
             .ToList();
         found.AddRange(await InspectHost(configuration, primitives, secrets, settings.Name, cancel));
         found.AddRange(MissingAlerts(configuration, settings.Name));
+        found.AddRange(Alerts.AlertProgramChecks.Check(configuration));
         found.AddRange(HostWatchdog.Check(configuration, settings));
         var isWrong = found.Any(item => item.Severity == Severity.Error);
         var monitored = DefaultMonitors.AddTo(

@@ -13,15 +13,15 @@ internal static class AlertCommands
 {
     public static void AddTo(RootCommand root)
     {
-        var name = Arguments.Name("name", "Only this alert");
+        var name = Arguments.Name("name", "Test only this alert");
         name.Arity = ArgumentArity.ZeroOrOne;
         name.CompletionSources.Clear();
-        var test = new Command("test", "Tell every receiver of a test, from this host: any node may be the one that tells")
+        var test = new Command("test", "Send a test alert to every recipient from this node")
         {
             name,
         };
         test.SetAction((parsed, cancel) => Test(CommandRoot.InvocationOf(parsed), parsed.GetValue(name), cancel));
-        root.Add(new Command("alerts", "Who is told of events, and does it work") { test });
+        root.Add(new Command("alerts", "Test the delivery of alerts") { AdminRelay.Wrap(test) });
     }
 
     private static async Task<int> Test(Invocation call, string? name, CancellationToken cancel)
@@ -41,7 +41,7 @@ internal static class AlertCommands
 
         if (alerts.IsEmpty)
         {
-            return call.Fail(ExitCode.NoSuchObject, "no alert is configured: alerts { } in the cluster file");
+            return call.Fail(ExitCode.NoSuchObject, "No alert is configured. Add an alerts section to cluster.conf and run 'ha apply'.");
         }
 
         var (code, settings) = RunCommand.ReadSettings(call, null);
@@ -63,7 +63,7 @@ internal static class AlertCommands
     {
         var now = TimeProvider.System.GetUtcNow();
         var happened = new AlertEvent("node", node, ValueMap<string>.Of(
-            [new("desc", "well: this is a test of the cluster's alerts")]));
+            [new("desc", "sending a test alert")]));
         var calls = alerts.SelectMany(alert => alert.Recipients.DefaultIfEmpty("").Select(async recipient =>
         {
             var answer = await receiver.Send(

@@ -1,38 +1,74 @@
 using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.Cli;
 using Ha.Cli.Commands.Changes;
+using Ha.Cli.Text;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Import;
+using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
 
 /// <summary>The <c>ha backup</c> and <c>ha restore</c> commands.</summary>
 internal static class BackupCommands
 {
-    private const string ConfigDirectory = "/etc/ha";
     private const long MaxBytes = 256 * 1024 * 1024;
 
     public static void AddTo(RootCommand root)
     {
-        root.Add(Backup());
+        root.Add(Create());
         root.Add(Restore());
     }
 
-    private static Command Backup()
+    /// <summary>Reads and verifies an archive. Returns null after printing an error.</summary>
+    public static Backup? Open(Invocation call, string path)
+    {
+        try
+        {
+            using var stream = File.OpenRead(path);
+            var (backup, error) = BackupFile.Read(ClusterFileInput.ReadBounded(stream, path, MaxBytes));
+            if (backup is null)
+            {
+                call.Fail(ExitCode.BadData, $"{path} {error}.");
+            }
+            else if (backup.Node is null)
+            {
+                call.Note($"{path} is from an older release. It has no checksums, so some damage cannot be detected.");
+            }
+
+            return backup;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            call.Fail(ExitCode.BadData, $"Cannot read {path}: {e.Message}");
+            return null;
+        }
+    }
+
+    /// <summary>Writes those of the files that do not exist. Returns an error message, or empty on success.</summary>
+    public static string WriteMissing(NodeSettings settings, string config, IEnumerable<BackedUpFile> files) => files
+        .Select(file => (File: file, Path: PathOf(settings, config, file))).Where(place => !File.Exists(place.Path))
+        .Select(place => RestoreFile(place.File, place.Path)).FirstOrDefault(error => error.Length > 0) ?? "";
+
+    private static Command Create()
     {
         var file = new Argument<string>("file")
         {
-            Description = "The archive that is written, for root alone (default: ha-CLUSTER.tar)",
+            Description = "The archive to write, readable only by root (default: ha-CLUSTER.tar)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("backup", "Keep the cluster's configuration, and this host's files and secrets") { file };
+        var config = ClusterCommands.Config();
+        var command = new Command("backup", "Back up the cluster configuration and this node's files and secrets") { file, config };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
             if (PeerCredentials.OwnUserId != 0)
             {
                 // Other users may receive the configuration with its passwords redacted.
-                return call.Fail(ExitCode.NotPermitted, "a backup holds every password: it needs root");
+                return call.Fail(ExitCode.NotPermitted, "Only root can create a backup, because it contains all secrets and the cluster key.");
             }
 
             using var client = call.Connect();
@@ -42,7 +78,7 @@ internal static class BackupCommands
                 return call.Fail(error!);
             }
 
-            var (code, settings) = RunCommand.ReadSettings(call, null);
+            var (code, settings) = RunCommand.ReadSettings(call, parsed.GetValue(config));
             if (settings is null)
             {
                 return code;
@@ -50,16 +86,18 @@ internal static class BackupCommands
 
             var name = cib.Configuration.ClusterName is { Length: > 0 } cluster ? cluster : "cluster";
             var path = parsed.GetValue(file) ?? $"ha-{name}.tar";
-            var archive = BackupFile.Of(cib, ConfigDirectory, settings.StateDirectory, TimeProvider.System.GetUtcNow());
+            var archive = BackupFile.Of(
+                cib, DirectoryOf(parsed.GetValue(config)), settings.StateDirectory, TimeProvider.System.GetUtcNow(),
+                state.Node);
             if (PrivateFile.Write(path, archive) is { Length: > 0 } why)
             {
-                return call.Fail(ExitCode.Failed, $"{path} cannot be written: {why}");
+                return call.Fail(ExitCode.Failed, $"Cannot write {path}: {why}");
             }
 
             call.Print(
                 new BackupReply { File = Path.GetFullPath(path), Revision = cib.Revision },
                 ReplyJson.Default.BackupReply,
-                reply => $"{path}: revision {reply.Revision}, and the files and secrets of this host; back with: ha restore {path}\n");
+                reply => $"Saved revision {reply.Revision} and the files and secrets of {state.Node} to {path}.\n");
             return ExitCode.Ok;
         });
         return command;
@@ -67,82 +105,133 @@ internal static class BackupCommands
 
     private static Command Restore()
     {
-        var file = new Argument<string>("file") { Description = "An archive of ha backup" };
+        var file = new Argument<string>("file") { Description = "An archive that 'ha backup' created" };
         var host = new Option<bool>("--host")
         {
-            Description = "Put this host's files and secrets back, and leave the cluster alone; needs no running node",
+            Description = "Restore only this node's files and secrets; works while ha is stopped",
         };
-        var flags = new ChangeFlags();
-        var command = new Command("restore", "Make the configuration of a backup the cluster's") { file, host };
+        var (flags, config) = (new ChangeFlags(), ClusterCommands.Config());
+        var command = new Command("restore", "Restore the configuration of a running cluster from a backup") { file, host, config };
         flags.AddTo(command);
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetRequiredValue(file);
-            byte[] bytes;
-            try
-            {
-                using var stream = File.OpenRead(path);
-                bytes = ClusterFileInput.ReadBounded(stream, path, MaxBytes);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                return call.Fail(ExitCode.BadData, $"{path} cannot be read: {e.Message}");
-            }
-
-            if (BackupFile.Read(bytes, out var change, out var files) is { Length: > 0 } error)
-            {
-                return call.Fail(ExitCode.BadData, $"{path}: {error}");
-            }
-
-            return parsed.GetValue(host)
-                ? RestoreHostFiles(call, files, parsed.GetValue(flags.Yes), parsed.GetValue(flags.DryRun))
-                : await ChangeRun.Submit(
-                    parsed, flags, cancel, null, static _ => null,
-                    (reason, _) => change! with { Reason = reason.Length > 0 ? reason : $"from the backup {Path.GetFileName(path)}" });
+            return Open(call, path) is not { } backup ? ExitCode.BadData
+                : parsed.GetValue(host)
+                ? RestoreHostFiles(
+                    call, backup, parsed.GetValue(config), parsed.GetValue(flags.Yes), parsed.GetValue(flags.DryRun))
+                : await RestoreConfiguration(parsed, flags, backup, path, cancel);
         });
         return command;
     }
 
-    private static int RestoreHostFiles(
-        Invocation call, IReadOnlyList<BackedUpFile> files, bool isForced, bool isDryRun)
+    private static async Task<int> RestoreConfiguration(
+        ParseResult parsed, ChangeFlags flags, Backup backup, string path, CancellationToken cancel)
     {
-        var (code, settings) = RunCommand.ReadSettings(call, null);
+        var call = CommandRoot.InvocationOf(parsed);
+        using var client = call.ConnectForChange();
+        var (state, cib, error) = await client.ReadCib(cancel);
+        if (state is null || cib is null)
+        {
+            return call.Fail(error!.Code != ExitCode.Unreachable ? error : error with
+            {
+                Text = $"{error.Text}\nTo recreate the cluster on empty hosts, run 'ha cluster restore {path}'.",
+            });
+        }
+
+        // Until all nodes of the membership have reported, the scheduler plans nothing, so a preview would be wrong.
+        if (!state.Active || cib.Status.Nodes.Any(node => node is { IsMember: true, Join: "pending" }))
+        {
+            return call.Fail(
+                state.Quorate ? ExitCode.NoCoordinator : ExitCode.NoQuorum,
+                "The cluster has no quorum or a node is still joining, so the effect of the restore cannot be predicted. Check 'ha status' and try again.");
+        }
+
+        var restored = EditedConfiguration.WithCibadminConstraints(
+            cib.Configuration,
+            ClusterNodes.Of(cib.Configuration)?.Complete(backup.Change.Configuration) ?? backup.Change.Configuration);
+        var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"from the backup {Path.GetFileName(path)}";
+        var change = new CibChange.SetConfiguration(restored, backup.Change.SourceText, cib.Revision, reason);
+        var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+        var preview = PreviewView.Of(cib, change, now);
+        var applied = InformationBase.Apply.CibChanges.Apply(cib, change).Cib;
+        var plan = preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, applied.Configuration)] };
+        if (parsed.GetValue(flags.DryRun) && preview.Refusal.Length == 0)
+        {
+            call.Print(plan, ReplyJson.Default.PlanReply, PreviewText.Of);
+            return ExitCode.Ok;
+        }
+
+        foreach (var line in call.Json ? [] : plan.Changes)
+        {
+            call.Note(line);
+        }
+
+        return await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel);
+    }
+
+    private static int RestoreHostFiles(Invocation call, Backup backup, string? config, bool isForced, bool isDryRun)
+    {
+        var (code, settings) = RunCommand.ReadSettings(call, config);
         if (settings is null)
         {
             return code;
         }
 
-        var places = files.Select(file => (File: file, Path: Path.Combine(
-            file.Place switch
-            {
-                BackupLocation.Secrets => Path.Combine(settings.StateDirectory, "secrets"),
-                BackupLocation.State => settings.StateDirectory,
-                _ => ConfigDirectory,
-            },
-            file.Name))).ToList();
-        var others = places
-            .Where(place => File.Exists(place.Path)
-                && !File.ReadAllBytes(place.Path).AsSpan().SequenceEqual(place.File.Bytes))
-            .Select(place => place.Path)
-            .ToList();
-        if (others.Count > 0 && !isForced)
+        // An empty host has no node name yet, so the addresses decide too.
+        var listed = backup.Files.Where(file => file is { Place: BackupLocation.Host, Name: "nodes.conf" })
+            .SelectMany(file => NodesFile.Read(file.Name, file.Bytes).List?.Nodes ?? []);
+        if (backup.Node is { } node && node != settings.Name && !isForced && (File.Exists(settings.NodesFile)
+            || !listed.Any(one => one.Name == node && Engine.LocalAddresses.Missing(one).Length == 0)))
         {
-            return call.Fail(ExitCode.Refused, $"{string.Join(", ", others)}: there is another one; to replace it: --yes");
+            return call.Fail(
+                ExitCode.Refused, $"The backup was made on {node}, but this host is {settings.Name}. "
+                    + $"Two hosts must never have the same node name. If this host replaces {node}, add --yes.");
         }
 
-        foreach (var (file, path) in places)
+        var places = backup.Files.Select(file => (File: file, Path: PathOf(settings, config, file)))
+            .Where(place => !File.Exists(place.Path)
+                || !File.ReadAllBytes(place.Path).AsSpan().SequenceEqual(place.File.Bytes)).ToList();
+        var differing = places.Select(place => place.Path).Where(File.Exists).ToList();
+        if (differing.Count > 0 && !isForced && !isDryRun)
         {
-            if (!isDryRun && RestoreFile(file, path) is { Length: > 0 } error)
+            return call.Fail(ExitCode.Refused, $"These files differ from the backup: {string.Join(", ", differing)}. To replace them, add --yes.");
+        }
+
+        foreach (var (file, path) in isDryRun ? [] : places)
+        {
+            if (RestoreFile(file, path) is { Length: > 0 } error)
             {
-                return call.Fail(ExitCode.Failed, $"{path} cannot be written: {error}");
+                return call.Fail(ExitCode.Failed, $"Cannot write {path}: {error}");
             }
-
-            call.Note(path);
         }
 
+        call.Print(
+            new RestoreReply
+            {
+                Node = backup.Node,
+                Files = [.. places.Select(place => place.Path)],
+                Changed = !isDryRun && places.Count > 0,
+            },
+            ReplyJson.Default.RestoreReply,
+            reply => string.Concat(reply.Files.Select(path => differing.Contains(path)
+                ? $"{(isDryRun ? "With --yes, would replace" : "Replaced")} {path}\n"
+                : $"{(isDryRun ? "Would create" : "Created")} {path}\n")) + (reply.Changed ? "" : "Nothing was changed.\n"));
         return ExitCode.Ok;
     }
+
+    private static string DirectoryOf(string? config) =>
+        Path.GetDirectoryName(Path.GetFullPath(config ?? NodeFile.DefaultPath))!;
+
+    private static string PathOf(NodeSettings settings, string? config, BackedUpFile file) => Path.Combine(
+        file.Place switch
+        {
+            BackupLocation.Secrets => Path.Combine(settings.StateDirectory, "secrets"),
+            BackupLocation.State => settings.StateDirectory,
+            _ => DirectoryOf(config),
+        },
+        file.Name);
 
     private static string RestoreFile(BackedUpFile file, string path)
     {
@@ -155,13 +244,21 @@ internal static class BackupCommands
                     directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             }
 
-            if (PrivateFile.Write(path, file.Bytes) is { Length: > 0 } error)
+            // The replaced file is kept beside it, under a hidden name.
+            var kept = Path.Combine(
+                directory, $".{Path.GetFileName(path)}.replaced-{TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds()}");
+            var error = File.Exists(path) ? PrivateFile.Write(kept, File.ReadAllBytes(path)) : "";
+            error = error.Length > 0 ? error : PrivateFile.Write(path, file.Bytes);
+            if (error.Length == 0 && file is { Place: BackupLocation.Host, Name: "node.conf" or "nodes.conf" })
             {
-                return error;
+                SettingsFile.Share(path, file.Mode & UnixFileMode.OtherRead);
+            }
+            else if (error.Length == 0)
+            {
+                File.SetUnixFileMode(path, file.Mode & (UnixFileMode)0x1FF);
             }
 
-            File.SetUnixFileMode(path, file.Mode & (UnixFileMode)0x1FF);
-            return "";
+            return error;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -38,8 +38,8 @@ internal static class CommandTree
         ChangeCommands.AddTo(root);
         ClusterCommands.AddTo(root);
         NodeCommands.AddTo(
-            root, MembershipCommands.Add(), MembershipCommands.Remove(), MembershipCommands.Tokens(),
-            MembershipCommands.Revoke());
+            root, MembershipCommands.Add(), MembershipCommands.Remove(), MembershipCommands.Replace(),
+            AddressCommand.Create(), MembershipCommands.Tokens(), MembershipCommands.Revoke());
         DatabaseCommands.AddTo(root);
         FenceCommands.AddTo(root);
         AlertCommands.AddTo(root);

@@ -14,9 +14,9 @@ namespace Ha.Node.Commands;
 /// actually fence a node, use <c>ha node fence</c>.</summary>
 internal static class FenceCommands
 {
-    public static void AddTo(RootCommand root) => root.Add(new Command("fence", "Can every node be made surely harmless, and what was done")
+    public static void AddTo(RootCommand root) => root.Add(new Command("fence", "Test fence devices and show fencing history")
     {
-        Test(), Targets(), Levels(), History(),
+        AdminRelay.Wrap(Test()), Targets(), Levels(), History(),
     });
 
     private static Argument<string> Node(string description)
@@ -28,13 +28,13 @@ internal static class FenceCommands
 
     private static Option<string> File() => new("--file", "-f")
     {
-        Description = "In this cluster file, rather than in the running cluster",
+        Description = "Use this configuration file instead of the running cluster",
     };
 
     private static Command Targets()
     {
-        var (node, file) = (Node("Only this node"), File());
-        var command = new Command("targets", "By which devices each node is fenced, in which order, and how long that may take")
+        var (node, file) = (Node("Show only this node"), File());
+        var command = new Command("targets", "Show which devices fence each node, in which order, and how long that can take")
         {
             node, file,
         };
@@ -49,8 +49,8 @@ internal static class FenceCommands
 
     private static Command Levels()
     {
-        var (node, file) = (Node("Only those for this node"), File());
-        var command = new Command("levels", "The levels as they are written, and whom each is for") { node, file };
+        var (node, file) = (Node("Show only the levels of this node"), File());
+        var command = new Command("levels", "Show the fencing levels and their targets") { node, file };
         command.SetAction((parsed, cancel) => WithCib(parsed, node, file, cancel, (call, found, only) =>
         {
             var reply = FenceView.Levels(found.Cib.Configuration, only);
@@ -62,8 +62,8 @@ internal static class FenceCommands
 
     private static Command History()
     {
-        var node = Node("Only this node's");
-        var command = new Command("history", "Who was fenced when, by which device, and why") { node };
+        var node = Node("Show only the fencing of this node");
+        var command = new Command("history", "Show which nodes were fenced, when, by which device and why") { node };
         command.SetAction((parsed, cancel) => WithCib(parsed, node, null, cancel, (call, found, only) =>
         {
             var history = found.History is { } records
@@ -77,8 +77,8 @@ internal static class FenceCommands
 
     private static Command Test()
     {
-        var (node, file) = (Node("Only for this node"), File());
-        var command = new Command("test", "Asks every device from this host, and what it says of each node; switches nothing")
+        var (node, file) = (Node("Test only the devices that fence this node"), File());
+        var command = new Command("test", "Query every fence device from this host for the power state of its targets, without fencing")
         {
             node, file,
         };

@@ -57,7 +57,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         if (FencingDevices.IsWatchdog(device))
         {
             return [.. nodes.Select(node => Reply(
-                device, node, "unasked", TimeSpan.Zero, "nothing is switched: its own watchdog restarts it when it is lost"))];
+                device, node, "unasked", TimeSpan.Zero, "not tested; the node resets itself through its watchdog"))];
         }
 
         var probes = new List<FenceProbeReply> { await RunAction(device, "monitor", "", cancel) };
@@ -68,7 +68,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         {
             probes.Add(supportsStatus
                 ? await RunAction(device, "status", node, cancel)
-                : Reply(device, node, "unasked", TimeSpan.Zero, "its agent cannot say whether a node is on"));
+                : Reply(device, node, "unasked", TimeSpan.Zero, "the fence agent has no status action"));
         }
 
         return probes;
@@ -112,7 +112,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         var findings = new List<string>();
         if (!configuration.IsFencingEnabled)
         {
-            findings.Add("fencing is off (fencing-enabled = false): no node is ever made harmless");
+            findings.Add("Fencing is disabled (fencing-enabled = false), so a failed node is never fenced.");
         }
 
         var broken = probes.Where(probe => probe.State == "failed")
@@ -121,19 +121,19 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         {
             if (attempts.IsEmpty)
             {
-                findings.Add($"no device can reach {node}: name one with targets = [{node}]");
+                findings.Add($"No fence device targets {node}. Add {node} to the targets of a device.");
             }
             else if (attempts.All(attempt => attempt.Any(device =>
                 broken.Contains((device.Id, "")) || broken.Contains((device.Id, node)))))
             {
-                findings.Add($"no device that answers can reach {node}: nothing it had would be started elsewhere");
+                findings.Add($"No working fence device targets {node}. If it fails, its resources cannot fail over.");
             }
         }
 
         findings.AddRange(probes
             .Where(probe => probe.State == "off" && online.Contains(probe.Node, StringComparer.Ordinal))
-            .Select(probe => $"{probe.Device} says that {probe.Node} is off, and it works: "
-                + $"the device's address or plug ({probe.Plug}) is another machine's"));
+            .Select(probe => $"{probe.Device} reports that {probe.Node} is off, but the node is running. "
+                + $"The device's address or plug ({probe.Plug}) belongs to another machine."));
         return findings;
     }
 }

@@ -24,7 +24,12 @@ internal sealed class MemberSession(
 
     private ErrorReply? _error;
 
-    public Invocation Call => call;
+    public Invocation Call { get; private set; } = call;
+
+    public CancellationToken Cancel { get; private set; } = cancel;
+
+    /// <summary>This host's nodes.conf; empty with corosync.</summary>
+    public NodeList File => file;
 
     public NodeSettings Settings => settings;
 
@@ -47,8 +52,15 @@ internal sealed class MemberSession(
     public ValueList<string> Present => Cib.Status.Nodes
         .Where(node => node is { IsMember: true, IsProcessUp: true }).Select(node => node.Name).ToValueList();
 
-    /// <summary>Adds the shared options to a command, and makes it run <paramref name="work"/> in a session.</summary>
-    public static Command Run(Command command, Func<MemberSession, ParseResult, Task<int>> work, bool isChange = true)
+    /// <summary>Adds the shared options to a command, and makes it run its work in a session.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="work">Runs the command and returns its exit code.</param>
+    /// <param name="isChange">False for a command without --dry-run and --reason.</param>
+    /// <param name="allowsCorosync">True if the command also works with corosync.</param>
+    /// <param name="needsDaemon">False to run the work, without quorum, even if the daemon is stopped.</param>
+    public static Command Run(
+        Command command, Func<MemberSession, ParseResult, Task<int>> work, bool isChange = true,
+        bool allowsCorosync = false, bool needsDaemon = true)
     {
         var (config, dryRun, reason) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Reason());
         command.Add(config);
@@ -61,7 +73,7 @@ internal sealed class MemberSession(
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            var (code, settings, list) = ClusterCommands.ReadCluster(call, parsed.GetValue(config));
+            var (code, settings, list) = ClusterCommands.ReadCluster(call, parsed.GetValue(config), allowsCorosync);
             if (settings is null || list is null)
             {
                 return code;
@@ -71,9 +83,11 @@ internal sealed class MemberSession(
             var session = new MemberSession(call, settings, client, list, cancel)
             {
                 IsDryRun = isChange && parsed.GetValue(dryRun),
-                Reason = (isChange ? parsed.GetValue(reason) : null) ?? "",
+                Reason = ((isChange ? parsed.GetValue(reason) : null)
+                    + (parsed.InvocationConfiguration is RelayedInvocation relayed ? $" (for {relayed.Principal})" : "")).Trim(),
             };
-            return await session.Refresh() ? await work(session, parsed) : call.Fail(session._error!);
+            return await session.Refresh() || (!needsDaemon && session._error!.Code == ExitCode.Unreachable)
+                ? await work(session, parsed) : call.Fail(session._error!);
         });
         return command;
     }
@@ -86,15 +100,15 @@ internal sealed class MemberSession(
         {
             if (!IsActive)
             {
-                return call.Fail(
-                    ExitCode.NoQuorum, "This node has no quorum, so it cannot change the members. Check ha status. "
-                        + "If most nodes are permanently lost, see ha cluster recover --help.");
+                return Call.Fail(
+                    ExitCode.NoQuorum, "This node has no quorum, so it cannot change the cluster. Check 'ha status'. "
+                        + "If most nodes are permanently lost, see 'ha cluster recover --help'.");
             }
 
             var decision = decide();
             if (decision.Change is not { } change)
             {
-                return call.Fail(ExitCode.Refused, decision.Refusal);
+                return Call.Fail(ExitCode.Refused, decision.Refusal);
             }
 
             if (IsDryRun)
@@ -102,10 +116,10 @@ internal sealed class MemberSession(
                 return ExitCode.Ok;
             }
 
-            var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
+            var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, Cancel);
             if (sent.Value is not { } reply || !await Refresh())
             {
-                return call.Fail(sent.Error ?? _error!);
+                return Call.Fail(sent.Error ?? _error!);
             }
 
             if (reply.Outcome == "ok")
@@ -115,20 +129,20 @@ internal sealed class MemberSession(
 
             // A change that no longer applies lost against a concurrent one.
             if (reply.Outcome != "fail" || attempt == MaxAttempts
-                || !await WaitUntil(() => CibChanges.Apply(Cib, change).IsRefused, polls: 10))
+                || !await WaitUntil(() => CibChanges.Apply(Cib, change).IsRefused, TimeSpan.FromSeconds(1)))
             {
-                return call.Fail(reply.Outcome == "unknown" ? ExitCode.TimedOut : ExitCode.Failed, reply.Text);
+                return Call.Fail(reply.Outcome == "unknown" ? ExitCode.TimedOut : ExitCode.Failed, reply.Text);
             }
         }
     }
 
     /// <summary>Reads the daemon's state until the condition holds. Returns false after a timeout.</summary>
-    public async Task<bool> WaitUntil(Func<bool> isReached, int polls = MaxPolls)
+    public async Task<bool> WaitUntil(Func<bool> isReached, TimeSpan? timeout = null)
     {
         using var timer = new PeriodicTimer(s_interval);
-        for (var poll = 0; poll < polls; poll++)
+        for (var poll = 0; poll < (timeout / s_interval ?? MaxPolls); poll++)
         {
-            await timer.WaitForNextTickAsync(cancel);
+            await timer.WaitForNextTickAsync(Cancel);
             if (await Refresh() && isReached())
             {
                 return true;
@@ -141,17 +155,27 @@ internal sealed class MemberSession(
     /// <summary>Prints the outcome of a successful command.</summary>
     public int Done(string text)
     {
-        call.Note(text);
-        return ClusterCommands.PrintMembership(call, NodeList, []);
+        Call.Note(IsDryRun ? $"{text} Nothing was changed." : text);
+        return ClusterCommands.PrintMembership(Call, NodeList, [], !IsDryRun);
     }
 
-    public int UnknownNode(string name) => call.Fail(
+    /// <summary>Sends a request to hosts through the daemon. Its error is returned as this node's answer.</summary>
+    public async Task<IReadOnlyList<HostAnswer>> Ask(HostRequest request)
+    {
+        var (answers, error) = await HostRequests.Send(Call, request, Cancel);
+        return answers ?? [new HostAnswer(settings.Name, HostAnswer.Failed, error!.Text)];
+    }
+
+    /// <summary>Lets the session undo its changes after an error or Ctrl-C, without printing a second result.</summary>
+    public void BeginCleanup() => (Cancel, Call) = (CancellationToken.None, Call with { Out = TextWriter.Null });
+
+    public int UnknownNode(string name) => Call.Fail(
         ExitCode.NoSuchObject,
-        $"there is no node '{name}'; there are {string.Join(", ", Members.Members.Select(member => member.Name))}");
+        $"There is no node '{name}'. The nodes are {string.Join(", ", Members.Members.Select(member => member.Name))}.");
 
     private async Task<bool> Refresh()
     {
-        (var state, var cib, _error) = await client.ReadCib(cancel);
+        (var state, var cib, _error) = await client.ReadCib(Cancel);
         (Cib, IsActive) = (cib ?? Cib, state is { Active: true });
         return cib is not null;
     }

@@ -9,25 +9,25 @@ using Ha.Node.Hosting;
 
 namespace Ha.Node.Commands;
 
-/// <summary>The <c>ha node add</c>, <c>remove</c>, <c>tokens</c> and <c>revoke</c> commands. They commit changes to the
-/// member list of the embedded engine.</summary>
+/// <summary>The <c>ha node add</c>, <c>remove</c>, <c>replace</c>, <c>tokens</c> and <c>revoke</c> commands. They
+/// commit changes to the member list of the embedded engine.</summary>
 internal static class MembershipCommands
 {
     /// <summary>Builds the <c>ha node add</c> command, which adds a learner and prints its join token.</summary>
     public static Command Add()
     {
-        var node = new Argument<string>("node") { Description = "NAME=ADDRESS of a new node, or the NAME of a member that needs a new join token" };
+        var node = new Argument<string>("node") { Description = "The host name or NAME=ADDRESS of a new node, or the NAME of a member that needs a new join token" };
         var votes = new Option<int?>("--votes") { Description = "Set the node's votes (default for a new node: 1)" };
         var command = new Command("add", "Add a node to the cluster and print its join command") { node, votes };
-        return MemberSession.Run(command, (session, parsed) =>
+        return AdminRelay.Wrap(MemberSession.Run(command, (session, parsed) =>
         {
             var text = parsed.GetRequiredValue(node);
             return parsed.GetValue(votes) is < 0 or > 255
-                ? Task.FromResult(session.Call.Fail(ExitCode.Usage, "--votes must be between 0 and 255"))
-                : session.Members.Find(text) is null ? AddLearner(session, text, parsed.GetValue(votes) ?? 1)
+                ? Task.FromResult(session.Call.Fail(ExitCode.Usage, "--votes must be between 0 and 255."))
+                : session.Members.Find(text) is null ? AddNew(session, text, parsed.GetValue(votes))
                 : parsed.GetValue(votes) is { } wanted ? SetVotes(session, text, wanted)
                 : InviteAgain(session, text);
-        });
+        }));
     }
 
     /// <summary>Builds the <c>ha node remove</c> command, which removes a node permanently.</summary>
@@ -38,40 +38,56 @@ internal static class MembershipCommands
         return MemberSession.Run(command, async (session, parsed) =>
         {
             var node = parsed.GetRequiredValue(name);
-            bool IsListed() => session.Members.Find(node) is not null
-                || session.Cib.Configuration.Nodes.Any(one => one.Name == node);
-            if (!IsListed())
-            {
-                return session.UnknownNode(node);
-            }
-
-            int code;
-            do
-            {
-                code = await session.Commit(() => MemberRequestRules.Remove(
-                    session.Cib, session.Members, node, session.Present, session.Reason));
-            }
-            while (code == ExitCode.Ok && !session.IsDryRun && session.Members.Find(node) is null && IsListed());
-
-            if (code != ExitCode.Ok || session.IsDryRun)
-            {
-                return code == ExitCode.Ok ? session.Done($"Would remove {node}.") : code;
-            }
-
-            if (!await session.WaitUntil(() => session.Members.Find(node) is not { IsLeaving: true }))
-            {
-                return session.Call.Fail(ExitCode.TimedOut, $"The removal of {node} is committed but has not finished. Check ha status.");
-            }
-
-            return IsListed()
-                ? session.Call.Fail(ExitCode.Refused, $"{node} was not removed, because it has rejoined. Stop ha on it first.")
-                : session.Done($"Removed {node}. Delete any mention of it from cluster.conf before the next ha apply. "
-                    + "If its host had joined, it still has the cluster key.");
+            var code = await Remove(session, node);
+            return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
+                ? $"Would remove {node}."
+                : $"Removed {node}. Delete any mention of it from cluster.conf before the next 'ha apply'. "
+                    + "If its host had joined, it has the cluster key until you run 'ha cluster rotate-key'.");
         });
     }
 
+    /// <summary>Builds the <c>ha node replace</c> command, which gives a node's name and votes to a new host. The node
+    /// gets a new ID, so the old host cannot rejoin.</summary>
+    public static Command Replace()
+    {
+        var text = new Argument<string>("node") { Description = "The NAME of the node, or NAME=ADDRESS if the new host has another address" };
+        var command = new Command("replace", "Replace a stopped or fenced node with a new host, and print its join command") { text };
+        return AdminRelay.Wrap(MemberSession.Run(command, async (session, parsed) =>
+        {
+            var given = parsed.GetRequiredValue(text);
+            var name = given.Split('=')[0];
+            if (session.Members.Find(name) is not { } old)
+            {
+                return session.UnknownNode(name);
+            }
+
+            var (node, error) = NodeArgument.Parse(given == name ? $"{name}={string.Join(',', old.Addresses)}" : given);
+            error = node is null ? error
+                : NodeListChecks.FirstErrorOfNew(AddressCommand.With(session.NodeList, [node]));
+            if (node is null || error.Length > 0)
+            {
+                return session.Call.Fail(ExitCode.Usage, error);
+            }
+
+            if (old.IsLearner && !session.Present.Contains(name) && old.Addresses == TextsOf(node))
+            {
+                return AddAgain(session, old);
+            }
+
+            var code = await Remove(session, name);
+            if (code != ExitCode.Ok || session.IsDryRun)
+            {
+                return code != ExitCode.Ok ? code
+                    : session.Done($"Would remove {name}, and add {SetupSteps.Describe([node])} as a learner.");
+            }
+
+            session.Call.Note($"Removed the old {name}. After the new host has joined, run 'ha apply' to restore the node's attributes.");
+            return await AddLearner(session, node, old.WantedVotes ?? old.Votes);
+        }));
+    }
+
     /// <summary>Builds the <c>ha node tokens</c> command, which lists the usable join tokens of this host.</summary>
-    public static Command Tokens() => MemberSession.Run(
+    public static Command Tokens() => AdminRelay.Wrap(MemberSession.Run(
         new Command("tokens", "List the unused join tokens that this node issued"),
         (session, _) =>
         {
@@ -90,14 +106,14 @@ internal static class MembershipCommands
                 : string.Concat(all.Tokens.Select(token => $"{token.Node}  expires {token.Expires}\n")));
             return Task.FromResult(ExitCode.Ok);
         },
-        isChange: false);
+        isChange: false));
 
     /// <summary>Builds the <c>ha node revoke</c> command, which invalidates a node's join tokens.</summary>
     public static Command Revoke()
     {
         var name = Arguments.Name("node", "The node");
         var command = new Command("revoke", "Revoke a node's join tokens, whichever node issued them") { name };
-        return MemberSession.Run(command, async (session, parsed) =>
+        return AdminRelay.Wrap(MemberSession.Run(command, async (session, parsed) =>
         {
             var node = parsed.GetRequiredValue(name);
             if (session.Members.Find(node) is not { } member)
@@ -120,17 +136,65 @@ internal static class MembershipCommands
             var code = await RevokeTokens(session, node, $"revoked the join tokens of node {node}");
             return code != ExitCode.Ok ? code
                 : session.Done($"{(session.IsDryRun ? "Would revoke" : "Revoked")} the join tokens of {node}.");
-        });
+        }));
     }
 
-    private static async Task<int> AddLearner(MemberSession session, string text, int votes)
+    private static ValueList<string> TextsOf(EngineNode node) =>
+        node.Addresses.Select(address => address.ToString()).ToValueList();
+
+    private static async Task<int> Remove(MemberSession session, string node)
     {
-        var (node, error) = ClusterCommands.ParseNode(text);
-        if (node is null)
+        bool IsListed() => session.Members.Find(node) is not null
+            || session.Cib.Configuration.Nodes.Any(one => one.Name == node);
+        if (!IsListed())
         {
-            return session.Call.Fail(ExitCode.Usage, error);
+            return session.UnknownNode(node);
         }
 
+        int code;
+        do
+        {
+            code = await session.Commit(() => MemberRequestRules.Remove(
+                session.Cib, session.Members, node, session.Present, session.Reason));
+        }
+        while (code == ExitCode.Ok && !session.IsDryRun && session.Members.Find(node) is null && IsListed());
+
+        return code != ExitCode.Ok || session.IsDryRun ? code
+            : !await session.WaitUntil(() => session.Members.Find(node) is not { IsLeaving: true })
+            ? session.Call.Fail(ExitCode.TimedOut, $"The removal of {node} is committed but has not finished. Check 'ha status'.")
+            : IsListed() ? session.Call.Fail(ExitCode.Refused, $"{node} was not removed, because it has rejoined. Stop ha on it first.")
+            : ExitCode.Ok;
+    }
+
+    private static async Task<int> AddNew(MemberSession session, string text, int? votes)
+    {
+        var (node, error) = NodeArgument.Parse(text);
+        return node is null ? session.Call.Fail(ExitCode.Usage, error)
+            : session.Members.Find(node.Name) is not { } member ? await AddLearner(session, node, votes ?? 1)
+            : member.Addresses != TextsOf(node) ? session.Call.Fail(
+                ExitCode.Usage, $"{node.Name} is already a node, at {string.Join(", ", member.Addresses)}. "
+                    + "To change that, use 'ha node set-address' or 'ha node replace'.")
+            : votes is { } wanted ? await SetVotes(session, node.Name, wanted)
+            : AddAgain(session, member);
+    }
+
+    // The node is already as requested. If it has not joined yet, it gets another token, and its earlier
+    // ones stay valid.
+    private static int AddAgain(MemberSession session, ClusterMember member)
+    {
+        var text = $"{member.Name} is already a node of this cluster.";
+        if (session.IsDryRun || session.Present.Contains(member.Name) || member.Name == session.Settings.Name
+            || (!member.IsLearner && session.Cib.Status.Find(member.Name) is not null))
+        {
+            return ClusterCommands.Unchanged(session.Call, session.NodeList, text);
+        }
+
+        session.Call.Note($"{text} It has not joined yet. Nothing was changed.");
+        return Invite(session, member.Name, isRepeat: true);
+    }
+
+    private static async Task<int> AddLearner(MemberSession session, EngineNode node, int votes)
+    {
         var before = session.NodeList;
         var after =
             before with { LastId = before.LastId + 1, Nodes = before.Nodes.Add(node with { Id = before.LastId + 1 }) };
@@ -140,11 +204,11 @@ internal static class MembershipCommands
         }
 
         // The list is checked again for each attempt, because a concurrent request may have taken the address.
-        var addresses = node.Addresses.Select(address => address.ToString()).ToValueList();
+        var addresses = TextsOf(node);
         var code =
             await session.Commit(() => session.Members.Members.Any(member => member.Addresses.Any(addresses.Contains))
             || session.Members.Members.Count >= NodeList.MaxNodes
-                ? new MemberDecision(null, "Another node was added at the same time. Check ha status and try again.")
+                ? new MemberDecision(null, "Another node was added at the same time. Check 'ha status' and try again.")
                 : MemberRequestRules.Add(session.Cib, session.Members, node.Name, addresses, votes, session.Reason));
         if (code != ExitCode.Ok || session.IsDryRun)
         {
@@ -158,6 +222,11 @@ internal static class MembershipCommands
 
     private static async Task<int> SetVotes(MemberSession session, string name, int votes)
     {
+        if (session.Members.Find(name) is { IsLeaving: false } same && (same.WantedVotes ?? same.Votes) == votes)
+        {
+            return AddAgain(session, same);
+        }
+
         var code = await session.Commit(() => session.Members.Find(name) is { IsLeaving: false } member
             ? MemberRequestRules.SetVotes(session.Cib, session.Members, member, votes, session.Present, session.Reason)
             : new MemberDecision(null, $"{name} has been removed."));
@@ -171,7 +240,7 @@ internal static class MembershipCommands
     {
         if (name == session.Settings.Name)
         {
-            return session.Call.Fail(ExitCode.Refused, $"{name} is this host");
+            return session.Call.Fail(ExitCode.Refused, $"{name} is this host, so it needs no join token.");
         }
 
         if (session.IsDryRun)
@@ -188,14 +257,13 @@ internal static class MembershipCommands
             ? MemberRequestRules.RevokeTokens(session.Cib, session.Members, member, description, session.Reason)
             : new MemberDecision(null, $"{name} has been removed."));
 
-    private static int Invite(MemberSession session, string name)
+    private static int Invite(MemberSession session, string name, bool isRepeat = false)
     {
         var list = session.NodeList;
-        return session.Members.Find(name) is { } member
-            && list.Nodes.FirstOrDefault(node => node.Name == session.Settings.Name) is { } here
+        return session.Members.Find(name) is { } member && list.Nodes.Any(node => node.Name == session.Settings.Name)
             ? ClusterCommands.Invite(
-                session.Call, session.Settings, list, here, list.Nodes.Where(node => node.Name == name),
-                member.TokenSerial)
+                session.Call, session.Settings, list,
+                list.Nodes.Where(node => node.Name == name).Select(node => (node, member.TokenSerial)), isRepeat)
             : session.UnknownNode(name);
     }
 }

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
@@ -17,8 +15,6 @@ namespace Ha.Node.Commands;
 /// permanently lost.</summary>
 internal static class RecoverCommand
 {
-    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(3);
-
     public static Command Create()
     {
         var nodes = new Argument<string[]>("node")
@@ -51,24 +47,14 @@ internal static class RecoverCommand
             if (parsed.GetValue(dryRun))
             {
                 call.Note($"Dry run. {effect}");
-                return ClusterCommands.PrintMembership(call, list, []);
+                return ClusterCommands.PrintMembership(call, list, [], isChanged: false);
             }
 
-            return parsed.GetValue(yes) || IsConfirmed(call, effect)
+            return parsed.GetValue(yes) || SetupSteps.IsConfirmed(call, effect)
                 ? await Recover(call, settings, list, cancel)
-                : call.Fail(ExitCode.Refused, $"Nothing was changed. {effect} To confirm, add --yes.");
+                : SetupSteps.NotConfirmed(call, effect);
         });
         return command;
-    }
-
-    private static bool IsConfirmed(Invocation call, string effect)
-    {
-        if (call.Interactive)
-        {
-            call.Error.Write($"{effect} Type yes to continue: ");
-        }
-
-        return call.Interactive && Console.ReadLine()?.Trim() == "yes";
     }
 
     private static async Task<string> Refusal(
@@ -78,36 +64,17 @@ internal static class RecoverCommand
         if (!others.Select(node => node.Name).ToHashSet(StringComparer.Ordinal).SetEquals(named))
         {
             return "Recovery removes all other nodes, so you must name exactly those. "
-                + $"Run ha cluster recover {string.Join(' ', others.Select(node => node.Name))}";
+                + $"Run 'ha cluster recover {string.Join(' ', others.Select(node => node.Name))}'.";
         }
 
-        if (await IsListening(new UnixDomainSocketEndPoint(call.IsSocketGiven ? call.Socket : settings.Socket), cancel))
+        if (await SetupSteps.IsDaemonRunning(call, settings, cancel))
         {
-            return "ha is running on this node. Run systemctl stop ha first.";
+            return "ha is running on this node. Run 'systemctl stop ha' first.";
         }
 
-        var answers = await Task.WhenAll(list.Nodes.SelectMany(node => node.Addresses.Select(async address =>
-            await IsListening(new IPEndPoint(address, list.Port), cancel) ? node.Name : null)));
-        var running = answers.OfType<string>().Distinct(StringComparer.Ordinal).ToList();
+        var running = await SetupSteps.Listening(list, list.Nodes, cancel);
         return running.Count == 0 ? ""
             : $"ha is still running on {string.Join(", ", running)}. Recovery could cause split brain. Stop ha there first.";
-    }
-
-    private static async Task<bool> IsListening(EndPoint endpoint, CancellationToken cancel)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_connectTimeout);
-        try
-        {
-            using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
-            await socket.ConnectAsync(endpoint, limit.Token);
-            return true;
-        }
-        catch (Exception e) when (e is SocketException or OperationCanceledException)
-        {
-            cancel.ThrowIfCancellationRequested();
-            return false;
-        }
     }
 
     // The log is written before nodes.conf. After a crash in between, the node has no quorum and the command can be run
@@ -127,7 +94,7 @@ internal static class RecoverCommand
         {
             return call.Fail(
                 ExitCode.Refused, $"This node has no usable log{(damage.Length > 0 ? $" ({damage})" : "")}. "
-                    + "Recover from another node, or create a new cluster and run ha restore.");
+                    + "Recover from another node, or run 'ha cluster restore' with a backup.");
         }
 
         var (recovered, members) = RecoveryRules.Recover(
@@ -141,7 +108,7 @@ internal static class RecoverCommand
         }
 
         call.Note($"{settings.Name} is now the only node. The old log and nodes.conf are saved in {copy}. "
-            + "Run systemctl start ha, then add nodes with ha node add NAME=ADDRESS.");
+            + "Run 'systemctl start ha', then add nodes with 'ha node add NAME=ADDRESS'.");
         return ClusterCommands.PrintMembership(call, list.With(members), []);
     }
 }

@@ -1,91 +1,137 @@
 using System.CommandLine;
+using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli;
+using Ha.Node.Hosts;
 using Ha.Node.Settings;
-using Ha.Resources.Secrets;
 
 namespace Ha.Node.Commands;
 
-/// <summary>The <c>ha secret</c> commands, which manage passwords that the configuration refers to by name. Secrets are
-/// not replicated: each must be set on every node that may use it.</summary>
+/// <summary>The <c>ha secret</c> commands, which manage passwords that the configuration refers to by name. The daemon
+/// shares them with the other nodes; see <see cref="SecretSharing"/>. Without a daemon, they apply to this node
+/// only.</summary>
 internal static class SecretCommands
 {
-    public static void AddTo(RootCommand root) => root.Add(new Command("secret", "Passwords that the cluster file only names")
+    public static void AddTo(RootCommand root) => root.Add(new Command("secret", "Manage the passwords that the configuration refers to as secret://NAME")
     {
-        Set(), List(), Remove(),
+        Change(new Command("set", "Store a secret on all nodes, reading it from standard input"), isRemoval: false),
+        List(),
+        Change(new Command("remove", "Remove a secret from all nodes"), isRemoval: true),
     });
 
-    // Do not offer node and resource names as completions for a secret's name.
-    private static Argument<string> Name(string description)
+    /// <summary>Returns the names of a node's secrets.</summary>
+    public static SecretsReply ListOf(string stateDirectory)
     {
-        var name = Arguments.Name("name", description);
-        name.CompletionSources.Clear();
-        return name;
+        var names = new NodeSettings { StateDirectory = stateDirectory }.OpenSecrets().Names();
+        var file = new SharedSecretFile(stateDirectory);
+        return new SecretsReply { Names = names, Shared = [.. names.Where(name => !file.IsLocal(name))] };
     }
 
-    private static Option<string> State() => new("--state") { Description = "The node's state folder (default: as in node.conf)" };
+    private static Option<string> State() =>
+        new("--state") { Description = "Work on the files in this state directory, without the daemon; implies --local" };
 
-    private static Command Set()
+    private static Command Change(Command command, bool isRemoval)
     {
-        var name = Name("Its name: the file says secret://NAME");
-        var state = State();
-        var command = new Command("set", "Keep a secret on this host; it is read from the standard input") { name, state };
-        command.SetAction(parsed => WithStore(parsed, state, (call, store) =>
+        // Do not offer node and resource names as completions for a secret's name.
+        var name = Arguments.Name("name", "The secret's name, as in secret://NAME");
+        name.CompletionSources.Clear();
+        var (state, dryRun) = (State(), Arguments.DryRun());
+        var local = new Option<bool>("--local") { Description = "Change only this node's own value, which overrides the cluster-wide one" };
+        var all = new Option<bool>("--all-nodes") { Description = "Also override the values that were set on single nodes" };
+        command.Add(name);
+        Array.ForEach<Option>([local, all, state, dryRun], command.Add);
+        command.SetAction(async (parsed, cancel) =>
         {
-            var secret = ReadSecret(call);
-            var error = secret is null
-                ? "no secret came on the standard input; write: ha secret set NAME < FILE"
-                : store.Save(parsed.GetRequiredValue(name), secret);
-            if (error.Length > 0)
+            var call = CommandRoot.InvocationOf(parsed);
+            var request = new HostRequest(HostRequestKind.SetSecret)
             {
-                return call.Fail(ExitCode.Failed, error);
+                Name = parsed.GetRequiredValue(name),
+                IsLocal = parsed.GetValue(local) || parsed.GetValue(state) is not null,
+                ReplacesLocal = parsed.GetValue(all),
+                IsDryRun = parsed.GetValue(dryRun),
+            };
+            return request is { IsLocal: true, ReplacesLocal: true }
+                ? call.Fail(ExitCode.Usage, "--all-nodes cannot be combined with --local or --state.")
+                : !isRemoval && (request.Value = ReadSecret(call)) is null
+                ? call.Fail(ExitCode.Failed, "Standard input contains no secret. Run 'ha secret set NAME < FILE'.")
+                : await Send(call, request, parsed.GetValue(state), cancel);
+        });
+        return command;
+    }
+
+    private static async Task<int> Send(Invocation call, HostRequest request, string? state, CancellationToken cancel)
+    {
+        var (answers, error) = state is null ? await HostRequests.Send(call, request, cancel) : (null, null);
+        if (error is not null && (!HostRequests.IsUnavailable(error) || request.ReplacesLocal))
+        {
+            return call.Fail(error);
+        }
+
+        return await WithList(call, state, answers is not null, cancel, (directory, list) =>
+        {
+            answers ??= [SecretSharing.SetLocal(new SharedSecretFile(directory), Environment.MachineName, request)];
+            var own = answers[0];
+            if (own.State == HostAnswer.Failed || (request.Value is null && !own.Changed))
+            {
+                return own.State == HostAnswer.Failed ? call.Fail(ExitCode.Failed, own.Text) : call.Fail(
+                    ExitCode.NoSuchObject,
+                    own.State == HostAnswer.Ok ? $"There is no secret {request.Name}." : $"This node has no value of its own for the secret {request.Name}.");
             }
 
-            Show(call, store, _ => "");
-            call.Note("kept on this host; every node that may use it needs it, too");
-            return ExitCode.Ok;
-        }));
-        return command;
+            call.Print(
+                list() with { Changed = !request.IsDryRun && answers.Any(answer => answer.Changed), Nodes = answers },
+                ReplyJson.Default.SecretsReply, _ => "");
+            call.Note(string.Join('\n', SecretText.Of(request, answers, hasDaemon: error is null)));
+            return answers.Any(answer => answer.State == HostAnswer.Failed) ? ExitCode.Failed : ExitCode.Ok;
+        });
     }
 
     private static Command List()
     {
         var state = State();
-        var command = new Command("list", "Names of the secrets on this host") { state };
-        command.SetAction(parsed => WithStore(parsed, state, (call, store) =>
-            Show(call, store, reply => string.Concat(reply.Names.Select(name => name + "\n")))));
-        return command;
-    }
-
-    private static Command Remove()
-    {
-        var name = Name("Its name");
-        var state = State();
-        var command = new Command("remove", "Forget a secret on this host") { name, state };
-        command.SetAction(parsed => WithStore(parsed, state, (call, store) =>
-            store.Delete(parsed.GetRequiredValue(name)) is { Length: > 0 } error
-                ? call.Fail(ExitCode.NoSuchObject, error)
-                : Show(call, store, _ => "")));
-        return command;
-    }
-
-    private static int WithStore(ParseResult parsed, Option<string> state, Func<Invocation, SecretStore, int> work)
-    {
-        var call = CommandRoot.InvocationOf(parsed);
-        if (parsed.GetValue(state) is { } directory)
+        var command = new Command("list", "List the names of the secrets on this node") { state };
+        command.SetAction((parsed, cancel) =>
         {
-            return work(call, new NodeSettings { StateDirectory = directory }.OpenSecrets());
+            var call = CommandRoot.InvocationOf(parsed);
+            return WithList(call, parsed.GetValue(state), parsed.GetValue(state) is null, cancel, (_, list) =>
+            {
+                var reply = list();
+                call.Print(reply, ReplyJson.Default.SecretsReply, _ => string.Concat(reply.Names.Select(name => name + "\n")));
+                if (!call.Json && reply.Names.Except(reply.Shared ?? []).ToList() is { Count: > 0 } local)
+                {
+                    call.Note($"Set on this node only: {string.Join(", ", local)}.");
+                }
+
+                return ExitCode.Ok;
+            });
+        });
+        return command;
+    }
+
+    // Runs the work with the state directory and a function that lists the secrets, through the daemon if possible.
+    private static async Task<int> WithList(
+        Invocation call, string? state, bool mayAskDaemon, CancellationToken cancel,
+        Func<string, Func<SecretsReply>, int> work)
+    {
+        var (answers, error) = mayAskDaemon
+            ? await HostRequests.Send(call, new HostRequest(HostRequestKind.ListSecrets), cancel) : (null, null);
+        if (answers is [{ Data: { } listed }])
+        {
+            return work("", () => JsonSerializer.Deserialize(listed, ReplyJson.Default.SecretsReply)!);
         }
 
-        var (code, settings) = RunCommand.ReadSettings(call, null);
-        return settings is null ? code : work(call, settings.OpenSecrets());
-    }
-
-    private static int Show(Invocation call, SecretStore store, Func<SecretsReply, string> text)
-    {
-        call.Print(new SecretsReply { Names = [.. store.Names()] }, ReplyJson.Default.SecretsReply, text);
-        return ExitCode.Ok;
+        var (code, settings) = error is { Code: ExitCode.NotPermitted } ? (call.Fail(error), null)
+            : state is null ? RunCommand.ReadSettings(call, null)
+            : (ExitCode.Ok, new NodeSettings { StateDirectory = state });
+        try
+        {
+            return settings is null ? code : work(settings.StateDirectory, () => ListOf(settings.StateDirectory));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            return call.Fail(ExitCode.Failed, $"Cannot access the secrets in {settings!.StateDirectory}: {e.Message}");
+        }
     }
 
     /// <summary>Reads a secret from stdin, without echo on a terminal. Returns null if none is given.</summary>
@@ -102,7 +148,7 @@ internal static class SecretCommands
             return null;
         }
 
-        call.Error.Write("secret: ");
+        call.Error.Write("Secret: ");
         var typed = new System.Text.StringBuilder();
         while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
         {

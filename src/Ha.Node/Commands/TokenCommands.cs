@@ -14,12 +14,12 @@ internal static class TokenCommands
     private static readonly TimeSpan s_defaultLifetime = TimeSpan.FromDays(90);
     private static readonly TimeSpan s_maxLifetime = TimeSpan.FromDays(3660);
 
-    public static void AddTo(RootCommand root) => root.Add(new Command("token", "Who may sign in to the page of this host")
+    public static void AddTo(RootCommand root) => root.Add(new Command("token", "Manage the sign-in tokens for this node's web UI")
     {
-        Add(), List(), Remove(),
+        AdminRelay.Wrap(Add()), AdminRelay.Wrap(List()), AdminRelay.Wrap(Remove()),
     });
 
-    private static Option<string> State() => new("--state") { Description = "The node's state folder (default: as in node.conf)" };
+    private static Option<string> State() => new("--state") { Description = "Use this state directory (default: as in node.conf)" };
 
     private static Argument<string> Name(string description)
     {
@@ -30,58 +30,71 @@ internal static class TokenCommands
 
     private static Command Add()
     {
-        var (name, state) = (Name("Whose it is; the events name him"), State());
+        var (name, state) = (Name("The user's name, which is recorded in events"), State());
         var role = new Option<string>("--role")
         {
-            Description = "What he may: viewer, operator or admin",
+            Description = "Set the role: viewer, operator or admin",
             DefaultValueFactory = _ => "viewer",
         };
         role.AcceptOnlyFromAmong("viewer", "operator", "admin");
-        var length = Arguments.DurationOption("--for", "How long it is good, at most ten years (default 90d)");
-        var same = new Option<bool>("--same") { Description = "Take the token that another node made, from the standard input" };
-        var command = new Command("add", "Make a token, and show it once") { name, role, length, same, state };
+        var length = Arguments.DurationOption("--for", "Set the lifetime, up to ten years (default 90d)");
+        var same = new Option<bool>("--same") { Description = "Read a token that another node created from standard input" };
+        var dryRun = Arguments.DryRun();
+        var command = new Command("add", "Create a token and show it once") { name, role, length, same, state, dryRun };
         command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
             var (whose, span) =
                 (parsed.GetRequiredValue(name), Arguments.Duration(parsed.GetValue(length)) ?? s_defaultLifetime);
             if (span <= TimeSpan.Zero || span > s_maxLifetime)
             {
-                return call.Fail(ExitCode.Usage, "--for is a length of time up to ten years, such as 12h or 90d");
+                return call.Fail(ExitCode.Usage, "--for must be a duration of up to ten years, such as 12h or 90d.");
             }
 
-            if (file.All().Any(token => token.Name == whose))
+            var token = parsed.GetValue(same) ? WebTokenStore.Normalize(SecretCommands.ReadSecret(call) ?? "") : WebTokenStore.Generate();
+            var wanted = Enum.Parse<AccessRole>(parsed.GetValue(role)!, ignoreCase: true);
+            if (file.All().FirstOrDefault(one => one.Name == whose) is { } existing)
             {
-                return call.Fail(ExitCode.Refused, $"{whose} has a token; first: ha token remove {whose}");
+                return token is not null && existing.Hash == WebTokenStore.HashOf(token) && existing.Role == wanted
+                    ? Unchanged(call, existing, $"{whose} already has this token.")
+                    : call.Fail(ExitCode.Refused, $"{whose} already has a token. To replace it, run 'ha token remove {whose}' first.");
             }
 
             if (file.All().Count >= WebTokenStore.MaxTokens)
             {
-                return call.Fail(ExitCode.Refused, $"there are {WebTokenStore.MaxTokens} tokens already; ha token list, then remove some");
+                return call.Fail(ExitCode.Refused, $"There are already {WebTokenStore.MaxTokens} tokens. Remove some with 'ha token remove'.");
             }
 
-            var token = parsed.GetValue(same) ? WebTokenStore.Normalize(SecretCommands.ReadSecret(call) ?? "") : WebTokenStore.Generate();
-            return token is null
-                ? call.Fail(ExitCode.BadData, "no token came on the standard input; write: ha token add NAME --same < FILE")
-                : SaveToken(call, file, token, new WebToken(
-                    whose, Enum.Parse<AccessRole>(parsed.GetValue(role)!, ignoreCase: true),
-                    WebTokenStore.HashOf(token),
-                    TimeProvider.System.GetUtcNow() + span));
+            if (token is null)
+            {
+                return call.Fail(ExitCode.BadData, "Standard input contains no token. Run 'ha token add NAME --same < FILE'.");
+            }
+
+            var made = new WebToken(whose, wanted, WebTokenStore.HashOf(token), TimeProvider.System.GetUtcNow() + span);
+            return parsed.GetValue(dryRun)
+                ? Unchanged(call, made, $"Would create a token for {whose}.")
+                : SaveToken(call, file, token, made);
         }));
         return command;
+    }
+
+    private static int Unchanged(Invocation call, WebToken token, string text)
+    {
+        call.Print(ReplyOf(token) with { Changed = false }, ReplyJson.Default.TokenReply, _ => $"{text} Nothing was changed.\n");
+        return ExitCode.Ok;
     }
 
     private static int SaveToken(Invocation call, WebTokenStore file, string token, WebToken made)
     {
         if (file.Write(file.All().Append(made)) is { Length: > 0 } error)
         {
-            return call.Fail(ExitCode.Failed, $"the token cannot be kept: {error}");
+            return call.Fail(ExitCode.Failed, $"Cannot save the token: {error}");
         }
 
-        call.Print(ReplyOf(made) with { Token = token }, ReplyJson.Default.TokenReply, reply => reply.Token + "\n");
+        call.Print(ReplyOf(made) with { Token = token, Changed = true }, ReplyJson.Default.TokenReply, reply => reply.Token + "\n");
         if (!call.Json)
         {
-            call.Note($"{made.Name} is {AccessRoles.Name(made.Role)} here until {made.Until:yyyy-MM-dd}. It is not shown again; "
-                + $"on the other nodes: ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same");
+            call.Note($"{made.Name} has the role {AccessRoles.Name(made.Role)} on this node until {made.Until:yyyy-MM-dd}. The token is not shown again. "
+                + $"To use it on another node, run 'ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same' there.");
         }
 
         return ExitCode.Ok;
@@ -90,7 +103,7 @@ internal static class TokenCommands
     private static Command List()
     {
         var state = State();
-        var command = new Command("list", "Who has one, what he may, and until when") { state };
+        var command = new Command("list", "List the tokens with their roles and expiry times") { state };
         command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
             var now = TimeProvider.System.GetUtcNow();
@@ -98,7 +111,7 @@ internal static class TokenCommands
                 new TokensReply { Tokens = [.. file.All().Select(ReplyOf)] }, ReplyJson.Default.TokensReply,
                 _ => string.Concat(file.All().Select(token => string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{token.Name,-22}  {AccessRoles.Name(token.Role),-9} {(token.Until > now ? "until" : "over since")} {token.Until:yyyy-MM-dd HH:mm}\n"))));
+                    $"{token.Name,-22}  {AccessRoles.Name(token.Role),-9} {(token.Until > now ? "until" : "expired")} {token.Until:yyyy-MM-dd HH:mm}\n"))));
             return ExitCode.Ok;
         }));
         return command;
@@ -106,22 +119,28 @@ internal static class TokenCommands
 
     private static Command Remove()
     {
-        var (name, state) = (Name("Whose"), State());
-        var command = new Command("remove", "End somebody's token; whoever is signed in with it is out") { name, state };
+        var (name, state) = (Name("The user's name"), State());
+        var dryRun = Arguments.DryRun();
+        var command = new Command("remove", "Revoke a token and end the sessions that use it") { name, state, dryRun };
         command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
             var whose = parsed.GetRequiredValue(name);
             if (file.All().FirstOrDefault(token => token.Name == whose) is not { } found)
             {
-                return call.Fail(ExitCode.NoSuchObject, $"{whose} has no token here; those who have: ha token list");
+                return call.Fail(ExitCode.NoSuchObject, $"{whose} has no token on this node. Run 'ha token list' to see the tokens.");
+            }
+
+            if (parsed.GetValue(dryRun))
+            {
+                return Unchanged(call, found, $"Would revoke the token of {whose}.");
             }
 
             if (file.Write(file.All().Where(token => token != found)) is { Length: > 0 } error)
             {
-                return call.Fail(ExitCode.Failed, $"the token cannot be removed: {error}");
+                return call.Fail(ExitCode.Failed, $"Cannot remove the token: {error}");
             }
 
-            call.Print(ReplyOf(found), ReplyJson.Default.TokenReply, _ => "");
+            call.Print(ReplyOf(found) with { Changed = true }, ReplyJson.Default.TokenReply, _ => "");
             return ExitCode.Ok;
         }));
         return command;
@@ -152,12 +171,16 @@ internal static class TokenCommands
 
         try
         {
-            Directory.CreateDirectory(directory);
+            if (!parsed.Tokens.Any(token => token.Value == "--dry-run"))
+            {
+                Directory.CreateDirectory(directory);
+            }
+
             return work(call, WebTokenStore.Of(directory));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return call.Fail(ExitCode.Failed, $"the tokens of this host cannot be read: {e.Message}");
+            return call.Fail(ExitCode.Failed, $"Cannot read this node's tokens: {e.Message}");
         }
     }
 }

@@ -18,21 +18,21 @@ internal static class WebCommand
 {
     public static void AddTo(RootCommand root)
     {
-        var port = new Option<int>("--port") { Description = "Where, on 127.0.0.1 (default: any that is free)" };
+        var port = new Option<int>("--port") { Description = "Listen on this port of 127.0.0.1 (default: any free port)" };
         port.Validators.Add(result =>
         {
             if (result.Tokens is [{ Value: var text }, ..] && int.TryParse(text, out var number)
                 && number is < 0 or > ushort.MaxValue)
             {
-                result.AddError("--port is a number from 1 to 65535");
+                result.AddError("--port must be a number from 1 to 65535");
             }
         });
-        var noBrowser = new Option<bool>("--no-browser") { Description = "Only print the address" };
+        var noBrowser = new Option<bool>("--no-browser") { Description = "Print the URL without opening a browser" };
         var fingerprint = new Option<bool>("--fingerprint")
         {
-            Description = "Print the fingerprint of the certificate that this node shows over the network, and end",
+            Description = "Print the fingerprint of this node's TLS certificate and exit",
         };
-        var command = new Command("web", "Open the cluster's page in a browser, until Ctrl-C") { port, noBrowser, fingerprint };
+        var command = new Command("web", "Open the web UI in a browser, and serve it until Ctrl-C") { port, noBrowser, fingerprint };
         command.SetAction((parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -40,7 +40,7 @@ internal static class WebCommand
                 ? Task.FromResult(PrintFingerprint(call))
                 : Serve(call, parsed.GetValue(port), parsed.GetValue(noBrowser), cancel);
         });
-        root.Add(command);
+        root.Add(AdminRelay.Wrap(command, parsed => parsed.GetValue(fingerprint)));
     }
 
     private static int PrintFingerprint(Invocation call)
@@ -57,7 +57,7 @@ internal static class WebCommand
             {
                 return call.Fail(
                     ExitCode.NoSuchObject,
-                    "this node has no certificate yet; it makes one when page.listen is in its node.conf, and it runs");
+                    "This node has no certificate yet. Set page.listen in node.conf and restart ha to create one.");
             }
 
             call.Print(new WebReply { Fingerprint = found }, ReplyJson.Default.WebReply, reply => reply.Fingerprint + "\n");
@@ -65,7 +65,7 @@ internal static class WebCommand
         }
         catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
         {
-            return call.Fail(ExitCode.Failed, $"the certificate cannot be read: {e.Message}");
+            return call.Fail(ExitCode.Failed, $"Cannot read the certificate: {e.Message}");
         }
     }
 
@@ -86,7 +86,7 @@ internal static class WebCommand
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            return call.Fail(ExitCode.Failed, $"127.0.0.1:{port} cannot be had: {e.Message}; leave --port out for a free one");
+            return call.Fail(ExitCode.Failed, $"Cannot listen on 127.0.0.1:{port} ({e.Message}). Omit --port to use a free port.");
         }
 
         await using var ending = app;
@@ -94,11 +94,11 @@ internal static class WebCommand
             new WebReply { Address = entrance.Address }, ReplyJson.Default.WebReply, reply => reply.Address + "\n");
         if (!call.Json)
         {
-            call.Note($"You are {access.Role} there. The address is good once, for {WebLimits.KeyTimeout.TotalMinutes:0} minutes; Ctrl-C ends the page.");
+            call.Note($"Your role is {access.Role}. The URL works once, within {WebLimits.KeyTimeout.TotalMinutes:0} minutes. Press Ctrl-C to stop the web UI.");
             if (Environment.GetEnvironmentVariable("SSH_CONNECTION") is { Length: > 0 })
             {
                 port = entrance.Port;
-                call.Note($"On the machine where you sit, first: ssh -N -L {port}:127.0.0.1:{port} {Environment.MachineName}");
+                call.Note($"To reach it from your workstation, first run 'ssh -N -L {port}:127.0.0.1:{port} {Environment.MachineName}' there.");
             }
         }
 

@@ -20,7 +20,12 @@ internal static class EngineChoice
         ? new EmbeddedLink(settings.Name, FilesOf(settings, node, log))
         {
             OnWarning = text => log(LogLevel.WarningLevel, text),
-            OnView = text => log(LogLevel.InfoLevel, text),
+            OnView = text =>
+            {
+                log(LogLevel.InfoLevel, text);
+                node.HostService?.Secrets.Wake();
+            },
+            OnRequest = node.HostService is { } hosts ? hosts.FromPeer : null,
         }
         : new CorosyncLink(Group, settings.Name, settings.AllowPlaintextRing);
 

@@ -74,7 +74,7 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
     }
 
     /// <inheritdoc/>
-    public string WriteNodes(NodeList list) => PrivateFile.Write(nodes, NodesFile.Write(list));
+    public string WriteNodes(NodeList list) => SettingsFile.Write(nodes, NodesFile.Write(list));
 
     /// <inheritdoc/>
     public bool IsInvited(byte[] publicKey) => invitations.Find(publicKey)?.IsValidIn(Committed()) is true;

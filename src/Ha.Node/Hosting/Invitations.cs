@@ -32,13 +32,14 @@ internal sealed class Invitations(string directory)
     private static long Now => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
 
     /// <summary>Creates a token with which a host can join as the given node, and deletes that node's earlier
-    /// tokens.</summary>
+    /// tokens unless they are to be kept.</summary>
     /// <returns>The token, or an error.</returns>
     public (JoinToken? Token, string Error) Invite(
-        NodeList list, EngineNode invitee, EngineNode here, ClusterKey key, int serial = 0)
+        NodeList list, EngineNode invitee, EngineNode here, ClusterKey key, int serial = 0,
+        bool keepsEarlier = false)
     {
         var secret = ClusterKey.Generate();
-        var error = Revoke(invitee.Id);
+        var error = Revoke(keepsEarlier ? uint.MaxValue : invitee.Id);
         error = error.Length > 0 ? error : PrivateFile.Write(
             PathOf(ClusterKey.PublicKeyOf(secret)!),
             FormattableString.Invariant($"{Now + (long)Lifetime.TotalSeconds} {invitee.Id} {serial}"));
@@ -85,6 +86,9 @@ internal sealed class Invitations(string directory)
             {
                 var invitation = Find(publicKey);
                 File.Delete(PathOf(publicKey));
+
+                // A repeated command may have issued further tokens for the node.
+                _ = invitation is { NodeId: > 0 } ? Revoke(invitation.NodeId) : "";
                 return invitation;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -103,7 +103,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _link = EngineChoice.LinkOf(settings, this, Log);
         View = new ReplicaView(
             settings.Name, Cib.Empty, new EpochState.Inactive("the node is starting", false, TimeSpan.Zero), 0, []);
-        var secrets = settings.OpenSecrets();
+        var secrets = OpenSecrets();
         _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
         _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text));
         (_alerts, _localEvents, _stateTimes) = CreateReporting();
@@ -274,7 +274,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _cgroups.Dispose();
         _addresses.Dispose();
         _clients.Dispose();
-        _store.Dispose();
+        CloseStore();
     }
 
     // Registers the shutdown steps whose order matters with Akka's coordinated shutdown, which applies a timeout to
@@ -464,7 +464,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
         if (ending.IsClean)
         {
-            await _alerts.Leave();
+            await Task.WhenAll(_alerts.Leave(), HostService.Shutdown.WaitForOthers());
         }
 
         _end.TrySetResult(ending.IsClean ? 0 : 1);

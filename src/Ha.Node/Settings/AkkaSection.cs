@@ -11,18 +11,18 @@ internal static partial class AkkaSection
     // The settings that cannot be overridden, each with the hint shown in the error.
     private static readonly (string Name, string Instead)[] s_fixed =
     [
-        ("loggers", "the log goes to the journal"),
-        ("stdout-logger-class", "the log goes to the journal"),
-        ("loglevel", "write log-level = debug, outside of this section"),
-        ("stdout-loglevel", "write log-level = debug, outside of this section"),
-        ("scheduler", "the node has its own"),
-        ("actor.provider", "the node has its own"),
-        ("actor.guardian-supervisor-strategy", "the node ends when an actor fails"),
-        ("actor.default-mailbox.mailbox-type", "the node has its own"),
-        ("coordinated-shutdown.exit-clr", "the node ends by its own rules"),
-        ("coordinated-shutdown.run-by-clr-shutdown-hook", "the node ends by its own rules"),
-        ("coordinated-shutdown.run-by-actor-system-terminate", "the node ends by its own rules"),
-        ("coordinated-shutdown.terminate-actor-system", "the node ends by its own rules"),
+        ("loggers", "the daemon always logs to the journal"),
+        ("stdout-logger-class", "the daemon always logs to the journal"),
+        ("loglevel", "write log-level = debug outside the akka section"),
+        ("stdout-loglevel", "write log-level = debug outside the akka section"),
+        ("scheduler", "the daemon depends on its own implementation"),
+        ("actor.provider", "the daemon depends on its own implementation"),
+        ("actor.guardian-supervisor-strategy", "the daemon must exit when an actor fails"),
+        ("actor.default-mailbox.mailbox-type", "the daemon depends on its own implementation"),
+        ("coordinated-shutdown.exit-clr", "the daemon controls its own shutdown"),
+        ("coordinated-shutdown.run-by-clr-shutdown-hook", "the daemon controls its own shutdown"),
+        ("coordinated-shutdown.run-by-actor-system-terminate", "the daemon controls its own shutdown"),
+        ("coordinated-shutdown.terminate-actor-system", "the daemon controls its own shutdown"),
     ];
 
     private static readonly string[] s_switches = ["on", "off", "true", "false", "yes", "no"];
@@ -48,13 +48,13 @@ internal static partial class AkkaSection
             var model = ReferenceKeyOf(name);
             if (s_fixed.FirstOrDefault(one => one.Name == name) is { Instead: { } instead })
             {
-                diagnostics.Error("HA3006", field.At, $"'akka.{name}' is not to be changed", instead);
+                diagnostics.Error("HA3006", field.At, $"'akka.{name}' cannot be changed", instead);
             }
             else if (field.Name.Contains('.', StringComparison.Ordinal) || !known.HasPath(model))
             {
                 diagnostics.Error(
                     "HA3007", field.At, $"Akka has no setting 'akka.{name}'",
-                    "its reference configuration has all names: https://getakka.net/articles/configuration/akka.html");
+                    "see the list of settings at https://getakka.net/articles/configuration/akka.html");
             }
             else if (field.Value is HoconObject inner && known.GetValue(model).IsObject())
             {
@@ -78,7 +78,7 @@ internal static partial class AkkaSection
         if (before.IsObject() || before.IsArray() || value is not HoconScalar { IsNull: false } scalar)
         {
             return before.IsArray() && value is HoconArray ? null
-                : $"{value.Kind}; write {(before.IsObject() ? "names and values in braces" : before.IsArray() ? "a list" : $"a value such as {before.GetString()}")}";
+                : $"{value.Kind}; write {(before.IsObject() ? "keys and values in braces" : before.IsArray() ? "a list" : $"a value such as {before.GetString()}")}";
         }
 
         var (text, usual) = (scalar.Text, before.GetString() ?? "");

@@ -17,86 +17,100 @@ internal static class NodeFile
 
     private static readonly Key[] s_keys =
     [
-        new("name", "This node's name, as in nodes.conf or corosync.conf", "the host's name", Kind.Name,
+        new("name", "This node's name, as in nodes.conf or corosync.conf",
+            "the host's name", Kind.Name,
             (settings, value) => settings with { Name = value }),
-        new("engine", "What carries the cluster: embedded, or corosync; auto is corosync where /etc/corosync/corosync.conf "
-            + "stands", "auto", Kind.Engine,
+        new("engine", "The cluster communication layer: embedded or corosync. auto selects corosync if /etc/corosync/corosync.conf exists",
+            "auto", Kind.Engine,
             (settings, value) => settings with { Engine = value }),
-        new("nodes-file", "The embedded engine's nodes, the same file on all of them", NodesFile.DefaultPath, Kind.Path,
+        new("nodes-file", "The node list of the embedded engine, identical on all nodes",
+            NodesFile.DefaultPath, Kind.Path,
             (settings, value) => settings with { NodesFile = value }),
-        new("key-file", "The embedded engine's key, the same on all nodes", "/etc/ha/cluster.key", Kind.Path,
+        new("key-file", "The cluster key of the embedded engine, identical on all nodes",
+            "/etc/ha/cluster.key", Kind.Path,
             (settings, value) => settings with { KeyFile = value }),
-        new("state-folder", "Where the cluster's log and this node's history are kept", "/var/lib/ha", Kind.Path,
+        new("state-folder", "The directory for the replicated log, this node's history and its secrets",
+            "/var/lib/ha", Kind.Path,
             (settings, value) => settings with { StateDirectory = value }),
-        new("history-events", "How many events this node keeps, for ha events: 100,000 take about 30 MB of disk; 0 keeps "
-            + "none beyond the program's end", "100000", Kind.Count,
+        new("history-events", "How many events this node stores for 'ha events'. 100,000 take about 30 MB of disk. With 0, events are kept only in memory",
+            "100000", Kind.Count,
             (settings, value) => settings with { HistoryEvents = int.Parse(value, CultureInfo.InvariantCulture) }),
-        new("history-database", "A database on a server that keeps them instead of a file in the state folder, such as "
-            + "postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE; the nodes of a cluster may share it", "none",
+        new("history-database", "A database server that stores the history instead of a local file, such as postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE. Nodes may share it",
+            "none",
             Kind.Database, (settings, value) => settings with { HistoryDatabase = value == "none" ? null : new Uri(value) }),
-        new("history-password", "Where its password is found, such as secret://NAME, kept by ha secret set NAME", "none",
+        new("history-password", "A reference to the password of that database, such as secret://NAME. Store it with 'ha secret set NAME'",
+            "none",
             Kind.Secret, (settings, value) => settings with { HistoryPassword = value == "none" ? null : value }),
-        new("socket", "Where the command line finds the node", "/run/ha/api.sock", Kind.Path,
+        new("socket", "The API socket of the ha daemon",
+            "/run/ha/api.sock", Kind.Path,
             (settings, value) => settings with { Socket = value }),
-        new("ocf-root", "OCF_ROOT: the folder above resource.d", "/usr/lib/ocf", Kind.Path,
+        new("ocf-root", "OCF_ROOT, the directory that contains resource.d",
+            "/usr/lib/ocf", Kind.Path,
             (settings, value) => settings with { OcfRoot = value }),
-        new("init-folder", "Where init scripts are", "/etc/init.d", Kind.Path,
+        new("init-folder", "The directory of LSB init scripts",
+            "/etc/init.d", Kind.Path,
             (settings, value) => settings with { InitDirectory = value }),
-        new("fence-folder", "Where fence agents are", "/usr/sbin", Kind.Path,
+        new("fence-folder", "The directory of fence agents",
+            "/usr/sbin", Kind.Path,
             (settings, value) => settings with { FenceDirectory = value }),
-        new("tool-folder", "Where the helper commands for agents are linked", "/run/ha/tools", Kind.Path,
+        new("tool-folder", "The directory in which the daemon links the Pacemaker tools that agents call, such as crm_attribute",
+            "/run/ha/tools", Kind.Path,
             (settings, value) => settings with { ToolDirectory = value }),
-        new("allow-plaintext-ring", "Go on although corosync does not encrypt: anyone on its network can then command "
-            + "the cluster", "false", Kind.Boolean,
+        new("allow-plaintext-ring", "Run even if corosync does not encrypt its traffic. Anyone on its network can then control the cluster",
+            "false", Kind.Boolean,
             (settings, value) => settings with { AllowPlaintextRing = HoconUnits.Boolean(value) == true }),
-        new("log-level", "info, or debug: messages, too", "info", Kind.LogLevel,
+        new("log-level", "The log level: info or debug",
+            "info", Kind.LogLevel,
             (settings, value) => settings with { Debug = value == "debug" }),
-        new("leave-timeout", "How long the program waits, when it is told to end, while nothing is under way: an "
-            + "operation has its own time-out", "2m", Kind.Duration,
+        new("leave-timeout", "How long a shutdown of the daemon waits while no operation is running. Each operation has its own timeout",
+            "2m", Kind.Duration,
             (settings, value) => settings with { LeaveTimeout = DurationOf(value) }),
-        new("akka", "Settings of the actors, by the names of Akka.NET's reference configuration, such as "
-            + "akka.actor.default-dispatcher.throughput", "{}", Kind.Section,
+        new("akka", "Akka.NET settings, named as in its reference configuration, such as akka.actor.default-dispatcher.throughput",
+            "{}", Kind.Section,
             (settings, value) => settings with { Akka = value }),
-        new("watchdog", "A device such as /dev/watchdog, that restarts this host when the program hangs or is killed, or "
-            + "when the node has lost the others and something still runs here", "none", Kind.Device,
+        new("watchdog", "A watchdog device, such as /dev/watchdog. It resets this host if the daemon hangs or is killed, or if the node loses quorum and cannot stop its resources",
+            "none", Kind.Device,
             (settings, value) => settings with { Watchdog = value == "none" ? null : value }),
-        new("watchdog-timeout", "The watchdog's time, 2s at least; a node that has lost the others may try to stop for as "
-            + "long before", "10s", Kind.Duration,
+        new("watchdog-timeout", "The watchdog timeout, at least 2s. A node that loses quorum first gets the same time to stop its resources",
+            "10s", Kind.Duration,
             (settings, value) => settings with { WatchdogTimeout = DurationOf(value) }),
         new("health.listen", "The address for load balancers' HTTP health checks, such as \"0.0.0.0:7631\"", "none", Kind.Listener,
             (settings, value) => settings with { HealthListen = value == "none" ? null : IPEndPoint.Parse(value) }),
-        new("metrics.listen", "Where Prometheus can read this node's metrics, such as \"127.0.0.1:9664\": at /metrics, for "
-            + "whoever reaches the address", "none", Kind.Listener,
+        new("metrics.listen", "The address on which Prometheus can scrape /metrics without authentication, such as \"127.0.0.1:9664\"",
+            "none", Kind.Listener,
             (settings, value) => settings with
             {
                 Metrics = settings.Metrics with { Listen = value == "none" ? null : IPEndPoint.Parse(value) },
             }),
-        new("metrics.tls", "Serve them by TLS, with the page's certificate", "false", Kind.Boolean,
+        new("metrics.tls", "Serve the metrics over TLS, with the certificate of the web UI",
+            "false", Kind.Boolean,
             (settings, value) => settings with
             {
                 Metrics = settings.Metrics with { IsEncrypted = HoconUnits.Boolean(value) == true },
             }),
-        new("metrics.otlp", "A collector of OpenTelemetry that they are sent to, such as "
-            + "\"http://127.0.0.1:4318/v1/metrics\"", "none", Kind.Collector,
+        new("metrics.otlp", "The URL of an OpenTelemetry collector to push metrics to, such as \"http://127.0.0.1:4318/v1/metrics\"",
+            "none", Kind.Collector,
             (settings, value) => settings with
             {
                 Metrics = settings.Metrics with { Collector = value == "none" ? null : new Uri(value) },
             }),
-        new("metrics.otlp-interval", "How often they are sent, 1s at least", "1m", Kind.Interval,
+        new("metrics.otlp-interval", "How often metrics are pushed, at least 1s",
+            "1m", Kind.Interval,
             (settings, value) => settings with { Metrics = settings.Metrics with { Interval = DurationOf(value) } }),
-        new("page.listen", "Where browsers find this node's page, by TLS, such as \"0.0.0.0:7630\": for whoever has a token "
-            + "(ha token add). ha web needs no such address", "none", Kind.Listener,
+        new("page.listen", "The address on which this node serves the web UI over TLS, such as \"0.0.0.0:7630\". Users sign in with a token from 'ha token add'. 'ha web' works without it",
+            "none", Kind.Listener,
             (settings, value) => settings with
             {
                 Page = settings.Page with { Listen = value == "none" ? null : IPEndPoint.Parse(value) },
             }),
-        new("page.certificate", "The page's certificate in PEM, with those above it; none for one that the node makes itself",
+        new("page.certificate", "The PEM file with the web UI's certificate and its chain. With none, the node creates a self-signed certificate",
             "none", Kind.File,
             (settings, value) => settings with
             {
                 Page = settings.Page with { Certificate = value == "none" ? null : value },
             }),
-        new("page.key", "The certificate's key in PEM; none where it is in the same file", "none", Kind.File,
+        new("page.key", "The PEM file with the certificate's private key. Use none if the key is in the certificate file",
+            "none", Kind.File,
             (settings, value) => settings with { Page = settings.Page with { Key = value == "none" ? null : value } }),
     ];
 
@@ -145,7 +159,7 @@ internal static class NodeFile
         }
         else if (document.Root is { } other)
         {
-            diagnostics.Error("HA3001", other.At, "a node file holds names and values, not a list");
+            diagnostics.Error("HA3001", other.At, "node.conf must contain keys and values, not a list");
         }
 
         IReadOnlyList<Diagnostic> all = [.. document.Diagnostics, .. diagnostics.Items];
@@ -156,7 +170,7 @@ internal static class NodeFile
     /// default.</summary>
     public static string Reference()
     {
-        var text = new StringBuilder("# /etc/ha/node.conf: what is set for one node. Every key, with its default.\n");
+        var text = new StringBuilder("# /etc/ha/node.conf: the settings of one node. This file lists every key with its default.\n");
         foreach (var key in s_keys)
         {
             var isText = key.Kind is Kind.Path || key.Default.Contains(' ', StringComparison.Ordinal);
@@ -179,7 +193,7 @@ internal static class NodeFile
             }
 
             diagnostics.Error(
-                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}", "write names and values in braces");
+                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}", "write keys and values in braces");
             return settings;
         }
 
@@ -188,9 +202,9 @@ internal static class NodeFile
             var isCluster = s_clusterKeys.Contains(name, StringComparer.Ordinal);
             diagnostics.Error(
                 "HA3002", field.At,
-                isCluster ? $"'{name}' is the whole cluster's, not one node's" : $"unknown key '{name}'",
+                isCluster ? $"'{name}' is a cluster-wide setting and does not belong in node.conf" : $"unknown key '{name}'",
                 isCluster
-                    ? "write it in cluster.conf, then: ha apply"
+                    ? "move it to cluster.conf and run 'ha apply'"
                     : Suggestion.For(name, s_keys.Select(key => key.Name)));
             return settings;
         }
@@ -204,7 +218,7 @@ internal static class NodeFile
         {
             diagnostics.Error(
                 "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}",
-                known.Kind == Kind.Section ? "write names and values in braces" : $"write a value such as {known.Default}");
+                known.Kind == Kind.Section ? "write keys and values in braces" : $"write a value such as {known.Default}");
             return settings;
         }
 
@@ -220,9 +234,9 @@ internal static class NodeFile
     private static string? ValueError(Kind kind, string text) => kind switch
     {
         Kind.Name when text.Length is 0 or > 255
-            || text.Any(letter => char.IsControl(letter) || letter is ' ' or '/') => "is no name of a node; write it as in nodes.conf or corosync.conf",
+            || text.Any(letter => char.IsControl(letter) || letter is ' ' or '/') => "is not a valid node name; write it as in nodes.conf or corosync.conf",
         Kind.Path when !text.StartsWith('/') || text.Any(char.IsControl) =>
-            $"is '{text}'; write a path from the root, such as /var/lib/ha",
+            $"is '{text}'; write an absolute path, such as /var/lib/ha",
         Kind.Device when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
             $"is '{text}'; write none, or a path such as /dev/watchdog",
         Kind.File when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
@@ -233,19 +247,19 @@ internal static class NodeFile
         Kind.Engine when text is not ("auto" or "embedded" or "corosync") => $"is '{text}'; write auto, embedded or corosync",
         Kind.LogLevel when text is not ("info" or "debug") => $"is '{text}'; write info or debug",
         Kind.Duration when HoconUnits.TryDuration(text, null, out var span).Length > 0 || span <= TimeSpan.Zero =>
-            $"is '{text}'; write a length of time with its unit, such as 90s or 2m",
+            $"is '{text}'; write a duration with its unit, such as 90s or 2m",
         Kind.Interval when HoconUnits.TryDuration(text, null, out var span).Length > 0
             || span < TimeSpan.FromSeconds(1) =>
-            $"is '{text}'; write a length of time of 1s or more, with its unit",
+            $"is '{text}'; write a duration of 1s or more, with its unit",
         Kind.Listener when text != "none" && !(IPEndPoint.TryParse(text, out var place) && place.Port > 0) =>
             $"is '{text}'; write none, or an address of this host with a port, such as 127.0.0.1:9664",
         Kind.Collector when text != "none" && !(Uri.TryCreate(text, UriKind.Absolute, out var place)
             && place.Scheme is "http" or "https" && place.UserInfo.Length == 0) =>
-            $"is '{text}'; write none, or the whole address, such as http://127.0.0.1:4318/v1/metrics",
+            $"is '{text}'; write none, or a full URL, such as http://127.0.0.1:4318/v1/metrics",
         Kind.Database when text != "none" && HistoryServer.Validate(text) is { } wrong => wrong,
         // Do not echo the value, which may be the password itself.
         Kind.Secret when text != "none" && !SecretChecks.IsReference(text) =>
-            "names no secret; keep the password with ha secret set NAME, and write \"secret://NAME\" here",
+            "must be a reference to a secret; store the password with 'ha secret set NAME', and write \"secret://NAME\" here",
         _ => null,
     };
 

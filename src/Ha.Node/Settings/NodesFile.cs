@@ -15,8 +15,8 @@ internal static class NodesFile
     public const string DefaultPath = "/etc/ha/nodes.conf";
 
     private const string Heading =
-        "# The nodes of this cluster: the same file on all of them. `ha node add` and `ha node remove` change it everywhere;\n"
-        + "# whoever changes it by hand writes a higher revision, and the other nodes take it over.\n";
+        "# The node list, identical on all nodes. 'ha node add', 'ha node remove' and 'ha node set-address' update it everywhere.\n"
+        + "# If you edit it by hand, increase the revision. The other nodes then adopt it.\n";
 
     private static readonly string[] s_keys = ["revision", "port", "heartbeat", "lost-after", "last-id", "nodes"];
     private static readonly string[] s_nodeKeys = ["id", "votes", "addresses"];
@@ -52,7 +52,7 @@ internal static class NodesFile
         }
         else if (!document.HasErrors)
         {
-            reading.Error(document.Root?.At ?? new Position(file, 1, 1), "there are no nodes in it");
+            reading.Error(document.Root?.At ?? new Position(file, 1, 1), "the file lists no nodes");
         }
 
         IReadOnlyList<Diagnostic> all = [.. document.Diagnostics, .. reading.Items];
@@ -84,7 +84,7 @@ internal static class NodesFile
     {
         if (NameChecks.Problem(field.Name) is { } problem)
         {
-            reading.Error(field.At, $"'{NameChecks.ForDisplay(field.Name)}' cannot be a name: {problem}; {NameChecks.Fix}");
+            reading.Error(field.At, $"'{NameChecks.ForDisplay(field.Name)}' is not a valid name: {problem}; {NameChecks.Fix}");
         }
 
         if (reading.Body(field.Value, field.Name) is not { } body)
@@ -146,7 +146,7 @@ internal static class NodesFile
                 return number;
             }
 
-            Error(value.At, $"'{name}' is no number; write one such as {Math.Max(unset, 1)}");
+            Error(value.At, $"'{name}' is not a number; write one such as {Math.Max(unset, 1)}");
             return unset;
         }
 
@@ -156,7 +156,7 @@ internal static class NodesFile
             if (value is not null && (value is not HoconScalar scalar
                 || HoconUnits.TryDuration(scalar.Text, null, out span).Length > 0))
             {
-                Error(value.At, $"'{name}' is no length of time; write one with its unit, such as {HoconUnits.Show(unset)}");
+                Error(value.At, $"'{name}' is not a duration; write one with its unit, such as {HoconUnits.Show(unset)}");
             }
 
             return span;
@@ -170,7 +170,7 @@ internal static class NodesFile
                 return address;
             }
 
-            Error(value.At, "an address is none; write one such as \"10.0.0.11\"");
+            Error(value.At, "this is not an IP address; write one such as \"10.0.0.11\"");
             return null;
         }
     }

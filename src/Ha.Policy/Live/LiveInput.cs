@@ -79,6 +79,14 @@ internal static class LiveInput
             ? state.ProcessSince + DaemonGraceSeconds
             : null;
 
+    /// <summary>Returns the Unix time from which a node that shut down cleanly or was fenced counts as offline,
+    /// although its host is up; null for any other node. Until then it is pending, because its daemon may be
+    /// joining.</summary>
+    public static long? OfflineAt(NodeState state) =>
+        state is { IsMember: true, IsProcessUp: not true, Expected: "down", Join: "pending", History.IsEmpty: true }
+            ? state.ProcessSince + DaemonGraceSeconds
+            : null;
+
     // A member whose daemon has exited or has not reported yet is treated as pending during the grace period.
     private static NodeState? NodeOf(NodeState state, Node? configured, bool isStartupFencing, long now)
     {
@@ -87,6 +95,12 @@ internal static class LiveInput
             return isStartupFencing
                 ? null
                 : state with { IsMember = false, IsProcessUp = false, Join = "down", Expected = "down" };
+        }
+
+        // Otherwise every start would wait for a probe on that node, for as long as its daemon stays stopped.
+        if (OfflineAt(state) <= now)
+        {
+            return state with { IsMember = false, Join = "down" };
         }
 
         var read = state with { History = HistoryOf(state), Utilization = CapacitiesOf(state, configured) };

@@ -8,6 +8,11 @@ public sealed class ConsoleLog(LogLevel least, TextWriter? target = null)
 {
     private readonly Lock _gate = new();
 
+    // The journal records the time itself. JOURNAL_STREAM is "DEVICE:INODE" of the stream; see systemd.exec(5).
+    private readonly bool _isJournal = target is null
+        && Environment.GetEnvironmentVariable("JOURNAL_STREAM")?.Split(':') is [_, var inode]
+        && new FileInfo("/proc/self/fd/2").LinkTarget == $"socket:[{inode}]";
+
     /// <summary>Writes a message if its level is enabled, escaping control characters.</summary>
     public void Write(LogLevel level, string source, string text)
     {
@@ -28,7 +33,7 @@ public sealed class ConsoleLog(LogLevel least, TextWriter? target = null)
 #pragma warning restore RS0030
         lock (_gate)
         {
-            (target ?? Console.Error).WriteLine($"<{priority}>{time:HH:mm:ss.fff} {source}: {Escape(text)}");
+            (target ?? Console.Error).WriteLine($"<{priority}>{(_isJournal ? "" : $"{time:HH:mm:ss.fff} ")}{source}: {Escape(text)}");
         }
     }
 

@@ -17,12 +17,24 @@ public sealed partial class SecretStore(string directory, string? credentialDire
     /// <summary>The maximum size of a secret, in bytes.</summary>
     public const int MaxBytes = 64 * 1024;
 
+    private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(3);
+
     private const UnixFileMode ForOthers =
         UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.GroupWrite | UnixFileMode.OtherExecute;
 
     private const UnixFileMode DirectoryMode =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    /// <summary>Completes when a starting daemon has fetched the cluster's secrets from the other nodes. An operation
+    /// waits for it briefly, because a probe that lacks a secret would ban the resource from this node.</summary>
+    public Task Fetched { get; set; } = Task.CompletedTask;
+
+    /// <summary>Returns why a name or value cannot be stored; empty if both are valid.</summary>
+    public static string Validate(string name, string secret) => !SafeName().IsMatch(name)
+        ? $"'{SafeText.Of(name)}' is not a valid secret name. Use letters, digits, dots, dashes and underscores."
+        : secret.Length == 0 || Encoding.UTF8.GetByteCount(secret) > MaxBytes ? $"A secret must have 1 to {MaxBytes} bytes."
+        : "";
 
     /// <summary>Replaces every secret reference in the parameters with its value.</summary>
     /// <returns>An error message that contains no secret, or empty on success.</returns>
@@ -60,6 +72,8 @@ public sealed partial class SecretStore(string directory, string? credentialDire
             return ("", parameters);
         }
 
+        await Fetched.WaitAsync(TimeSpan.FromTicks(Math.Min(limit.Ticks / 2, s_fetchTimeout.Ticks)), cancel)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var reading = Task.Factory.StartNew(
             () => (Resolve(parameters, out var resolved), resolved), CancellationToken.None,
             TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -69,7 +83,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
         }
         catch (TimeoutException)
         {
-            return ($"a secret was not read within {limit.TotalSeconds:0.#} s; it may be on a mount whose server is gone", parameters);
+            return ($"a secret could not be read within {limit.TotalSeconds:0.#} s; its file may be on an unresponsive network mount", parameters);
         }
     }
 
@@ -93,7 +107,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
             if (!isThere)
             {
-                return $"{SafeText.Of(reference)} is not on this node: {HintFor(reference, path)}";
+                return $"{SafeText.Of(reference)} is not set on this node; {HintFor(reference, path)}";
             }
 
             if (RegularFile.Read(path, MaxBytes, out var file) is { Length: > 0 } refused)
@@ -103,7 +117,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
             if ((file!.Mode & ForOthers) != 0)
             {
-                return $"{path} is open to others than its owner: chmod 600 {path}";
+                return $"{path} is accessible to other users; run 'chmod 600 {path}'";
             }
 
             // Strip the trailing newline and the byte order mark that editors may add. They are not part of the secret.
@@ -119,21 +133,17 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
     /// <summary>Returns the names of the secrets stored on this node.</summary>
     public IReadOnlyList<string> Names() => Directory.Exists(directory)
-        ? [.. Directory.EnumerateFiles(directory).Select(path => Path.GetFileName(path)!).Order(StringComparer.Ordinal)]
+        ? [.. Directory.EnumerateFiles(directory).Select(path => Path.GetFileName(path)!)
+            .Where(name => !name.StartsWith('.')).Order(StringComparer.Ordinal)]
         : [];
 
     /// <summary>Stores a secret, atomically replacing any existing secret of that name.</summary>
     /// <returns>An error message, or empty on success.</returns>
     public string Save(string name, string secret)
     {
-        if (!SafeName().IsMatch(name))
+        if (Validate(name, secret) is { Length: > 0 } invalid)
         {
-            return $"'{SafeText.Of(name)}' cannot be the name of a secret: letters, digits, dots, dashes";
-        }
-
-        if (secret.Length == 0 || Encoding.UTF8.GetByteCount(secret) > MaxBytes)
-        {
-            return $"a secret has 1 to {MaxBytes} bytes";
+            return invalid;
         }
 
         try
@@ -169,7 +179,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
         var path = Path.Combine(directory, name);
         if (!SafeName().IsMatch(name) || !File.Exists(path))
         {
-            return $"there is no secret {SafeText.Of(name)} on this node";
+            return $"There is no secret {SafeText.Of(name)} on this node.";
         }
 
         try
@@ -191,24 +201,24 @@ public sealed partial class SecretStore(string directory, string? credentialDire
         {
             return name.StartsWith('/') && !name.Contains('\0', StringComparison.Ordinal)
                 ? (name, "")
-                : ("", $"{SafeText.Of(reference)}: write file:///path");
+                : ("", $"{SafeText.Of(reference)} needs an absolute path, as in file:///path");
         }
 
         if (!SafeName().IsMatch(name))
         {
-            return ("", $"{SafeText.Of(reference)}: this cannot be the name of a secret");
+            return ("", $"{SafeText.Of(reference)} is not a valid secret name");
         }
 
         return (scheme, credentialDirectory) switch
         {
             ("cred", { } credentials) => (Path.Combine(credentials, name), ""),
-            ("cred", null) => ("", $"{SafeText.Of(reference)}: systemd gave our unit no credentials (LoadCredential=)"),
+            ("cred", null) => ("", $"{SafeText.Of(reference)} needs a systemd credential; add LoadCredential= to ha.service"),
             _ => (Path.Combine(directory, name), ""),
         };
     }
 
     private static string HintFor(string reference, string path) => reference.StartsWith("secret", StringComparison.Ordinal)
-        ? $"ha secret set {Path.GetFileName(path)}"
+        ? $"run 'ha secret set {Path.GetFileName(path)}'"
         : $"{path} does not exist";
 
     [GeneratedRegex("^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$")]

@@ -134,7 +134,7 @@ public sealed class EmbeddedLinkTests : IDisposable
         _nodes.Wait(() => _nodes.AreTogether(1, 2), "two are together");
         var views = _nodes.ViewsOf(1);
         _nodes.Start(3, ClusterKey.Generate());
-        _nodes.Wait(() => _nodes.Troubles.Any(text => text.Contains("another key")), "somebody says so");
+        _nodes.Wait(() => _nodes.Troubles.Any(text => text.Contains("different cluster key")), "somebody says so");
         _nodes.Say(1, [1]);
         _nodes.Wait(() => _nodes.Delivered(2).Count == 1, "it is delivered");
         Assert.True(_nodes.Read(() => _nodes.AreTogether(1, 2)));

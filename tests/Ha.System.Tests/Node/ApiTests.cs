@@ -48,18 +48,18 @@ public sealed class ApiTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("GET", "/v1/nothing", 404, 105, "there is no /v1/nothing; there are: /v1/status")]
-    [InlineData("GET", "/", 404, 105, "there is no /")]
-    [InlineData("GET", "/v1/why/", 404, 105, "there is no /v1/why/")]
+    [InlineData("GET", "/v1/nothing", 404, 105, "There is no /v1/nothing. The valid paths are /v1/status")]
+    [InlineData("GET", "/", 404, 105, "There is no /")]
+    [InlineData("GET", "/v1/why/", 404, 105, "There is no /v1/why/")]
     [InlineData("GET", "/v1/why/nobody", 404, 105, "no resource or node 'nobody'; there are: a, b, power, n1, n2")]
     [InlineData("GET", "/v1/why/a?on=n3", 404, 105, "no node 'n3'; did you mean n1?")]
     [InlineData("GET", "/v1/why/a?on=n1&on=n2", 400, 64, "on is written 2 times")]
     [InlineData("GET", "/v1/why/a?promoted=maybe", 400, 64, "promoted is 'maybe'; write true or false")]
     [InlineData("GET", "/v1/why/a?promoted=true", 409, 113, "a is no promotable clone (cluster.conf:5:")]
     [InlineData("GET", "/v1/why/a%1b%5b31m", 404, 105, "no resource or node 'a\\u001b[31m'")]
-    [InlineData("DELETE", "/v1/status", 405, 64, "/v1/status does not take DELETE; it takes GET")]
-    [InlineData("POST", "/v1/status", 405, 64, "/v1/status does not take POST; it takes GET")]
-    [InlineData("GET", "/v1/change", 405, 64, "/v1/change does not take GET; it takes POST")]
+    [InlineData("DELETE", "/v1/status", 405, 64, "/v1/status does not support DELETE. Use GET")]
+    [InlineData("POST", "/v1/status", 405, 64, "/v1/status does not support POST. Use GET")]
+    [InlineData("GET", "/v1/change", 405, 64, "/v1/change does not support GET. Use POST")]
     [InlineData("GET", "/v1/status?after=1&after=2", 400, 64, "after is written 2 times")]
     [InlineData("GET", "/v1/events?wait=5", 400, 64, "wait is '5'; write true or false")]
     [InlineData("GET", "/v1/events?after=-1", 400, 64, "after is '-1'; write a whole number")]
@@ -117,7 +117,7 @@ public sealed class ApiTests : IAsyncLifetime
         await Send(socket, $"POST {path} HTTP/1.1\r\nHost: ha\r\nContent-Length: 50000000\r\n\r\n");
         var reply = await ReadAll(socket);
         Assert.StartsWith("HTTP/1.1 413 ", reply, StringComparison.Ordinal);
-        Assert.Contains("the body is longer than 8388608 bytes", reply, StringComparison.Ordinal);
+        Assert.Contains("body is longer than 8388608 bytes", reply, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
         await AssertServes();
     }
@@ -127,7 +127,7 @@ public sealed class ApiTests : IAsyncLifetime
     {
         using var long1 = await _http.PostAsync("/v1/tool", new ByteArrayContent(new byte[ApiLimits.MaxToolBytes + 1]));
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, long1.StatusCode);
-        Assert.Equal("the body is longer than 131072 bytes", (await ErrorOf(long1)).Text);
+        Assert.Equal("The request body is longer than 131072 bytes.", (await ErrorOf(long1)).Text);
 
         // As many as may be at all, each as long as may be: every one is answered, and the next is served.
         var body = new byte[ApiLimits.MaxBodyBytes];
@@ -309,7 +309,7 @@ public sealed class ApiTests : IAsyncLifetime
         using var socket = ConnectAsStranger(node.Socket, out var user);
         var reply = await ReadAll(socket);
         Assert.StartsWith("HTTP/1.1 403 ", reply, StringComparison.Ordinal);
-        Assert.Contains($"uid {user} may not use this node: be root or a member of the group haclient", reply, StringComparison.Ordinal);
+        Assert.Contains($"uid {user} may not use the ha daemon. Run the command as root or as a member of the group haclient", reply, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -85,7 +85,7 @@ public sealed class AuditTests : IAsyncLifetime
             Assert.StartsWith("HTTP/1.1 403 ", await ReadAll(socket), StringComparison.Ordinal);
         }
 
-        Assert.Single(_lines, line => line.Contains("may not use this node", StringComparison.Ordinal));
+        Assert.Single(_lines, line => line.Contains("may not use the ha daemon", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -25,8 +25,8 @@ public sealed class BackupTests : IDisposable
         File.WriteAllText(Path.Combine(_folder, "log.db"), "the cluster's");
 
         var bytes = BackupFile.Of(cib, Path.Combine(_folder, "etc"), _folder, DateTimeOffset.UnixEpoch);
-        Assert.Equal("", BackupFile.Read(bytes, out var change, out var files));
-        Assert.Equal((read, text), (change!.Configuration, change.SourceText));
+        var (change, files, _) = BackupFile.Read(bytes).Backup!;
+        Assert.Equal((read, text), (change.Configuration, change.SourceText));
         Assert.Equal(
             [
                 (BackupLocation.Host, "conf.d/a.conf", "ä"), (BackupLocation.Secrets, "door", "s3cret\n"),
@@ -56,8 +56,7 @@ public sealed class BackupTests : IDisposable
             }
         }
 
-        Assert.Equal("", BackupFile.Read(changed.ToArray(), out _, out var files));
-        Assert.Empty(files);
+        Assert.Empty(BackupFile.Read(changed.ToArray()).Backup!.Files);
     }
 
     [Theory]
@@ -65,7 +64,7 @@ public sealed class BackupTests : IDisposable
     [InlineData("cluster { name = t }")]
     public void Another_file_is_refused_in_words(string text) =>
         Assert.StartsWith(
-            "it is no archive of ha backup", BackupFile.Read(Encoding.UTF8.GetBytes(text), out _, out _), StringComparison.Ordinal);
+            "is not an archive", BackupFile.Read(Encoding.UTF8.GetBytes(text)).Error, StringComparison.Ordinal);
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }

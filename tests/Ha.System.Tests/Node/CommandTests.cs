@@ -95,6 +95,11 @@ public sealed class CommandTests : IAsyncLifetime
         {
             await DryRunOnEmbeddedEngine(path);
         }
+        else if (path.Split(' ')[0] is "cluster" or "secret" or "token" || path is "node replace" or "node set-address")
+        {
+            // These need real daemons or a host's files; see ClusterLifecycleTests.
+            Assert.Equal(!path.Contains(" list"), Find(path).Options.Any(option => option.Name == "--dry-run"));
+        }
         else if (path.StartsWith("db ", StringComparison.Ordinal))
         {
             await DatabaseDryRun.Check(_node, path, ArgumentsOf(path));
@@ -438,7 +443,7 @@ public sealed class CommandTests : IAsyncLifetime
             .Select(argument => argument.Name switch
             {
                 "name" or "resource" => "a",
-                "node" => "n1",
+                "node" => path == "cluster make" ? "n1=" : "n1", // A bare name would be looked up in DNS.
                 "router" => "a",
                 "mark" => "no-reads",
                 // With a valid file, it would wait for the interface.

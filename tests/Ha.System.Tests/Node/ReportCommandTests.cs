@@ -21,12 +21,12 @@ public sealed class ReportCommandTests
         var path = Path.Combine(node.Folder, "report.tar.gz");
         var (code, output, error) = await CommandLine.Run(node, "report", path);
         Assert.Equal((0, ""), (code, error));
-        Assert.Contains("status.json", output, StringComparison.Ordinal);
+        Assert.Contains(path, output, StringComparison.Ordinal);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
 
         var parts = Read(path);
         Assert.Contains("ocf:lab:b", parts["ha-report/cluster.conf"], StringComparison.Ordinal);
-        Assert.Contains("[a line with a secret is left out]", parts["ha-report/cluster.conf"], StringComparison.Ordinal);
+        Assert.Contains("[line removed because it contains a secret]", parts["ha-report/cluster.conf"], StringComparison.Ordinal);
         Assert.Contains("\"ha/status/1\"", parts["ha-report/status.json"], StringComparison.Ordinal);
         Assert.DoesNotContain(parts.Values, part => part.Contains("hunter2", StringComparison.Ordinal));
     }

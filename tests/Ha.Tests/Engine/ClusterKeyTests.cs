@@ -18,8 +18,8 @@ public sealed class ClusterKeyTests
     [Theory]
     [InlineData("", "no key")]
     [InlineData("hello", "base64")]
-    [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", "no key can be")]
-    [InlineData("//////////////////////////////////////////8=", "no key can be")]
+    [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", "invalid key")]
+    [InlineData("//////////////////////////////////////////8=", "invalid key")]
     public void What_is_no_key_is_refused_with_a_reason(string text, string reason)
     {
         Assert.Null(ClusterKey.Read(text, out var error));

@@ -43,24 +43,31 @@ public sealed class ClusterCommandTests : IDisposable
 
         (code, _, error) = await Make("a=127.0.0.1");
         Assert.Equal(ExitCode.Refused, code);
-        Assert.Contains("in a cluster already", error, StringComparison.Ordinal);
+        Assert.Contains("already in a cluster", error, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("a", "write NAME=ADDRESS")]
-    [InlineData("a=10.0.0.300", "write NAME=ADDRESS")]
-    [InlineData("a$=127.0.0.1", "cannot be a name")]
-    [InlineData("a=127.0.0.012", "write NAME=ADDRESS")]
-    [InlineData("a=[::1]:5491", "write NAME=ADDRESS")]
+    [InlineData("a=", "Use NAME=ADDRESS")]
+    [InlineData("a=10.0.0.300", "Use NAME=ADDRESS")]
+    [InlineData("a$=127.0.0.1", "not a valid node name")]
+    [InlineData("a=127.0.0.012", "Use NAME=ADDRESS")]
+    [InlineData("a=[::1]:5491", "Use NAME=ADDRESS")]
     [InlineData("a=127.0.0.1 b=10.0.0.12", "loopback address")]
     [InlineData("a=127.0.0.1 b=fd00::12", "either IPv4 or IPv6")]
-    [InlineData("a=203.0.113.9", "run it on one of the nodes")]
+    [InlineData("a=203.0.113.9", "Run the command on one of the nodes")]
     public async Task A_mistake_writes_nothing(string node, string message)
     {
         var (code, _, error) = await Make(node.Split(' '));
         Assert.Equal(ExitCode.Usage, code);
         Assert.Contains(message, error, StringComparison.Ordinal);
         Assert.False(File.Exists(Path.Combine(_folder, "nodes.conf")) || File.Exists(Path.Combine(_folder, "cluster.key")));
+    }
+
+    [Fact]
+    public async Task A_dry_run_of_make_writes_nothing()
+    {
+        Assert.Equal(ExitCode.Ok, (await Make("a=127.0.0.1", "--dry-run")).Code);
+        Assert.Equal([Config], Directory.GetFileSystemEntries(_folder));
     }
 
     [Fact]
@@ -80,7 +87,7 @@ public sealed class ClusterCommandTests : IDisposable
     {
         var (code, _, error) = await CommandLine.Run(null, "cluster", "join", "hello", "--config", Config);
         Assert.Equal(ExitCode.Usage, code);
-        Assert.Contains("copy the whole line", error, StringComparison.Ordinal);
+        Assert.Contains("Copy the whole line", error, StringComparison.Ordinal);
     }
 
     private Task<(int Code, string Output, string Error)> Make(params string[] nodes) =>

@@ -44,23 +44,23 @@ public sealed class NodesFileTests
     }
 
     [Theory]
-    [InlineData("", "no node in it")]
-    [InlineData("nodes { }", "no node in it")]
+    [InlineData("", "node list is empty")]
+    [InlineData("nodes { }", "node list is empty")]
     [InlineData("nodes = 3", "'nodes' is a number")]
     [InlineData("node { a { id = 1 } }", "unknown key 'node'; did you mean nodes?")]
     [InlineData("nodes { a { id = 1 } }", "'a' has 0 addresses")]
     [InlineData("nodes { a { addresses = 10.0.0.1 } }", "id 0")]
-    [InlineData("nodes { a { id = 1, addresses = 10.0.0 } }", "an address is none")]
-    [InlineData("nodes { a { id = 1, addresses = 0.0.0.0 } }", "no address of a host")]
-    [InlineData("nodes { a { id = x, addresses = 10.0.0.1 } }", "'id' is no number")]
+    [InlineData("nodes { a { id = 1, addresses = 10.0.0 } }", "not an IP address")]
+    [InlineData("nodes { a { id = 1, addresses = 0.0.0.0 } }", "not a unicast address")]
+    [InlineData("nodes { a { id = x, addresses = 10.0.0.1 } }", "'id' is not a number")]
     [InlineData("nodes { a { id = 1, adresses = 10.0.0.1 } }", "did you mean addresses?")]
     [InlineData("nodes { a { id = 1, addresses = 10.0.0.1 }, b { id = 1, addresses = 10.0.0.2 } }", "two nodes have the id 1")]
-    [InlineData("nodes { a { id = 1, addresses = 10.0.0.1 }, b { id = 2, addresses = 10.0.0.1 } }", "10.0.0.1 is there twice")]
+    [InlineData("nodes { a { id = 1, addresses = 10.0.0.1 }, b { id = 2, addresses = 10.0.0.1 } }", "10.0.0.1 is listed twice")]
     [InlineData("nodes { a { id = 1, votes = 0, addresses = 10.0.0.1 } }", "no node has a vote")]
-    [InlineData("lost-after = 300, nodes { a { id = 1, addresses = 10.0.0.1 } }", "'lost-after' is no length of time")]
-    [InlineData("lost-after = 300ms, nodes { a { id = 1, addresses = 10.0.0.1 } }", "three heartbeats at least")]
-    [InlineData("port = 99999, nodes { a { id = 1, addresses = 10.0.0.1 } }", "port 99999 is none")]
-    [InlineData("nodes { \"a b$\" { id = 1, addresses = 10.0.0.1 } }", "cannot be a name")]
+    [InlineData("lost-after = 300, nodes { a { id = 1, addresses = 10.0.0.1 } }", "'lost-after' is not a duration")]
+    [InlineData("lost-after = 300ms, nodes { a { id = 1, addresses = 10.0.0.1 } }", "at least three heartbeats")]
+    [InlineData("port = 99999, nodes { a { id = 1, addresses = 10.0.0.1 } }", "port 99999 is invalid")]
+    [InlineData("nodes { \"a b$\" { id = 1, addresses = 10.0.0.1 } }", "is not a valid name")]
     public void A_mistake_is_told_with_what_to_write(string text, string message)
     {
         var (list, diagnostics) = Read(text);

@@ -153,8 +153,8 @@ public sealed class ReleasedSampleTests
     {
         using var node = await SampleNode.Open("n1");
         var archive = File.ReadAllBytes(SampleNode.Recorded("backup.tar"));
-        Assert.Equal("", BackupFile.Read(archive, out var change, out var files));
-        Assert.Equal(node.View.Cib.Configuration, change!.Configuration);
+        var (change, files, _) = BackupFile.Read(archive).Backup!;
+        Assert.Equal(node.View.Cib.Configuration, change.Configuration);
         Assert.Equal(node.View.Cib.SourceText, change.SourceText);
 
         var paths = files.Select(file => file.Place switch

@@ -2,19 +2,23 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Formats.Tar;
+using System.Globalization;
 using System.IO.Compression;
 using System.Text;
+using System.Text.RegularExpressions;
 using Ha.Api;
+using Ha.Api.Replies;
 using Ha.Cli.Commands.Config;
+using Ha.Cli.Text;
 using Ha.Hocon;
 
 namespace Ha.Cli.Commands.Queries;
 
-/// <summary>The <c>ha report</c> command: creates a support bundle for this host, with secrets removed.</summary>
-internal static class ReportCommand
+/// <summary>The <c>ha report</c> command: creates a support bundle for all nodes, with secrets removed.</summary>
+internal static partial class ReportCommand
 {
     private const int MaxOutputBytes = 64 * 1024 * 1024;
-    private const string RedactedLine = "[a line with a secret is left out]";
+    private const string RedactedLine = "[line removed because it contains a secret]";
 
     private static readonly TimeSpan s_commandTimeout = TimeSpan.FromSeconds(20);
 
@@ -24,7 +28,6 @@ internal static class ReportCommand
         ("version.txt", "version"),
         ("status.txt", "status"),
         ("status.json", "status --json"),
-        ("events.txt", "events"),
         ("history.txt", "history"),
         ("cluster.conf", "config export --as conf"),
         ("check.txt", "check --node"),
@@ -32,7 +35,6 @@ internal static class ReportCommand
 
     private static readonly (string File, string Words)[] s_hostCommands =
     [
-        ("journal.txt", "journalctl -u ha -u ha-vrrp -u corosync -n 50000 --no-pager -o short-iso-precise"),
         ("system.txt", "uname -a"),
         ("system.txt", "cat /etc/os-release"),
         ("system.txt", "uptime"),
@@ -51,40 +53,132 @@ internal static class ReportCommand
     {
         var file = new Argument<string>("file")
         {
-            Description = "The archive that is written (default: ha-report-HOST.tar.gz)",
+            Description = "The archive to write (default: ha-report-HOST.tar.gz)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("report", "All that whoever helps you needs of this host, without secrets") { file };
+        var from = new Option<string>("--from") { Description = "Include events and journal entries from this time, such as 2h, 03:12 or 2026-02-28T03:12 (UTC)" };
+        var to = new Option<string>("--to") { Description = "Include events and journal entries up to this time (default: now)" };
+        var local = new Option<bool>("--local") { Description = "Collect from this node only" };
+        var command = new Command("report", "Create a support bundle for all nodes, with secrets removed") { file, from, to, local };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
+            var now = TimeProvider.System.GetUtcNow();
+            string?[] given = [parsed.GetValue(from), parsed.GetValue(to)];
+            var times = given.Select(text => text is null ? null : PastTimeParser.Parse(text, now)).ToArray();
+            if (given.Where((text, index) => text is not null && times[index] is null).Any() || times[0] > times[1])
+            {
+                return call.Fail(ExitCode.Usage, "--from and --to must be past times in that order, such as 2h, 03:12 or 2026-02-28T03:12 (UTC).");
+            }
+
+            // A time without a fraction means the end of its second, but a range includes the whole first second.
+            var start = times[0]?.AddTicks(-(times[0]!.Value.Ticks % TimeSpan.TicksPerSecond));
+            var parts = await Collect(call, runCommand, start, times[1], cancel);
+            var (answers, notes) = parsed.GetValue(local) ? ([], "") : await AddOtherNodes(call, parts, [start, times[1]], cancel);
             var path = parsed.GetValue(file) ?? $"ha-report-{Environment.MachineName}.tar.gz";
-            var parts = new SortedDictionary<string, StringBuilder>(StringComparer.Ordinal);
-            foreach (var (name, words) in s_haCommands)
-            {
-                using var text = new StringWriter();
-                await runCommand([.. words.Split(' '), "--socket", call.Socket, "--no-color"], text, text);
-                Add(parts, name, text.ToString());
-            }
-
-            foreach (var (name, words) in s_hostCommands)
-            {
-                var heading = s_hostCommands.Count(part => part.File == name) > 1 ? $"$ {words}\n" : "";
-                Add(parts, name, heading + await RunAndCapture(words.Split(' '), cancel));
-            }
-
             if (PrivateFile.Write(path, Pack(parts)) is { Length: > 0 } error)
             {
-                return call.Fail(ExitCode.Failed, $"{path} cannot be written: {error}");
+                return call.Fail(ExitCode.Failed, $"Cannot write {path}: {error}");
             }
 
-            call.Print(
-                new ReportReply { File = Path.GetFullPath(path), Parts = [.. parts.Keys] },
-                ConfigJson.Default.ReportReply,
-                reply => $"{path}: {string.Join(", ", reply.Parts)}; read it before you give it away\n");
+            var reply = new ReportReply
+            {
+                File = Path.GetFullPath(path),
+                Parts = [.. parts.Keys],
+                Nodes = [.. answers.Where(answer => answer.Data is not null).Select(answer => answer.Node)],
+                Missing = [.. answers.Where(answer => answer.Data is null).Select(answer => answer.Node)],
+            };
+            call.Print(reply, ConfigJson.Default.ReportReply, _ =>
+                $"Wrote {path}, with the data of {string.Join(", ", reply.Nodes.Prepend("this node"))}.\n{notes}"
+                + "Known secrets are removed. Review the files before you share them.\n");
             return ExitCode.Ok;
         });
         return command;
+    }
+
+    private static async Task<SortedDictionary<string, StringBuilder>> Collect(
+        Invocation call, Func<string[], TextWriter, TextWriter, Task<int>> runCommand, DateTimeOffset? from,
+        DateTimeOffset? to, CancellationToken cancel)
+    {
+        var parts = new SortedDictionary<string, StringBuilder>(StringComparer.Ordinal);
+        foreach (var (name, words) in s_haCommands)
+        {
+            using var text = new StringWriter();
+            await runCommand([.. words.Split(' '), "--socket", call.Socket, "--no-color"], text, text);
+            Add(parts, name, text.ToString());
+        }
+
+        Add(parts, "events.txt", await Events(call, from, to, cancel));
+        string[] journal =
+        [
+            .. "journalctl -u ha -u ha-vrrp -u corosync -n 50000 --no-pager --utc -o short-iso-precise".Split(' '),
+            .. from is { } since ? [$"--since=@{since.ToUnixTimeSeconds()}"] : Array.Empty<string>(),
+            .. to is { } until ? [$"--until=@{until.ToUnixTimeSeconds() + 1}"] : Array.Empty<string>(),
+        ];
+        Add(parts, "journal.txt", await RunAndCapture(journal, cancel));
+        foreach (var (name, words) in s_hostCommands)
+        {
+            var heading = s_hostCommands.Count(part => part.File == name) > 1 ? $"$ {words}\n" : "";
+            Add(parts, name, heading + await RunAndCapture(words.Split(' '), cancel));
+        }
+
+        return parts;
+    }
+
+    private static async Task<string> Events(
+        Invocation call, DateTimeOffset? from, DateTimeOffset? to, CancellationToken cancel)
+    {
+        // The daemon's range is relative to its own time, so ask for a little more and filter here.
+        var span = TimeProvider.System.GetUtcNow() - from + s_commandTimeout;
+        using var client = call.Connect();
+        var answer = await client.Get(
+            span is { } length ? $"v1/events?sinceMs={(long)length.TotalMilliseconds}" : "v1/events",
+            ReplyJson.Default.EventsReply, cancel);
+        var (first, last) =
+            (ReplyTime.Of(from ?? DateTimeOffset.UnixEpoch), ReplyTime.Of(to ?? DateTimeOffset.MaxValue));
+        return answer.Value is not { } reply ? answer.Error!.Text : EventsText.Of(
+            reply with
+            {
+                Events = [.. reply.Events.Where(
+                    one => string.CompareOrdinal(one.At, first) >= 0 && string.CompareOrdinal(one.At, last) <= 0)],
+            },
+            withCause: true, DateTimeOffset.UnixEpoch);
+    }
+
+    // Adds each node's files under nodes/NAME, and names the missing nodes in missing-nodes.txt.
+    private static async Task<(IReadOnlyList<HostAnswer> Answers, string Notes)> AddOtherNodes(
+        Invocation call, SortedDictionary<string, StringBuilder> parts, DateTimeOffset?[] range,
+        CancellationToken cancel)
+    {
+        var request = new HostRequest(HostRequestKind.Report)
+        {
+            Words = [.. range.Select(time => time?.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) ?? "")],
+        };
+        var (answers, error) = await HostRequests.Send(call, request, cancel);
+        var notes = error is null ? "" : $"The other nodes are missing. Run 'ha report --local' on each of them. The local daemon reported: {error.Text}\n";
+        foreach (var answer in answers ?? [])
+        {
+            if (answer.Data is null)
+            {
+                notes += $"{answer.Node} is missing. {answer.Problem()} Run 'ha report --local' there.\n";
+                continue;
+            }
+
+            await using var archive = new TarReader(
+                new GZipStream(new MemoryStream(answer.Data), CompressionMode.Decompress));
+            while (await archive.GetNextEntryAsync(cancellationToken: cancel) is { } entry)
+            {
+                using var text = new StreamReader(entry.DataStream ?? Stream.Null);
+                parts[$"nodes/{answer.Node}/{Path.GetFileName(entry.Name)}"] = new(await text.ReadToEndAsync(cancel));
+            }
+        }
+
+        if (notes.Length > 0)
+        {
+            Add(parts, "missing-nodes.txt", notes);
+        }
+
+        return (answers ?? [], notes);
     }
 
     // Appends text to a file of the bundle, redacting every line that may contain a secret. The whole line is replaced,
@@ -96,11 +190,18 @@ internal static class ReportCommand
             parts.Add(name, part = new StringBuilder());
         }
 
-        foreach (var line in text.Split('\n'))
+        foreach (var line in text.Split('\n').Select(line => WithoutWebhooks(name, line)))
         {
-            part.Append(SecretNames.AreSetIn(line) ? RedactedLine : line).Append('\n');
+            part.Append(SecretNames.AreSetIn(line) ? RedactedLine : EmbeddedSecrets.Hidden(line)).Append('\n');
         }
     }
+
+    // The path of a webhook's URL is often its only secret, and its form is not known.
+    private static string WithoutWebhooks(string file, string line) =>
+        file is "system.txt" ? line : HttpUrl().Replace(line, url => EmbeddedSecrets.HostOnly(url.Value));
+
+    [GeneratedRegex(@"https?://[^\s""'\\]+")]
+    private static partial Regex HttpUrl();
 
     private static byte[] Pack(SortedDictionary<string, StringBuilder> parts)
     {
@@ -142,7 +243,7 @@ internal static class ReportCommand
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 process.Kill();
-                return $"no end after {s_commandTimeout.TotalSeconds} s\n";
+                return $"{words[0]} timed out after {s_commandTimeout.TotalSeconds} s\n";
             }
         }
         catch (Win32Exception e)
@@ -163,4 +264,10 @@ internal sealed record ReportReply
 
     /// <summary>The names of the files in the archive.</summary>
     public required IReadOnlyList<string> Parts { get; init; }
+
+    /// <summary>The other nodes whose data is in the archive.</summary>
+    public IReadOnlyList<string> Nodes { get; init; } = [];
+
+    /// <summary>The nodes whose data could not be collected.</summary>
+    public IReadOnlyList<string> Missing { get; init; } = [];
 }

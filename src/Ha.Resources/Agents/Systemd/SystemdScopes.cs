@@ -95,14 +95,16 @@ internal sealed class SystemdScopes(string runDirectory) : IDisposable
     // Returns the scope's properties. Before and After order the host shutdown: the daemon stops first, so that it can
     // move or stop the resource, then the scope, then the basic and network targets. Delegate lets the daemon create
     // child cgroups in the scope.
-    private static ValueList<DbusValue> PropertiesOf(string resource, int process, ResourceLimits limits) =>
+    internal static ValueList<DbusValue> PropertiesOf(string resource, int process, ResourceLimits limits) =>
     [
         Property("PIDs", new DbusValue.Array("u", [DbusValue.Of((uint)process)])),
         Property("Description", DbusValue.Of($"{SafeText.Of(resource)}, run by HaCluster")),
         Property("Slice", DbusValue.Of(Slice)),
         Property("Delegate", DbusValue.Of(true)),
         .. limits.MemoryBytes is { } bytes ? [Property("MemoryMax", new DbusValue.Number('t', (ulong)bytes))] : s_none,
-        .. limits.Tasks is { } tasks ? [Property("TasksMax", new DbusValue.Number('t', (ulong)tasks))] : s_none,
+        .. limits.MemoryBytes is null ? s_none : [Property("MemorySwapMax", new DbusValue.Number('t', 0))],
+        // Without this property, the scope would get systemd's DefaultTasksMax.
+        Property("TasksMax", new DbusValue.Number('t', (ulong?)limits.Tasks ?? ulong.MaxValue)),
         Property("CollectMode", DbusValue.Of("inactive-or-failed")),
         Property("Before", new DbusValue.Array("s", [DbusValue.Of(UnitDropIn.OwnUnit)])),
         Property("After", new DbusValue.Array(

@@ -246,6 +246,8 @@ public sealed class ResourceCgroups : IDisposable
     // already set the same limits.
     private string ApplyLimits(string resource, string group, ResourceLimits limits)
     {
+        // The file is missing on a kernel without swap accounting.
+        _ = Cgroup.TryLimit(group, "memory.swap.max", limits.MemoryBytes is null ? null : 0);
         if (!Cgroup.TryLimit(group, "memory.max", limits.MemoryBytes)
             | !Cgroup.TryLimit(group, "pids.max", limits.Tasks))
         {

@@ -13,7 +13,7 @@ public sealed class AlertCommandTests
         await using var node = await TestNode.Start();
         var (code, _, error) = await CommandLine.Run(node, "alerts", "test");
         Assert.Equal(ExitCode.NoSuchObject, code);
-        Assert.Contains("no alert is configured", error, StringComparison.Ordinal);
+        Assert.Contains("No alert is configured", error, StringComparison.Ordinal);
 
         Configure(
             node, new Alert { Id = "log", Path = Alert.Journal },

@@ -1,0 +1,55 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Membership;
+
+/// <summary>Decides whether the whole cluster may be stopped, and whether a node may leave it.</summary>
+public static class ShutdownRules
+{
+    /// <summary>Returns why the cluster cannot be stopped; empty if it can.</summary>
+    /// <param name="cib">The committed state.</param>
+    /// <param name="present">The online nodes.</param>
+    public static string StopRefusal(Cib cib, ValueList<string> present) =>
+        Unclean(cib, present).FirstOrDefault() is { } lost
+            ? $"{lost} is not online and did not shut down cleanly, so its resources may still be running. "
+                + $"Wait until it has rejoined or is fenced. If it is powered off, run 'ha node confirm-off {lost}'."
+            : UnmanagedRefusal(cib, present);
+
+    /// <summary>Returns why an online node cannot leave the cluster; empty if it can.</summary>
+    public static string LeaveRefusal(Cib cib, MemberList list, ValueList<string> present, string node)
+    {
+        var others = list.Members.Where(member => member.Name != node).ToList();
+        var remaining = others.Where(member => present.Contains(member.Name)).Sum(member => member.Votes);
+        var total = list.Members.Sum(member => member.Votes);
+
+        // Exactly half of the votes suffice if all other voters have shut down cleanly.
+        var keepsQuorum = remaining * 2 > total || (remaining * 2 == total && !Unclean(cib, present).Any());
+        return others.Count == 0 ? "This is the only node. Run 'ha cluster dissolve' instead."
+            : keepsQuorum ? UnmanagedRefusal(cib, [node])
+            : $"The other nodes would lose quorum without {node}. Start or remove the offline nodes first.";
+    }
+
+    /// <summary>Returns the resources that may be running or have an operation in progress, as "ID on NODE".</summary>
+    public static IReadOnlyList<string> Active(Cib cib) =>
+    [
+        .. cib.Status.Nodes.SelectMany(state => ActivityChecks.PossiblyRunning(state)
+            .Union(state.History
+                .Where(history => !history.Agent.IsFencing && history.Entries.Any(
+                    entry => entry.Status == OperationStatus.Pending && entry.Interval == TimeSpan.Zero))
+                .Select(history => history.ResourceId))
+            .Select(id => $"{id} on {state.Name}")).Order(StringComparer.Ordinal),
+    ];
+
+    private static IEnumerable<string> Unclean(Cib cib, ValueList<string> present) => cib.Status.Nodes
+        .Select(state => state.Name).Where(name => !present.Contains(name) && !MembershipRules.IsDown(cib, name));
+
+    private static string UnmanagedRefusal(Cib cib, ValueList<string> nodes)
+    {
+        var unmanaged = cib.Status.Nodes.Where(state => nodes.Contains(state.Name))
+            .SelectMany(state => ActivityChecks.PossiblyRunning(state)
+                .Where(id => MaintenanceRules.IsUnmanaged(cib, id, state.Name)))
+            .Distinct().Order(StringComparer.Ordinal).ToList();
+        return unmanaged.Count == 0 ? ""
+            : $"These resources are unmanaged or in maintenance mode, and would keep running: {string.Join(", ", unmanaged)}. "
+                + "Run 'ha resume' or make them managed first.";
+    }
+}

@@ -1,0 +1,43 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>Warns about settings that expose more than their author expects: secrets inside longer values, and
+/// enable-acl without any role.</summary>
+internal static class ExposureChecks
+{
+    private const string Fix = "store the whole value with 'ha secret set NAME', and write \"secret://NAME\" here";
+
+    public static void Check(Configuration configuration, DiagnosticList diagnostics)
+    {
+        foreach (var resource in configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates))
+        {
+            var sets = (resource as Primitive)?.Parameters ?? (resource as Template)?.Parameters ?? [];
+            foreach (var pair in sets.SelectMany(set => set.Values)
+                .Where(pair => !SecretChecks.IsSecret(pair.Name) && EmbeddedSecrets.AreIn(pair.Value ?? "")))
+            {
+                diagnostics.PrivateWarning(
+                    "HA2104", At(pair.Origin), $"the parameter {pair.Name} of '{resource.Id}' contains a password or token in plain text", Fix);
+            }
+        }
+
+        foreach (var alert in configuration.Alerts.Where(
+            alert => alert.Recipients.Concat(alert.Parameters.Select(pair => pair.Value)).Any(EmbeddedSecrets.AreIn)))
+        {
+            diagnostics.PrivateWarning(
+                "HA2104", At(alert.Origin), $"a recipient or parameter of alert '{alert.Id}' contains a password or token in plain text", Fix);
+        }
+
+        string[] roles = ["access-admins", "access-operators", "access-viewers"];
+        if (configuration.Properties.FindFirst("enable-acl") is { } acl && BooleanText.IsTrue(acl.Value)
+            && roles.All(role => string.IsNullOrWhiteSpace(configuration.Property(role))))
+        {
+            diagnostics.Warning(
+                "HA2103", At(acl.Origin), "enable-acl has no effect, so every member of the group haclient is an admin",
+                "assign roles with access-admins, access-operators and access-viewers");
+        }
+    }
+
+    private static Position At(Origin origin) => new(origin.File ?? "", origin.Line, origin.Column);
+}

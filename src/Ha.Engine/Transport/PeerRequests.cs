@@ -1,0 +1,154 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+
+namespace Ha.Engine.Transport;
+
+/// <summary>The outcome of a request to another node.</summary>
+public enum PeerRequestOutcome
+{
+    /// <summary>The node answered.</summary>
+    Answered,
+
+    /// <summary>No daemon with the cluster key answered in time. The request may have been carried out.</summary>
+    Unreachable,
+
+    /// <summary>The node runs an older release. It received nothing.</summary>
+    Unsupported,
+
+    /// <summary>The node's list does not contain the sender.</summary>
+    UnknownSender,
+}
+
+/// <summary>Sends one request to another daemon and reads its answer, outside the log and the ordered messages. It
+/// carries data that must not be replicated, such as secrets.</summary>
+/// <remarks>A request has its own connection to the engine's port, authenticated with the cluster key. The protocol is
+/// selected with ALPN (RFC 7301). An older release selects none, so the client closes the connection without sending
+/// anything, and that release logs nothing.</remarks>
+public static class PeerRequests
+{
+    /// <summary>The maximum size of a request or an answer.</summary>
+    public const int MaxBytes = 48 * 1024 * 1024;
+
+    /// <summary>The longest time for which a daemon works on a request.</summary>
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(3);
+
+    internal static readonly SslApplicationProtocol Protocol = new("ha-request/1");
+
+    private const byte Accepted = 1;
+    private const byte UnknownSender = 2;
+    private const byte WrongNode = 3;
+
+    // Longer than the engine's own limits, because nothing fails over if a request is slow.
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(4);
+
+    /// <summary>How long sent data may stay unacknowledged.</summary>
+    internal static TimeSpan StallTimeout { get; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>Sends a request to the first address of the node that accepts a connection.</summary>
+    public static async Task<(PeerRequestOutcome Outcome, byte[] Answer)> Send(
+        NodeList list, uint from, EngineNode to, ClusterKey key, byte[] request, CancellationToken cancel)
+    {
+        foreach (var endpoint in list.EndpointsOf(to))
+        {
+            var isSent = false;
+            try
+            {
+                using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+                await using var stream = await Connect(socket, endpoint, key, cancel);
+                if (stream.NegotiatedApplicationProtocol != Protocol)
+                {
+                    return (PeerRequestOutcome.Unsupported, []);
+                }
+
+                var ids = new byte[8];
+                BinaryPrimitives.WriteUInt32BigEndian(ids, from);
+                BinaryPrimitives.WriteUInt32BigEndian(ids.AsSpan(4), to.Id);
+                await Write(stream, ids, cancel);
+                var verdict = await Read(stream, cancel);
+                if (verdict is not [Accepted])
+                {
+                    return (
+                        verdict is [UnknownSender] ? PeerRequestOutcome.UnknownSender : PeerRequestOutcome.Unreachable,
+                        []);
+                }
+
+                isSent = true;
+                await Write(stream, request, cancel);
+                return (PeerRequestOutcome.Answered, await Read(stream, cancel));
+            }
+            catch (Exception e) when (e is SocketException or IOException or AuthenticationException
+                or InvalidDataException or OperationCanceledException)
+            {
+                if (isSent)
+                {
+                    break;
+                }
+            }
+        }
+
+        return (PeerRequestOutcome.Unreachable, []);
+    }
+
+    /// <summary>Answers one request on an authenticated connection.</summary>
+    internal static async Task Serve(
+        SslStream stream, MeshSettings settings, HashSet<uint> peers, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(StallTimeout);
+        var ids = await Read(stream, limit.Token);
+        var verdict = ids.Length != 8 || BinaryPrimitives.ReadUInt32BigEndian(ids.AsSpan(4)) != settings.Self.NodeId
+            ? WrongNode
+            : peers.Contains(BinaryPrimitives.ReadUInt32BigEndian(ids)) ? Accepted : UnknownSender;
+        await Write(stream, [verdict], limit.Token);
+        if (verdict == Accepted)
+        {
+            var request = await Read(stream, limit.Token);
+            limit.CancelAfter(MaxDuration);
+            await Write(stream, await settings.OnRequest!(request, limit.Token), limit.Token);
+        }
+    }
+
+    private static async Task<SslStream> Connect(
+        Socket socket, IPEndPoint endpoint, ClusterKey key, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(s_connectTimeout);
+        Handshake.Prepare(socket, StallTimeout);
+        Handshake.LimitSegmentSize(socket);
+        await socket.ConnectAsync(endpoint, limit.Token);
+        var stream = new SslStream(new NetworkStream(socket));
+        try
+        {
+            await Handshake.Secure(stream, key.Context, key.IsOurs, limit.Token, Protocol);
+            return stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static async Task Write(SslStream stream, byte[] bytes, CancellationToken cancel)
+    {
+        var length = new byte[4];
+        BinaryPrimitives.WriteInt32BigEndian(length, bytes.Length);
+        await stream.WriteAsync(length, cancel);
+        await stream.WriteAsync(bytes, cancel);
+    }
+
+    private static async Task<byte[]> Read(SslStream stream, CancellationToken cancel)
+    {
+        var header = new byte[4];
+        await stream.ReadExactlyAsync(header, cancel);
+        var length = BinaryPrimitives.ReadInt32BigEndian(header);
+        var bytes = length is >= 0 and <= MaxBytes
+            ? new byte[length]
+            : throw new InvalidDataException($"a request has {length} bytes, and the limit is {MaxBytes}");
+        await stream.ReadExactlyAsync(bytes, cancel);
+        return bytes;
+    }
+}

@@ -1,0 +1,38 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+using Ha.Vrrp.Track;
+
+namespace Ha.Node.Alerts;
+
+/// <summary>Keeps root from running an alert program that another user can modify or replace. That user would become
+/// root at the next event.</summary>
+internal static class AlertProgramChecks
+{
+    private const string Fix = "make root the owner of the program and its directories, and remove write access for others";
+
+    /// <summary>Returns why this process must not run the program; empty if it may.</summary>
+    public static string Refusal(string program) =>
+        Problem(program) is { } problem ? $"{program} was not run as root, because {problem}; {Fix}" : "";
+
+    /// <summary>Returns a warning for each alert whose program would be refused on this host.</summary>
+    public static IReadOnlyList<Diagnostic> Check(Configuration configuration)
+    {
+        var diagnostics = new DiagnosticList();
+        foreach (var alert in configuration.Alerts.Where(alert => alert.Path.StartsWith('/')))
+        {
+            if (Problem(alert.Path) is { } problem)
+            {
+                diagnostics.Warning(
+                    "HA2155", new Position(alert.Origin.File ?? "", alert.Origin.Line, alert.Origin.Column),
+                    $"the program of alert '{alert.Id}' will not be run, because {problem}", Fix);
+            }
+        }
+
+        return diagnostics.Items;
+    }
+
+    private static string? Problem(string program) => !Environment.IsPrivilegedProcess ? null
+        : StatWithTimeout.Try(program, () => ScriptSecurity.Problem([Path.GetFullPath(program)]), out var problem)
+        ? problem
+        : "its file system does not respond";
+}

@@ -1,0 +1,139 @@
+using System.CommandLine;
+using System.Net;
+using Ha.Actors.Membership;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli;
+using Ha.Engine;
+using Ha.InformationBase.Model;
+using Ha.Node.Hosting;
+using Ha.Node.Hosts;
+using Ha.Node.Settings;
+
+namespace Ha.Node.Commands;
+
+/// <summary>The <c>ha node set-address</c> command. With quorum it commits the change. Without, as on a host whose
+/// address has already changed, it writes a newer nodes.conf, which the cluster imports when the node
+/// connects.</summary>
+internal static class AddressCommand
+{
+    private const string Apply = "Then run 'ha apply', so that resources such as databases use the new address.";
+
+    public static Command Create()
+    {
+        var nodes = new Argument<string[]>("node")
+        {
+            Description = "NAME=ADDRESS with the node's new address or host name. With several networks, NAME=ADDRESS,ADDRESS",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        return MemberSession.Run(
+            new Command("set-address", "Change the address on which a node talks to the other nodes") { nodes },
+            async (session, parsed) =>
+            {
+                var (changed, error) = NodeArgument.ParseAll(parsed.GetValue(nodes) ?? []);
+                if (error.Length > 0 || changed.DistinctBy(node => node.Name).Count() < changed.Count)
+                {
+                    return session.Call.Fail(ExitCode.Usage, error.Length > 0 ? error : "Name each node only once.");
+                }
+
+                return changed.Find(node => session.Members.Find(node.Name) is null) is { } unknown
+                    ? session.UnknownNode(unknown.Name)
+                    : await (session.IsActive ? Commit(session, changed) : WriteFile(session, changed));
+            },
+            needsDaemon: false);
+    }
+
+    /// <summary>Returns the list with the addresses of the given nodes.</summary>
+    public static NodeList With(NodeList list, List<EngineNode> changed) => list with
+    {
+        Nodes = list.Nodes.Select(node => changed.Find(one => one.Name == node.Name) is { } found
+            ? node with { Addresses = found.Addresses } : node).ToValueList(),
+    };
+
+    private static async Task<int> Commit(MemberSession session, List<EngineNode> changed)
+    {
+        var (call, text) = (session.Call, SetupSteps.Describe(changed));
+        if (With(session.NodeList, changed) == session.NodeList)
+        {
+            return ClusterCommands.Unchanged(call, session.NodeList, $"The cluster already uses {text}.");
+        }
+
+        if (NodeListChecks.FirstErrorOfNew(With(session.NodeList, changed)) is { Length: > 0 } error)
+        {
+            return call.Fail(ExitCode.Usage, error);
+        }
+
+        // An online node that lacks its new address would lose contact and be fenced.
+        foreach (var node in changed.Where(node => session.Present.Contains(node.Name)))
+        {
+            var check = new HostRequest(HostRequestKind.CheckAddresses)
+            {
+                Nodes = [node.Name],
+                Words = [.. node.Addresses.Select(address => address.ToString())],
+            };
+            if (HostRequests.Problems(await session.Ask(check)) is { Length: > 0 } problem)
+            {
+                return call.Fail(
+                    ExitCode.Refused, $"{problem} Add the new address to {node.Name} beside the old one first. "
+                        + "Or stop ha there, change the host's address, and run this command on that host.");
+            }
+        }
+
+        var offline = changed.Select(node => node.Name).Where(name => !session.Present.Contains(name)).ToList();
+        var code = await session.Commit(() =>
+            With(session.NodeList, changed) is var next && NodeListChecks.FirstError(next) is { Length: > 0 } taken
+                ? new MemberDecision(null, taken)
+                : MemberRequestRules.SetAddresses(session.Cib, session.Members, next.ToMembers(), session.Reason));
+        return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
+            ? $"Would change the addresses to {text}."
+            : $"The cluster now uses {text}. " + (offline.Count > 0
+                ? $"Run the same command on {string.Join(", ", offline)} before you start ha there. {Apply}"
+                : $"Check 'ha status' before you remove the old address from the host. {Apply}"));
+    }
+
+    private static async Task<int> WriteFile(MemberSession session, List<EngineNode> changed)
+    {
+        var (call, settings) = (session.Call, session.Settings);
+
+        // Start from the newest list, or the change would be lost or would undo another one.
+        var answers = await new PeerClient(settings).AskAll(new HostRequest(HostRequestKind.ReadNodes), session.Cancel);
+        var newest = answers.Select(answer => answer.Data is null ? null : NodesFile.Read("nodes.conf", answer.Data).List)
+            .OfType<NodeList>().Append(session.File).MaxBy(list => list.Revision)!;
+        var next = With(newest, changed);
+        var isNew = next != newest;
+        next = isNew ? next with { Revision = newest.Revision + 1 } : next;
+        if (next == session.File)
+        {
+            return ClusterCommands.Unchanged(call, next, $"nodes.conf already lists {SetupSteps.Describe(changed)}.");
+        }
+
+        var own = changed.Find(node => node.Name == settings.Name);
+        var isAlone = answers.All(answer => answer.State == HostAnswer.Unreachable);
+        var refusal = NodeListChecks.FirstErrorOfNew(next) is { Length: > 0 } error ? error
+            : answers.FirstOrDefault(answer => answer.State == HostAnswer.NotMember) is { } removed ? removed.Problem()
+            : own?.Addresses.FirstOrDefault(address =>
+                !IPAddress.IsLoopback(address) && !LocalAddresses.All().Contains(address)) is { } missing
+            ? $"This host does not have the address {missing}. Configure it first."
+            : !isAlone && With(newest, changed.FindAll(node => node != own)) != newest
+            ? "Other nodes are running, so this host can change only its own address. Run the command on a node with quorum."
+            : "";
+        if (refusal.Length > 0)
+        {
+            return call.Fail(ExitCode.Refused, refusal);
+        }
+
+        if (session.IsDryRun)
+        {
+            return session.Done($"Would write {SetupSteps.Describe(changed)} to {settings.NodesFile}.");
+        }
+
+        if (EngineFiles.Of(settings).WriteNodes(next) is { Length: > 0 } unwritten)
+        {
+            return call.Fail(ExitCode.Failed, $"Cannot write {settings.NodesFile}: {unwritten}");
+        }
+
+        return session.Done($"{settings.NodesFile} now lists {SetupSteps.Describe(changed)}. "
+            + (isAlone ? "No other node is reachable, so run the same command on each of them. " : "")
+            + $"Start ha on this host if it is stopped. {Apply}");
+    }
+}

@@ -1,0 +1,58 @@
+using Ha.Api.Replies;
+
+namespace Ha.Node.Commands;
+
+/// <summary>Describes the outcome of <c>ha secret set</c> and <c>ha secret remove</c>.</summary>
+internal static class SecretText
+{
+    /// <summary>Returns the lines to print.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="answers">The answers, this node's first.</param>
+    /// <param name="hasDaemon">False if the command changed the files itself, because no daemon could.</param>
+    public static IEnumerable<string> Of(HostRequest request, IReadOnlyList<HostAnswer> answers, bool hasDaemon)
+    {
+        var (own, name) = (answers[0], request.Name);
+        var command = $"ha secret {(request.Value is null ? "remove" : "set")} {name}";
+        string Nodes(string state) =>
+            string.Join(", ", answers.Where(answer => answer.State == state).Select(answer => answer.Node));
+
+        var isLocal = own.State == HostAnswer.KeptLocal;
+        var where = isLocal ? "this node only" : Nodes(HostAnswer.Ok);
+        yield return !own.Changed ? $"The secret {name} already has this value on {where}."
+            : request.Value is null ? $"{(request.IsDryRun ? "Would remove" : "Removed")} the secret {name} from {where}."
+            : $"{(request.IsDryRun ? "Would store" : "Stored")} the secret {name} on {where}.";
+        if (!hasDaemon && !request.IsLocal)
+        {
+            yield return $"The ha daemon is stopped or is an older version. Repeat the command on each node, or run '{command} --all-nodes' when the daemon is running.";
+        }
+        else if (isLocal && !request.IsLocal && answers.Count == 1)
+        {
+            yield return $"This secret was set per node, so the other nodes are unchanged. To change it everywhere, run '{command} --all-nodes'.";
+        }
+
+        if (!isLocal && Nodes(HostAnswer.KeptLocal) is { Length: > 0 } kept)
+        {
+            yield return $"The value that was set on {kept} alone is kept there. To override it, run '{command} --all-nodes'.";
+        }
+
+        if (Nodes(HostAnswer.Unreachable) is { Length: > 0 } down)
+        {
+            yield return $"The change reaches {down} when ha is running and reachable there.";
+        }
+
+        if (Nodes(HostAnswer.Unsupported) is { Length: > 0 } old)
+        {
+            yield return $"Repeat the command on {old}. Secrets are shared only with the embedded engine and this version of ha.";
+        }
+
+        foreach (var failed in answers.Where(answer => answer.State is HostAnswer.Failed or HostAnswer.NotMember))
+        {
+            yield return failed.Problem();
+        }
+
+        if (request.IsDryRun)
+        {
+            yield return "Nothing was changed.";
+        }
+    }
+}

@@ -1,0 +1,183 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Ha.Actors.Membership;
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Engine;
+using Ha.Engine.Transport;
+using Ha.InformationBase.Model;
+using Ha.Node.Api;
+using Ha.Node.Commands;
+using Ha.Node.Hosting;
+using Ha.Node.Settings;
+
+namespace Ha.Node.Hosts;
+
+/// <summary>Carries out each <see cref="HostRequest"/> of a local admin or of another node's daemon.</summary>
+internal sealed class HostService : IDisposable
+{
+    private const long MaxReportBytes = 32 * 1024 * 1024;
+
+    private readonly NodeSettings _settings;
+    private readonly INodeGateway _node;
+    private readonly PeerClient _peers;
+    private readonly KeyRotation _keys;
+    private readonly CancellationTokenSource _ended = new();
+    private readonly SemaphoreSlim _reportSlot = new(1);
+
+    /// <summary>Creates the service and starts sharing secrets.</summary>
+    /// <param name="settings">This node's settings.</param>
+    /// <param name="node">This node.</param>
+    /// <param name="reloadKey">Makes the engine read the key file, and returns an error message.</param>
+    /// <param name="leave">Begins a clean shutdown of the daemon.</param>
+    /// <param name="warn">Logs a warning.</param>
+    public HostService(
+        NodeSettings settings, INodeGateway node, Func<string> reloadKey, Func<Task> leave, Action<string> warn)
+    {
+        (_settings, _node, _peers, _keys) = (settings, node, new PeerClient(settings), new(settings, reloadKey));
+        Shutdown = new JointShutdown(settings, node, leave);
+        Secrets = new SecretSharing(settings, () => node.View.LinkMembers, warn);
+        _ = Secrets.Run(_ended.Token);
+    }
+
+    public SecretSharing Secrets { get; }
+
+    public JointShutdown Shutdown { get; }
+
+    private IReadOnlyList<string> AllNodes =>
+    [
+        .. _peers.ReadNodes()?.Nodes.OrderBy(node => node.Id).Select(node => node.Name)
+            ?? _node.View.EngineNodes.Select(node => node.Name).Where(name => name.Length > 0)
+                .Union(_node.View.Cib.Configuration.Nodes.Select(node => node.Name)).Union([_settings.Name]),
+    ];
+
+    /// <summary>Carries out a local admin's request on the nodes that it concerns.</summary>
+    /// <returns>Null if clients may not make this kind of request.</returns>
+    public Task<HostAnswer[]>? FromClient(HostRequest request, string principal, CancellationToken cancel) =>
+        request.Kind switch
+        {
+            HostRequestKind.SetSecret => Guarded(() => Secrets.Set(request, AllNodes, cancel)),
+            HostRequestKind.ListSecrets => Guarded(() => Task.FromResult<HostAnswer[]>([ListSecrets()])),
+            HostRequestKind.Command => AdminRelay.Run(request, _settings.Name, principal),
+            HostRequestKind.RotateKey => Ask([AllNodes[0]], request, cancel, PeerRequests.MaxDuration),
+            HostRequestKind.Report => Ask(
+                AllNodes.Where(node => node != _settings.Name), request, cancel, PeerRequests.MaxDuration),
+            HostRequestKind.Ping or HostRequestKind.CheckAddresses or HostRequestKind.Stop
+                or HostRequestKind.Dissolve => Ask(request.Nodes.Distinct().Take(NodeList.MaxNodes), request, cancel),
+            _ => null,
+        };
+
+    /// <summary>Answers another node's request.</summary>
+    public async Task<byte[]> FromPeer(byte[] bytes, CancellationToken cancel)
+    {
+        var answers = await Guarded(async () =>
+            [await CarryOut(JsonSerializer.Deserialize(bytes, ReplyJson.Default.HostRequest)!, cancel)]);
+        return JsonSerializer.SerializeToUtf8Bytes(answers[0], ReplyJson.Default.HostAnswer);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _ended.Cancel();
+
+    private async Task<HostAnswer[]> Ask(
+        IEnumerable<string> nodes, HostRequest request, CancellationToken cancel, TimeSpan? timeout = null)
+    {
+        var names = nodes.ToList();
+        var others = await _peers.Ask(names.Where(name => name != _settings.Name), request, cancel, timeout);
+        return names.Contains(_settings.Name)
+            ? [.. await Guarded(async () => [await CarryOut(request, cancel)]), .. others] : others;
+    }
+
+    private async Task<HostAnswer[]> Guarded(Func<Task<HostAnswer[]>> work)
+    {
+        try
+        {
+            return await work();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or Win32Exception)
+        {
+            return [Failed(e.Message)];
+        }
+    }
+
+    private async Task<HostAnswer> CarryOut(HostRequest request, CancellationToken cancel) => request.Kind switch
+    {
+        HostRequestKind.Ping => Ok(),
+        HostRequestKind.ExchangeSecrets => Secrets.Serve(request),
+        HostRequestKind.KeyStep => _keys.Step(request),
+
+        // A rotation continues if its client goes away.
+        HostRequestKind.RotateKey => await _keys.Run(step => Ask(AllNodes, step, _ended.Token), request.IsDryRun),
+        HostRequestKind.CheckAddresses => CheckAddresses(request.Words),
+        HostRequestKind.ReadNodes when _peers.ReadNodes() is { } list =>
+            Ok() with { Data = Encoding.UTF8.GetBytes(NodesFile.Write(list)) },
+        HostRequestKind.RemoveNode => await Remove(request.Name, cancel),
+        HostRequestKind.Stop or HostRequestKind.Dissolve => await Shutdown.Begin(request, cancel),
+        HostRequestKind.Report => await Report(request.Words, cancel),
+        _ => new HostAnswer(_settings.Name, HostAnswer.Unsupported),
+    };
+
+    private HostAnswer Ok() => new(_settings.Name, HostAnswer.Ok);
+
+    private HostAnswer Failed(string text) => new(_settings.Name, HostAnswer.Failed, text);
+
+    private HostAnswer ListSecrets() => Ok() with
+    {
+        Data = JsonSerializer.SerializeToUtf8Bytes(
+            SecretCommands.ListOf(_settings.StateDirectory), ReplyJson.Default.SecretsReply),
+    };
+
+    private HostAnswer CheckAddresses(IReadOnlyList<string> addresses)
+    {
+        var own = LocalAddresses.All();
+        return addresses.FirstOrDefault(text => !IPAddress.TryParse(text, out var address)
+            || !(own.Contains(address) || IPAddress.IsLoopback(address))) is { } missing
+            ? Failed($"The host does not have the address {missing}.") : Ok();
+    }
+
+    private async Task<HostAnswer> Remove(string name, CancellationToken cancel)
+    {
+        var view = _node.View;
+        if (view.Epoch is not EpochState.Active epoch || MemberList.Of(view.Cib.Configuration) is not { } members)
+        {
+            return Failed("The node has no quorum.");
+        }
+
+        if (members.Find(name) is not { IsLeaving: false })
+        {
+            return Ok();
+        }
+
+        var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, "it ran ha cluster leave");
+        return decision.Change is not { } change ? Failed(decision.Refusal)
+            : await _node.Propose(change, name, ApiLimits.ChangeDeadline, cancel) is ChangeOutcome.Ok ? Ok()
+            : Failed("The removal could not be committed.");
+    }
+
+    // A child process collects the report, so that a long journal does not stay in the daemon's memory.
+    private async Task<HostAnswer> Report(IReadOnlyList<string> range, CancellationToken cancel)
+    {
+        await _reportSlot.WaitAsync(cancel);
+        var path = Path.Combine(Path.GetDirectoryName(_settings.Socket)!, "report.tar.gz");
+        try
+        {
+            string[] times = range is [var from, var to] ? [$"--from={from}", $"--to={to}"] : [];
+            using var process = Process.Start(BackgroundProcess.Of(
+                ["report", path, "--local", "--quiet", "--socket", _settings.Socket, .. times.Where(word => word[^1] != '=')]))!;
+            await using var kill = cancel.Register(process.Kill);
+            var errors = await process.StandardError.ReadToEndAsync(cancel);
+            await process.WaitForExitAsync(cancel);
+            return process.ExitCode != 0 ? Failed(errors.Trim())
+                : new FileInfo(path).Length > MaxReportBytes ? Failed("The report is too large. Use a shorter time range.")
+                : Ok() with { Data = await File.ReadAllBytesAsync(path, cancel) };
+        }
+        finally
+        {
+            File.Delete(path);
+            _reportSlot.Release();
+        }
+    }
+}

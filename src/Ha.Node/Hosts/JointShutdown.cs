@@ -1,0 +1,91 @@
+using Ha.Actors.Execution;
+using Ha.Api.Replies;
+using Ha.Node.Api;
+using Ha.Node.Settings;
+
+namespace Ha.Node.Hosts;
+
+/// <summary>Shuts this daemon down together with others, for <c>ha cluster stop</c>, <c>dissolve</c> and
+/// <c>leave</c>.</summary>
+/// <remarks>The daemon stays until all of them have committed their clean shutdown. Otherwise the last ones would lose
+/// quorum first, and would be fenced if the others started again without them.</remarks>
+/// <param name="settings">This node's settings.</param>
+/// <param name="node">This node.</param>
+/// <param name="leave">Begins a clean shutdown.</param>
+internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Func<Task> leave)
+{
+    private static readonly TimeSpan s_othersTimeout = TimeSpan.FromSeconds(20);
+
+    // Lets the answer reach the client before the daemon closes its sockets.
+    private static readonly TimeSpan s_answerDelay = TimeSpan.FromMilliseconds(500);
+
+    private volatile IReadOnlyList<string>? _together;
+    private volatile bool _isDissolving;
+    private volatile bool _isClean;
+
+    /// <summary>Begins the shutdown. A repeated request does nothing, because a second shutdown signal would make the
+    /// daemon exit at once.</summary>
+    public async Task<HostAnswer> Begin(HostRequest request, CancellationToken cancel)
+    {
+        var isDissolving = request.Kind == HostRequestKind.Dissolve;
+        if (isDissolving && LeaveMachine.Remaining(node.View.Cib, settings.Name).Count > 0)
+        {
+            return new HostAnswer(settings.Name, HostAnswer.Failed, "Resources are still running.");
+        }
+
+        if (Interlocked.Exchange(ref _together, request.Nodes) is not null)
+        {
+            return new HostAnswer(settings.Name, HostAnswer.Ok);
+        }
+
+        _isDissolving = isDissolving;
+        if (!OwnService.IsThisProcess)
+        {
+            _ = leave();
+        }
+        else if ((isDissolving && !await OwnService.Disable(cancel)) || !await OwnService.Stop(cancel))
+        {
+            (_together, _isDissolving) = (null, false);
+            return new HostAnswer(settings.Name, HostAnswer.Failed, "systemctl could not stop ha.service.");
+        }
+
+        return new HostAnswer(settings.Name, HostAnswer.Ok) { Changed = true };
+    }
+
+    /// <summary>Waits for the other nodes, after this node has shut down cleanly.</summary>
+    public async Task WaitForOthers()
+    {
+        _isClean = true;
+        if (_together is not { } nodes)
+        {
+            return;
+        }
+
+        using var limit = new CancellationTokenSource(s_othersTimeout);
+        for (var next = node.NextChange(limit.Token);
+            !limit.IsCancellationRequested && node.View.IsActive
+                && nodes.Any(name => node.View.Cib.Status.Find(name) is { IsProcessUp: true });
+            next = node.NextChange(limit.Token))
+        {
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await Task.Delay(s_answerDelay, TimeProvider.System);
+    }
+
+    /// <summary>Moves the cluster's files aside if it was dissolved. Call this after closing them.</summary>
+    /// <returns>A message for the journal; empty if the cluster was not dissolved.</returns>
+    public string Finish()
+    {
+        if (!_isDissolving)
+        {
+            return "";
+        }
+
+        var (directory, error) = _isClean && LeaveMachine.Remaining(node.View.Cib, settings.Name).Count == 0
+            ? ClusterState.MoveAside(settings, "dissolved") : ("", "the shutdown was not clean");
+        return error.Length == 0
+            ? $"The cluster is dissolved. Its files are now in {directory}."
+            : $"The cluster's files were not moved aside ({error}). Run 'ha cluster leave' on this host.";
+    }
+}

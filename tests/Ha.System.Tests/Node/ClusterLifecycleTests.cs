@@ -1,0 +1,138 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using Ha.Api;
+
+namespace Ha.Tests.Node;
+
+/// <summary>The commands that set up, change and take down a cluster, on real daemons.</summary>
+[Trait("Tier", "full/integration")]
+public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
+{
+    private readonly DaemonCluster _cluster = new();
+
+    public Task InitializeAsync() => _cluster.Create();
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public async Task A_stop_moves_nothing_and_a_node_that_was_down_gets_the_new_secret_and_key()
+    {
+        var key = await Key("n1");
+        await AssertDryRunsChangeNothing();
+        await _cluster.Ok("n2", "cluster rotate-key");
+        Assert.NotEqual(key, await Key("n1"));
+        Assert.Equal((await Key("n1"), await Key("n1")), (await Key("n2"), await Key("n3")));
+
+        await _cluster.Ok("n1", "pause");
+        Assert.Equal(ExitCode.Refused, (await _cluster.Run("n1", "cluster stop --yes")).Code);
+        await _cluster.Ok("n1", "resume --wait 2m");
+        Assert.Equal(ExitCode.Refused, (await _cluster.Run("n1", "cluster stop")).Code);
+        await _cluster.Ok("n2", "cluster stop --yes");
+        Assert.Equal(["start n1 first", "stop n1"], _cluster.Operations);
+
+        // n1 shut down cleanly, so the others start without it.
+        _cluster.Start("n2");
+        _cluster.Start("n3");
+        Eventually.True(() => _cluster.Operations.Length == 3);
+        var status = await _cluster.Ok("n2", "status");
+        Assert.Equal("offline", (string?)status["nodes"]![0]!["state"]);
+        Assert.Equal(ExitCode.Refused, (await _cluster.Run("n2", "cluster rotate-key")).Code);
+        Assert.Equal(ExitCode.Refused, (await _cluster.Run("n2", "cluster dissolve --yes")).Code);
+
+        await _cluster.SetSecret("n3", "own", "db", "--local");
+        await _cluster.SetSecret("n2", "second", "db");
+        var report = await _cluster.Ok("n2", $"report {_cluster.Root}/report.tgz --from 1h");
+        Assert.Equal(("n3", "n1"), ((string?)report["nodes"]![0], (string?)report["missing"]![0]));
+        Assert.Contains("ha-report/nodes/n3/status.txt", EntriesOf($"{_cluster.Root}/report.tgz"));
+
+        await _cluster.Ok("n2", "node set-address n1=127.0.0.11");
+        await _cluster.Ok("n1", "node set-address n1=127.0.0.11");
+        _cluster.Start("n1");
+        Eventually.True(() => _cluster.Operations[^1].StartsWith("start n1", StringComparison.Ordinal));
+        Assert.Equal(("start n1 second", "own"), (_cluster.Operations[^1], _cluster.Secret("n3", "db")));
+        Assert.False((bool)(await _cluster.SetSecret("n1", "second", "db"))["changed"]!);
+        await _cluster.SetSecret("n1", "second", "db", "--all-nodes");
+        Assert.Equal("second", _cluster.Secret("n3", "db"));
+    }
+
+    [Fact]
+    public async Task A_cluster_is_readdressed_left_dissolved_and_restored()
+    {
+        await _cluster.SetSecret("n1", "not-in-the-log", "other");
+        await _cluster.Ok("n1", $"backup {_cluster.Root}/backup.tar");
+        await _cluster.Ok("n2", "node set-address n3=127.0.0.33");
+        Eventually.True(() => File.ReadAllText($"{_cluster.Root}/n3/etc/nodes.conf").Contains("127.0.0.33", StringComparison.Ordinal));
+        await _cluster.WaitForVoters("n3", 3);
+        Assert.Equal(ExitCode.Refused, (await _cluster.Run("n1", "node replace n3")).Code);
+
+        await _cluster.Ok("n3", "cluster leave --yes");
+        await _cluster.WaitForVoters("n1", 2);
+        Assert.False((bool)(await _cluster.Ok("n3", "cluster leave --yes"))["changed"]!);
+        Assert.Equal(
+            ExitCode.Refused,
+            (await _cluster.Run("n3", $"cluster restore {_cluster.Root}/backup.tar --yes")).Code);
+
+        await _cluster.Ok("n1", "cluster dissolve --yes");
+        Eventually.True(() => !File.Exists($"{_cluster.Root}/n2/etc/nodes.conf"));
+        Assert.Equal(["start n1 first", "stop n1"], _cluster.Operations);
+        var kept = Assert.Single(Directory.GetDirectories($"{_cluster.Root}/n1/state", "dissolved-*"));
+        Assert.True(File.Exists($"{kept}/cluster.key") && File.Exists($"{kept}/secrets/db"));
+        Assert.DoesNotContain(
+            Directory.GetFiles(kept, "log.db*"), path => File.ReadAllText(path).Contains("not-in-the-log", StringComparison.Ordinal));
+
+        await _cluster.JoinAll(await _cluster.Ok("n1", $"cluster restore {_cluster.Root}/backup.tar --yes"));
+        Assert.Equal(2, _cluster.Operations.Length);
+        await _cluster.Ok("n1", "resume --wait 2m");
+        Assert.Equal(("start n1 first", "first"), (_cluster.Operations[^1], _cluster.Secret("n3", "db")));
+
+        await _cluster.Ok("n1", "cluster stop --yes");
+        _cluster.Start("n1");
+        _cluster.Start("n2");
+        await _cluster.WaitForVoters("n1", 2);
+        Assert.Single((await _cluster.Ok("n1", "node replace n3"))["invited"]!.AsArray());
+        var again = await _cluster.Ok("n1", "node replace n3");
+        Assert.False((bool)again["changed"]!);
+
+        // The old host still has the name and the key, but is no longer a member.
+        var join = $"cluster join {again["invited"]![0]!["token"]}";
+        Assert.Equal(ExitCode.Refused, (await _cluster.Run("n3", join)).Code);
+        await _cluster.Ok("n3", "cluster leave --yes");
+        await _cluster.Ok("n3", join);
+        _cluster.Start("n3");
+        await _cluster.WaitForVoters("n1", 3);
+        Assert.False((bool)(await _cluster.Ok("n3", join))["changed"]!);
+    }
+
+    private static List<string> EntriesOf(string path)
+    {
+        var names = new List<string>();
+        using var archive = new TarReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));
+        while (archive.GetNextEntry() is { } entry)
+        {
+            names.Add(entry.Name);
+        }
+
+        return names;
+    }
+
+    private async Task AssertDryRunsChangeNothing()
+    {
+        var files = Directory.GetFiles($"{_cluster.Root}/n1/etc").Select(File.ReadAllText).ToList();
+        foreach (var line in (string[])
+        [
+            "cluster stop --dry-run", "cluster dissolve --dry-run", "cluster leave --dry-run", "cluster rotate-key --dry-run",
+            "node set-address n2=127.0.0.22 --dry-run", "node set-address n2=127.0.0.2", "node add n2=127.0.0.2",
+            $"cluster make n1=127.0.0.1 n2=127.0.0.2 n3=127.0.0.3 --port {_cluster.Port}", "secret remove db --dry-run",
+        ])
+        {
+            Assert.False((bool)(await _cluster.Ok("n1", line))["changed"]!, line);
+        }
+
+        Assert.Equal(files, Directory.GetFiles($"{_cluster.Root}/n1/etc").Select(File.ReadAllText));
+        Assert.Equal(("first", 1), (_cluster.Secret("n1", "db"), _cluster.Operations.Length));
+    }
+
+    private Task<string> Key(string node) => File.ReadAllTextAsync($"{_cluster.Root}/{node}/etc/cluster.key");
+}
