@@ -58,6 +58,8 @@ def in_text(page: str, programs: set[str]) -> Iterator[tuple[int, str]]:
 def commands(folder: Path) -> list[Command]:
     """Of the pages in a folder that is laid out as the source is."""
     pages = {path: path.read_text(encoding="utf8") for path in [folder / "README.md", *sorted(folder.glob("docs/**/*.md"))]}
+    # The examples of generated pages are checked by ReferencePageTests.
+    pages = {path: page for path, page in pages.items() if not page.startswith("<!-- Generated")}
     programs = {text.split()[0] for page in pages.values() for _, text in in_blocks(page)}
     found: list[Command] = []
     for path, page in pages.items():

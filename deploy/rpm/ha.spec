@@ -26,6 +26,7 @@ cp -a %{tree}/. %{buildroot}/
 /usr/share/bash-completion/completions/ha
 /usr/share/zsh/site-functions/_ha
 /usr/share/fish/vendor_completions.d/ha.fish
+/usr/share/man/man5/*
 /usr/share/man/man8/*
 /usr/share/ha
 %doc /usr/share/doc/ha

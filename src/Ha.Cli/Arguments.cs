@@ -9,14 +9,14 @@ namespace Ha.Cli;
 internal static class Arguments
 {
     /// <summary>Creates --reason, whose text is recorded in the event log.</summary>
-    public static Option<string> Reason() => new("--reason") { Description = "Why; kept in the events" };
+    public static Option<string> Reason() => new("--reason") { Description = "Record this reason in the event log" };
 
-    public static Option<bool> DryRun() => new("--dry-run") { Description = "Show what would happen, and change nothing" };
+    public static Option<bool> DryRun() => new("--dry-run") { Description = "Show what would happen without changing anything" };
 
     /// <summary>Creates --wait, which waits until the cluster is idle.</summary>
     public static Option<string> Wait()
     {
-        var option = DurationOption("--wait", "Wait until the cluster has settled, at most this long (default 60s)");
+        var option = DurationOption("--wait", "Wait until the cluster is idle, for at most this long (default: 60s)");
         option.Arity = ArgumentArity.ZeroOrOne;
         return option;
     }
@@ -24,13 +24,13 @@ internal static class Arguments
     /// <summary>Creates an option whose value is a duration.</summary>
     public static Option<string> DurationOption(string name, string description)
     {
-        var option = new Option<string>(name) { Description = description };
+        var option = new Option<string>(name) { Description = description, HelpName = "DURATION" };
         option.Validators.Add(result =>
         {
             if (result.Tokens.Count > 0 && Duration(result.Tokens[0].Value) is null)
             {
                 result.AddError(
-                    $"{name} '{UserText.Printable(result.Tokens[0].Value)}' is no length of time; write one with its unit, such as 500ms, 30s, 5m or 2h");
+                    $"{name} '{UserText.Printable(result.Tokens[0].Value)}' is not a duration. Use a number with a unit, such as 500ms, 30s, 5m or 2h.");
             }
         });
         return option;
@@ -52,7 +52,7 @@ internal static class Arguments
     }
 
     /// <summary>Creates --yes, which skips confirmation.</summary>
-    public static Option<bool> Yes() => new("--yes", "-y") { Description = "Do not ask" };
+    public static Option<bool> Yes() => new("--yes", "-y") { Description = "Do not ask for confirmation" };
 
     /// <summary>Creates an argument that is a node or resource name, with shell completion.</summary>
     public static Argument<string> Name(string name, string description)
@@ -114,7 +114,7 @@ internal static class Arguments
     }
 
     private static string InvalidNameMessage(string text) =>
-        $"'{UserText.Printable(text)}' cannot be a name: letters, digits, '_', '-', '.' and ':', at most {UserText.MaxNameLength}";
+        $"'{UserText.Printable(text)}' is not a valid name. Use at most {UserText.MaxNameLength} letters, digits, '_', '-', '.' and ':'.";
 
     // Uses the same validation as the configuration file, so that every configured name is accepted on the command
     // line.

@@ -11,6 +11,9 @@ namespace Ha.Cli;
 /// <param name="Error">Why the file cannot be read; empty on success.</param>
 internal sealed record ClusterFileInput(ClusterFile? File, string Text, string Error)
 {
+    /// <summary>The configuration file that commands use if none is named.</summary>
+    public const string DefaultPath = "/etc/ha/cluster.conf";
+
     private const string DropInDirectory = "conf.d";
 
     /// <summary>Reads a configuration file.</summary>
@@ -22,7 +25,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
     {
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
         {
-            return Unreadable($"'{UserText.Printable(path)}' is no path of a file");
+            return Unreadable($"'{UserText.Printable(path)}' is not a valid file path.");
         }
 
         var environment = new HoconEnvironment(
@@ -33,14 +36,14 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
             if (path == "-")
             {
                 using var input = Console.OpenStandardInput();
-                var bytes = ReadBounded(input, "the standard input", HoconDocument.MaxBytes);
+                var bytes = ReadBounded(input, "standard input", HoconDocument.MaxBytes);
                 return Of([("stdin", bytes)], new NoHoconFiles(), environment, agents, cluster);
             }
 
             var full = Path.GetFullPath(path);
             if (WithTimeout(full, Directory.Exists))
             {
-                return Unreadable($"{path} is a folder; write the path of the file in it");
+                return Unreadable($"{path} is a directory. Specify the configuration file in it.");
             }
 
             var directory = Path.GetDirectoryName(full)!;
@@ -57,17 +60,21 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            return Unreadable($"there is no file {path}; examples are in hocon/examples, then: ha check FILE");
+            return Unreadable(NotFound(path));
         }
         catch (UnauthorizedAccessException)
         {
-            return Unreadable($"no permission to read {path}; ls -l {path}");
+            return Unreadable($"Cannot read {path}: permission denied.");
         }
         catch (IOException e)
         {
-            return Unreadable($"{path} cannot be read: {e.Message}");
+            return Unreadable($"Cannot read {path}: {e.Message}");
         }
     }
+
+    /// <summary>Returns the error for a configuration file that does not exist.</summary>
+    public static string NotFound(string path) =>
+        $"The file {path} does not exist. Run 'ha config show --out {path}' to get the cluster's current file, or 'ha init' to create one.";
 
     /// <summary>Returns the content of a file, or null and an error if it cannot be read.</summary>
     public static (byte[]? Bytes, string Error) ReadBytes(string path)
@@ -75,12 +82,12 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
         try
         {
             return path.Length == 0 || path.Contains('\0', StringComparison.Ordinal)
-                ? (null, $"'{UserText.Printable(path)}' is no path of a file")
+                ? (null, $"'{UserText.Printable(path)}' is not a valid file path.")
                 : (Bytes(path), "");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return (null, $"{path} cannot be read: {e.Message}");
+            return (null, $"Cannot read {path}: {e.Message}");
         }
     }
 
@@ -96,7 +103,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
         FileStat.Of(path) is { Kind: FileKind.File } facts && (facts.Mode & UnixFileMode.OtherWrite) != 0;
 
     private static Diagnostic WorldWritableWarning(string name) => new(
-        Severity.Warning, "HA1108", new Position(name, 1, 1), $"everybody on this host can change {name}", $"chmod o-w {name}")
+        Severity.Warning, "HA1108", new Position(name, 1, 1), $"{name} is writable by all users of this host", $"run 'chmod o-w {name}'")
     {
         IsPrivate = true,
     };
@@ -137,7 +144,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
             bytes.Write(buffer, 0, read);
             if (bytes.Length > maxBytes)
             {
-                throw new IOException($"{name} is longer than {maxBytes} bytes");
+                throw new IOException($"{name} is larger than the limit of {maxBytes} bytes");
             }
         }
 

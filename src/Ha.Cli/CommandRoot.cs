@@ -11,28 +11,34 @@ internal sealed class CommandRoot : RootCommand
 
     private static readonly Option<bool> s_json = new("--json")
     {
-        Description = "Print one JSON object on the standard output",
+        Description = "Print the result as one JSON object",
         Recursive = true,
     };
 
     private static readonly Option<bool> s_quiet = new("--quiet", "-q")
     {
-        Description = "Print nothing but the result",
+        Description = "Print only the result, without notes",
+        Recursive = true,
+    };
+
+    private static readonly Option<bool> s_verbose = new("--verbose")
+    {
+        Description = "Also print internal details, such as the log position of a change",
         Recursive = true,
     };
 
     private static readonly Option<bool> s_noColor = new("--no-color")
     {
-        Description = "No colours (also: NO_COLOR in the environment)",
+        Description = "Disable colors, as the environment variable NO_COLOR does",
         Recursive = true,
     };
 
     private static readonly Option<string> s_timeout = Cli.Arguments.DurationOption(
-        "--timeout", "How long the node may take to answer, such as 10s (changes: 25s)");
+        "--timeout", "Wait this long for the ha daemon to respond (default: 10s, or 25s for changes)");
 
     private static readonly Option<string> s_socket = new("--socket")
     {
-        Description = "The node's socket",
+        Description = "Connect to the ha daemon on this socket",
         DefaultValueFactory = _ => Environment.GetEnvironmentVariable("HA_SOCKET") ?? DefaultSocket,
         Recursive = true,
         Hidden = true,
@@ -44,10 +50,10 @@ internal sealed class CommandRoot : RootCommand
     /// <param name="agents">Returns the built-in agents. It is called only by commands that need them, because loading
     /// the agents' assemblies would slow down the start of every other command.</param>
     public CommandRoot(Func<AgentCatalog> agents)
-        : base("HaCluster keeps services, virtual IPs and databases running on the hosts that work.")
+        : base("Keep services, virtual IPs and databases running when hosts fail")
     {
         _agents = agents;
-        foreach (var option in (Option[])[s_json, s_quiet, s_noColor, s_timeout, s_socket])
+        foreach (var option in (Option[])[s_json, s_quiet, s_verbose, s_noColor, s_timeout, s_socket])
         {
             Add(option);
         }
@@ -69,6 +75,7 @@ internal sealed class CommandRoot : RootCommand
             Root = (CommandRoot)parsed.RootCommandResult.Command,
             Json = json,
             Quiet = parsed.GetValue(s_quiet),
+            Verbose = parsed.GetValue(s_verbose),
             Color = parsed.InvocationConfiguration is InProcessInvocation answered
                 ? answered.MayColor && !json && !parsed.GetValue(s_noColor)
                 : MayColor(

@@ -17,7 +17,7 @@ internal class InProcessInvocation(bool mayColor) : InvocationConfiguration
         ["events"] = ["--since", "--node", "--resource", "--kind", "--transition", "--cause"],
     };
 
-    private static readonly string[] s_globalOptions = ["--json", "--quiet", "-q", "--no-color"];
+    private static readonly string[] s_globalOptions = ["--json", "--quiet", "-q", "--verbose", "--no-color"];
 
     /// <summary>True if the client's terminal supports color.</summary>
     public bool MayColor => mayColor;

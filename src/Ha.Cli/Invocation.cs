@@ -28,6 +28,9 @@ internal sealed record Invocation
     /// <summary>True to print only the result, without notes.</summary>
     public required bool Quiet { get; init; }
 
+    /// <summary>True to print internal details as well.</summary>
+    public bool Verbose { get; init; }
+
     /// <summary>True if colored output is allowed.</summary>
     public required bool Color { get; init; }
 
@@ -130,7 +133,7 @@ internal sealed record Invocation
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Fail(ExitCode.Failed, $"{path} cannot be written: {e.Message}");
+            Fail(ExitCode.Failed, $"Cannot write {path}: {e.Message}");
             return false;
         }
     }
@@ -142,6 +145,14 @@ internal sealed record Invocation
         {
             Error.WriteLine(PlainText.Lines(text));
         }
+    }
+
+    /// <summary>Asks the user at the terminal to type "yes".</summary>
+    /// <param name="warning">The sentences before the question, each followed by a space.</param>
+    public bool Confirm(string warning)
+    {
+        Error.Write($"{PlainText.Line(warning).TrimEnd()} Type 'yes' to continue: ".TrimStart());
+        return Console.ReadLine()?.Trim() == "yes";
     }
 
     private void WriteText(string text, Func<string, string>? paint)

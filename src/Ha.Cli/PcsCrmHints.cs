@@ -23,18 +23,29 @@ internal static class PcsCrmHints
         ("push", "ha apply FILE"),
         ("verify", "ha check FILE"),
         ("explain", "ha why RESOURCE"),
+        ("maintenance", "ha pause"),
+        ("stonith", "ha fence"),
+        ("cluster init", "ha cluster make NAME=ADDRESS..."),
+        ("cluster create", "ha cluster make NAME=ADDRESS..."),
+        ("cluster setup", "ha cluster make NAME=ADDRESS..."),
+        ("cluster status", "ha status"),
+        ("node list", "ha status"),
+        ("node status", "ha status"),
+        ("config init", "ha init RECIPE"),
+        ("fence list", "ha agent list fence_"),
+        ("fence describe", "ha agent describe AGENT"),
     ];
 
     /// <summary>Returns an error message suffix that names the equivalent command, or an empty string if the verb is
     /// unknown.</summary>
-    public static string Hint(IEnumerable<string> args)
+    public static string Hint(string parent, IEnumerable<string> args)
     {
         var first = args.FirstOrDefault(arg => !arg.StartsWith('-'));
         foreach (var (old, instead) in s_verbs)
         {
-            if (string.Equals(old, first, StringComparison.OrdinalIgnoreCase))
+            if (string.Equals(old, first, StringComparison.OrdinalIgnoreCase) || old == $"{parent} {first}")
             {
-                return $"; here that is: {instead}";
+                return $" Use '{instead}' instead.";
             }
         }
 

@@ -57,6 +57,32 @@ internal static class PrivateFile
         }
     }
 
+    /// <summary>Writes a file like <see cref="Write(string, string)"/>, after saving different earlier content under a
+    /// new name.</summary>
+    /// <param name="path">The file.</param>
+    /// <param name="text">The new content.</param>
+    /// <param name="old">The path of the saved file; null if there was nothing to save.</param>
+    /// <returns>An error message, or empty on success.</returns>
+    public static string WriteKeepingOld(string path, string text, out string? old)
+    {
+        old = null;
+        try
+        {
+            if (File.Exists(path) && !IsDevice(Path.GetFullPath(path)) && File.ReadAllText(path) != text)
+            {
+                old = Enumerable.Range(1, int.MaxValue - 1).Select(number => $"{path}.old{number}")
+                    .First(name => !Path.Exists(name));
+                File.Copy(path, old);
+            }
+
+            return path.Length == 0 ? "the path is empty" : Write(path, text);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return e.Message;
+        }
+    }
+
     // Devices such as /dev/stdout are written in place instead of being replaced.
     private static bool IsDevice(string path) =>
         path.StartsWith("/dev/", StringComparison.Ordinal) || path.StartsWith("/proc/", StringComparison.Ordinal)

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using Ha.Api;
 using Ha.Hocon;
 
@@ -24,9 +23,8 @@ internal static class UsageErrors
         }
         else if (command.Subcommands.Count > 0 && command.Action is null)
         {
-            lines.Add($"which one? {NameOf(command)} {string.Join('|', Known(command))}");
+            lines.Add($"'{NameOf(command)}' requires a subcommand: {string.Join(", ", Known(command))}.");
         }
-
         else if (parsed.Tokens.FirstOrDefault(IsOption) is { } stray)
         {
             lines.Add(Unmatched(command, [stray.Value]));
@@ -39,7 +37,7 @@ internal static class UsageErrors
                 : Missing(command, error.Message)));
         }
 
-        return [.. lines.Take(Limit), $"usage: {Usage(command)}"];
+        return [.. lines.Take(Limit), $"usage: {Usage(command)}    (see '{NameOf(command)} --help')"];
     }
 
     /// <summary>Returns a command's usage line.</summary>
@@ -50,7 +48,7 @@ internal static class UsageErrors
             : argument.Name.ToUpperInvariant());
         var name = NameOf(command);
         var rest = command.Subcommands.Count > 0 ? ["COMMAND"] : arguments;
-        return $"{string.Join(' ', rest.Prepend(name).Append("[options]"))}    more: {name} --help";
+        return string.Join(' ', rest.Prepend(name).Append("[options]"));
     }
 
     // Detects an unknown option that the parser accepted as a positional argument.
@@ -63,38 +61,39 @@ internal static class UsageErrors
         if (first.StartsWith('-'))
         {
             var options = Options(command).SelectMany(option => option.Aliases.Prepend(option.Name));
-            return $"{NameOf(command)} has no option '{Text(first)}'{DidYouMean(first.Split('=')[0], options)}";
+            return $"Unknown option '{Text(first)}' for '{NameOf(command)}'.{DidYouMean(first.Split('=')[0], options)}";
         }
 
         if (command.Subcommands.Count > 0)
         {
-            var hint = PcsCrmHints.Hint(tokens);
-            return $"there is no command '{NameOf(command)} {Text(first)}'"
+            var hint = PcsCrmHints.Hint(command.Name, tokens);
+            return $"Unknown command '{NameOf(command)} {Text(first)}'."
                 + (hint.Length > 0 ? hint : DidYouMean(first, Known(command)));
         }
 
-        var taken = command.Arguments.Count == 0 ? "no argument"
+        var taken = command.Arguments.Count == 0 ? "no arguments"
             : $"only {string.Join(' ', command.Arguments.Select(argument => argument.Name.ToUpperInvariant()))}";
-        var more = tokens.Count > 1 ? string.Create(CultureInfo.InvariantCulture, $" and {tokens.Count - 1} more") : "";
-        return $"{NameOf(command)} takes {taken}; '{Text(first)}'{more} is too much";
+        return $"Unexpected argument '{Text(first)}'. '{NameOf(command)}' takes {taken}.";
     }
 
     private static string Missing(Command command, string message) =>
         command.Arguments.FirstOrDefault(argument => argument.Arity.MinimumNumberOfValues > 0) is { } argument
-            ? $"{NameOf(command)} needs {argument.Name.ToUpperInvariant()}: {argument.Description}"
+            ? $"'{NameOf(command)}' requires the argument {argument.Name.ToUpperInvariant()}. {argument.Description}."
             : Text(message);
 
     private static string DidYouMean(string written, IEnumerable<string> known) =>
-        Suggestion.For(written, known) is { Length: > 0 } meant ? $"; {meant}" : "";
+        Suggestion.For(written, known) is { Length: > 0 } meant ? $" {char.ToUpperInvariant(meant[0])}{meant[1..]}" : "";
 
     private static IEnumerable<string> Known(Command command) =>
         command.Subcommands.Where(sub => !sub.Hidden).Select(sub => sub.Name);
 
-    private static IEnumerable<Option> Options(Command command) => command.Options
+    /// <summary>Returns a command's visible options, followed by the global ones.</summary>
+    public static IEnumerable<Option> Options(Command command) => command.Options
         .Concat(command.Parents.OfType<Command>().SelectMany(Options).Where(option => option.Recursive))
         .Where(option => !option.Hidden);
 
-    private static string NameOf(Command command) => command is RootCommand
+    /// <summary>Returns a command's full name, such as "ha node drain".</summary>
+    public static string NameOf(Command command) => command is RootCommand
         ? "ha"
         : $"{command.Parents.OfType<Command>().Select(NameOf).FirstOrDefault() ?? "ha"} {command.Name}";
 

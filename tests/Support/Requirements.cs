@@ -59,7 +59,7 @@ internal static class Requirements
             ?? Unless(File.Exists(Repository.LabProgram), $"needs {Repository.LabProgram}: run the test with ./test NAME"),
         Need.Debian12Hosts => DebianRoot("bookworm", "./test full packages"),
         Need.Debian13Hosts => DebianRoot("trixie", "./test full packages"),
-        Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*", "deploy/lab/manual root"),
+        Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy", "deploy/lab/manual root"),
 
         Need.RecordedCases => Shared("pacemaker-scheduler"),
         Need.RecordedCasesGrader => Shared("tools/scheduler-parity"),

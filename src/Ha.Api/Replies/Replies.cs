@@ -229,6 +229,10 @@ internal sealed record ChangeReply
 
     public string RequestId { get; init; } = "";
 
+    /// <summary>For a configuration: false if the cluster already had it, so that no revision was created. Omitted for
+    /// other changes.</summary>
+    public bool? Changed { get; init; }
+
     /// <summary>True if the cluster became idle after the change; null if the command did not wait.</summary>
     public bool? Settled { get; init; }
 
@@ -260,6 +264,9 @@ internal sealed record CibReply
 
     /// <summary>The CIB in its canonical encoding.</summary>
     public required byte[] Cib { get; init; }
+
+    /// <summary>The time after which the engine considers a silent node failed; omitted if it is not known.</summary>
+    public long? DetectionMs { get; init; }
 
     /// <summary>The fencing history including attempts that are not in the CIB; omitted if there are no such
     /// attempts.</summary>

@@ -29,14 +29,25 @@ internal static class DiagnosticsText
         {
             var source = Path.Combine(directory, item.At.File);
             call.Error.WriteLine(RegularFile.Read(source, HoconDocument.MaxBytes, out var file).Length == 0
-                ? item.Render(BomText.Of(file!.Bytes)) : item.ToString());
+                ? WithCode(item, item.Render(BomText.Of(file!.Bytes))) : Line(item));
+        }
+
+        if (diagnostics.Count > 0)
+        {
+            call.Note($"Run 'ha help CODE' for an explanation, such as 'ha help {diagnostics[0].Code}'.");
         }
 
         if (withSummary)
         {
             call.Error.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{path}: {reply.Errors} errors, {reply.Warnings} warnings{(reply.Errors == 0 ? next : "")}"));
+                $"{path}: {reply.Errors} errors, {reply.Warnings} warnings.{(reply.Errors == 0 && next.Length > 0 ? $" {next}" : "")}"));
         }
     }
+
+    /// <summary>Returns a diagnostic as "severity code file:line:column: message; fix".</summary>
+    public static string Line(Diagnostic diagnostic) => WithCode(diagnostic, diagnostic.ToString());
+
+    private static string WithCode(Diagnostic diagnostic, string text) =>
+        text.Insert(text.IndexOf(' ', StringComparison.Ordinal), $" {diagnostic.Code}");
 }

@@ -12,16 +12,16 @@ internal static class RevisionsText
     {
         if (reply.Revisions.Count == 0)
         {
-            return "No configuration is known here.      ha apply FILE\n";
+            return "This node has no record of any revision. Run 'ha apply' to create one.\n";
         }
 
-        var who = Math.Max(3, reply.Revisions.Max(item => Shown(item.Who).Length));
+        var who = Math.Max(4, reply.Revisions.Max(item => Shown(item.Who).Length));
         var from = Math.Max(4, reply.Revisions.Max(item => Shown(item.From).Length));
         var text = new StringBuilder();
         void Line(string revision, string at, string by, string on, string why) => text.Append(PlainText.Line(
             string.Create(CultureInfo.InvariantCulture, $"{revision,-6} {at,-20}  {by.PadRight(who)}  {on.PadRight(from)}  {why}")
                 .TrimEnd())).Append('\n');
-        Line("REV", "SINCE", "WHO", "FROM", "WHY");
+        Line("REV", "APPLIED", "USER", "NODE", "REASON");
         foreach (var item in reply.Revisions.Reverse())
         {
             Line(
@@ -29,7 +29,7 @@ internal static class RevisionsText
                 $"{item.At[..10]} {item.At[11..19]}Z", Shown(item.Who), Shown(item.From), item.Why);
         }
 
-        return text.Append("* current      ha history REV shows what it changed, ha rollback REV makes it current again\n").ToString();
+        return text.Append("* is the current revision. Run 'ha history REV' to see what a revision changed, or 'ha rollback REV' to restore it.\n").ToString();
     }
 
     private static string Shown(string text) => text.Length == 0 ? "-" : PlainText.Line(text);

@@ -3,7 +3,9 @@ using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Cli.Commands.Changes;
 using Ha.Cli.CrmTools;
+using Ha.Cli.Text;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -34,7 +36,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     {
         if (!CibCodec.TryDecode(body, out CibChange? change, out var error))
         {
-            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.BadData, $"this is no change: {error}");
+            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.BadData, $"The request body is not a valid change: {error}");
             return;
         }
 
@@ -42,7 +44,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
-                $"{change!.GetType().Name} is for nodes alone");
+                $"Only the ha daemon can submit a change of type {change!.GetType().Name}.");
             return;
         }
 
@@ -112,7 +114,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         var change = new CibChange.SetConfiguration(configuration, Encoding.UTF8.GetString(body), expected, "");
         if (isDryRun)
         {
-            var cib = node.View.Cib;
+            // Compare with what the caller may see. The real values would confirm a guessed password.
+            var cib = EncodedCibCache.For(ApiServer.RoleOf(context, node.View.Cib.Configuration), node.View.Cib);
             var preview = PreviewView.Of(cib, change, now());
             await (preview.Refusal.Length > 0
                 ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.RevisionMoved, preview.Refusal)
@@ -132,7 +135,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status503ServiceUnavailable, ExitCode.Unreachable,
-                $"{ApiLimits.MaxChangesAtOnce} changes are under way already; try again");
+                $"The ha daemon is already processing {ApiLimits.MaxChangesAtOnce} changes. Try again later.");
             return;
         }
 
@@ -149,9 +152,40 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     /// <summary>Proposes a change and responds with its outcome.</summary>
     public async Task Propose(HttpContext context, CibChange change)
     {
-        var outcome = await Propose(change, ApiServer.PrincipalOf(context), isAgent: false, context.RequestAborted);
-        await ApiServer.Write(context, ReplyOf(outcome, node.View.Cib.Revision), ReplyJson.Default.ChangeReply);
+        var (before, cancel) = (node.View, context.RequestAborted);
+        if (before.Epoch is EpochState.Active active && IsUnchanged(before, change))
+        {
+            var same = new ChangeReply
+            {
+                Outcome = "ok",
+                Text = $"No changes. The configuration is still revision {before.Cib.Revision}.",
+                Epoch = active.Number,
+                Index = before.CommitIndex,
+                Revision = before.Cib.Revision,
+                Changed = false,
+            };
+            await ApiServer.Write(context, same, ReplyJson.Default.ChangeReply);
+            return;
+        }
+
+        var outcome = await Propose(change, ApiServer.PrincipalOf(context), isAgent: false, cancel);
+        if (change is CibChange.SetConfiguration && outcome is ChangeOutcome.Ok ok)
+        {
+            // The reply names the new revision, which this node may publish just after the commit.
+            for (var next = node.NextChange(cancel); node.View.CommitIndex < ok.Index; next = node.NextChange(cancel))
+            {
+                await next;
+            }
+        }
+
+        var reply = ReplyOf(before, NodeCompletion.Of(before, change).Change, outcome, node.View.Cib.Revision);
+        await ApiServer.Write(context, reply, ReplyJson.Default.ChangeReply);
     }
+
+    // Decided here and not when the change is applied, because all releases must compute the same state from the log.
+    private bool IsUnchanged(ReplicaView view, CibChange change) =>
+        NodeCompletion.Of(view, WithCibadminEdits(change)) is (CibChange.SetConfiguration set, null)
+        && ConfigurationChange.IsUnchanged(view.Cib, set);
 
     /// <summary>Stamps a change with its author and time, validates it on a copy of the CIB, and proposes it to the
     /// log.</summary>
@@ -219,18 +253,20 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             ? new ChangeOutcome.Fail(applied.Refusal)
             : NodeBuild.VersionError(change, view.Cib) is { } old ? new ChangeOutcome.Fail(old)
             : !view.IsActive && change is CibChange.ConfirmOff off && view.LinkMembers.Contains(off.Node)
-            ? new ChangeOutcome.Fail($"the engine sees {off.Node}: it is not off")
+            ? new ChangeOutcome.Fail($"{off.Node} is not powered off, because its ha daemon is still responding.")
             : view.Epoch is EpochState.Inactive { IsQuorate: false } alone && change is not CibChange.ConfirmOff
-            ? new ChangeOutcome.Fail($"{view.Self} cannot change anything now: {alone.Reason}")
+            ? new ChangeOutcome.Fail($"{view.Self} cannot accept changes: {alone.Reason.TrimEnd('.')}.")
             : await node.Propose(change, principal, ApiLimits.ChangeDeadline, cancel);
     }
 
-    private static ChangeReply ReplyOf(ChangeOutcome outcome, long revision) => outcome switch
+    private static ChangeReply ReplyOf(
+        ReplicaView before, CibChange change, ChangeOutcome outcome, long revision) => outcome switch
     {
         ChangeOutcome.Ok ok => new ChangeReply
         {
             Outcome = "ok",
-            Text = $"committed in epoch {ok.Epoch} at {ok.Index}",
+            Text = ChangeText.Of(before.Cib.Configuration, change, revision),
+            Changed = change is CibChange.SetConfiguration ? true : null,
             Epoch = ok.Epoch,
             Index = ok.Index,
             Revision = revision,
@@ -239,11 +275,11 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         ChangeOutcome.Unknown unknown => new ChangeReply
         {
             Outcome = "unknown",
-            Text = "it may or may not take effect; look again with ha status",
+            Text = "The cluster did not confirm the change in time, so it may or may not take effect. Run 'ha status' to check.",
             RequestId = unknown.RequestId,
             Revision = revision,
         },
-        _ => throw new InvalidOperationException("a new kind of outcome"),
+        _ => throw new InvalidOperationException("Unknown change outcome."),
     };
 
     private static bool IsAllowedFromClients(CibChange change) =>

@@ -1,5 +1,6 @@
 using System.Text;
 using Ha.Api.Replies;
+using Ha.Cli.Commands.Changes;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;
@@ -21,12 +22,7 @@ internal sealed class ApiClusterFile(INodeGateway node)
 
     /// <summary>Returns the configuration text that a role may see.</summary>
     public static string TextFor(AccessRole role, Cib cib) =>
-        role == AccessRole.Admin && IsSelfContained(cib.SourceText)
+        role == AccessRole.Admin && ConfigurationChange.IsSourceComplete(cib, BuiltInAgents.Catalog)
             ? cib.SourceText
             : cib.Revision == 0 ? "" : ClusterFileWriter.Write(EncodedCibCache.For(role, cib).Configuration);
-
-    // True if the file can be parsed on its own. A file with includes or environment variables cannot be, so its
-    // original text could not be posted back.
-    private static bool IsSelfContained(string text) => text.Length > 0
-        && ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation).Configuration is not null;
 }

@@ -41,7 +41,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
-                query.Error.Length > 0 ? query.Error : $"runs is {runs}; write a number from 1 to {MaxRuns}");
+                query.Error.Length > 0 ? query.Error : $"The parameter runs must be a number from 1 to {MaxRuns}, not {runs}.");
             return;
         }
 
@@ -50,21 +50,22 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
             return;
         }
 
-        var cib = node.View.Cib;
+        var (cib, socket) = (node.View.Cib, ApiServer.SocketOf(context));
         lock (_gate)
         {
             if (!_state.Running)
             {
                 _state = new RehearsalStateReply { Running = true, Revision = cib.Revision, Trouble = "" };
                 _ = Task.Run(
-                    () => Run(ApiClusterFile.TextFor(AccessRole.Viewer, cib), (int)runs), CancellationToken.None);
+                    () => Run(ApiClusterFile.TextFor(AccessRole.Viewer, cib), (int)runs, socket),
+                    CancellationToken.None);
             }
         }
 
         await GetState(context);
     }
 
-    private async Task Run(string text, int runs)
+    private async Task Run(string text, int runs, string socket)
     {
         var directory = Directory.CreateTempSubdirectory("ha-rehearsal-").FullName;
         try
@@ -72,7 +73,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
             var file = Path.Combine(directory, "cluster.conf");
             var writeError = PrivateFile.Write(file, text);
             var (report, error) = writeError.Length > 0
-                ? (null, writeError) : await Rehearse(file, runs);
+                ? (null, writeError) : await Rehearse(file, runs, socket);
             End(report, error);
         }
         catch (Exception e) when (e is Win32Exception or IOException or JsonException)
@@ -93,9 +94,9 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         }
     }
 
-    private static async Task<(RehearsalReply? Report, string Trouble)> Rehearse(string file, int runs)
+    private static async Task<(RehearsalReply? Report, string Trouble)> Rehearse(string file, int runs, string socket)
     {
-        var start = BackgroundProcess.Of(["rehearse", file, "--json", "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
+        var start = BackgroundProcess.Of(["rehearse", file, "--json", "--socket", socket, "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
         start.Environment[RehearseCommand.ExitOnEofVariable] = "1";
         using var process = Process.Start(start)!;
         HistoryProcess.ResetOomScore(process.Id);
@@ -113,7 +114,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         catch (OperationCanceledException)
         {
             process.Kill();
-            return (null, $"it was not done within {s_timeout.TotalMinutes:0} minutes");
+            return (null, $"the simulation did not finish within {s_timeout.TotalMinutes:0} minutes");
         }
     }
 
@@ -121,5 +122,5 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         output.StartsWith('{') && JsonSerializer.Deserialize(output, ReplyJson.Default.ErrorReply) is { Text: var text }
             ? text
             : error.Trim() is { Length: > 0 } lines ? lines.Split('\n')[0]
-            : string.Create(CultureInfo.InvariantCulture, $"its process ended with {code}");
+            : string.Create(CultureInfo.InvariantCulture, $"the simulation exited with status {code}");
 }

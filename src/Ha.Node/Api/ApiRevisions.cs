@@ -43,8 +43,8 @@ internal sealed class ApiRevisions(INodeGateway node)
             await ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
                 found.Error.Length > 0
-                    ? $"revision '{UserText.Printable(name)}' cannot be looked for: {found.Error}"
-                    : $"{node.View.Self} has no revision '{UserText.Printable(name)}'; those that it has: ha history");
+                    ? $"Cannot look up revision '{UserText.Printable(name)}': {found.Error}"
+                    : $"{node.View.Self} has no revision '{UserText.Printable(name)}'. Run 'ha history' to list the available revisions.");
             return;
         }
 

@@ -196,6 +196,7 @@ internal sealed class ApiRoutes
         Coordinator = view.Epoch is EpochState.Active one ? one.Coordinator : "",
         Reason = view.Epoch is EpochState.Inactive inactive ? inactive.Reason : "",
         Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, view.Cib.Configuration), view.Cib),
+        DetectionMs = view.DetectionTime > TimeSpan.Zero ? (long)view.DetectionTime.TotalMilliseconds : null,
         Fencing = view.UnloggedFencing.IsEmpty ? null : FenceView.History(HealthRules.FencingOf(view), null).Records,
     };
 

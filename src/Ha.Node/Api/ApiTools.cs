@@ -23,7 +23,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             || !AgentTools.Names.Contains(name))
         {
             await ApiServer.Refuse(
-                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "this is no helper command");
+                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "The request does not name a supported Pacemaker tool.");
             return;
         }
 
@@ -39,7 +39,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             // This call reads files or may block for a long time, so the daemon refuses it. The client (ha-front) then
             // runs the full ha executable, which has the caller's file permissions.
             await ApiServer.Refuse(
-                context, StatusCodes.Status409Conflict, ExitCode.BadData, "this is for the program that asks");
+                context, StatusCodes.Status409Conflict, ExitCode.BadData, "This call reads files or waits, so it cannot run inside the ha daemon.");
             return;
         }
 
@@ -166,7 +166,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             case ChangeOutcome.Fail fail:
                 return new ToolOutcome.Fail(ExitCode.Failed, fail.Reason);
             default:
-                return new ToolOutcome.Fail(ExitCode.TimedOut, "it is not known whether it was committed");
+                return new ToolOutcome.Fail(ExitCode.TimedOut, "the cluster did not confirm the change in time, so it may or may not take effect");
         }
     }
 

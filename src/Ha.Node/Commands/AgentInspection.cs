@@ -120,22 +120,25 @@ internal static class AgentInspection
                 diagnostics.Warning(
                     "HA2155", new Position(alert.Origin.File ?? "", alert.Origin.Line, alert.Origin.Column),
                     isSilent ? $"alert '{alert.Id}': {alert.Path} on {self} {StatWithTimeout.NoAnswer}"
-                        : $"alert '{alert.Id}': there is no program {alert.Path} on {self}: nobody would be told",
-                    "put it on every node; /usr/share/ha/alerts/smtp writes mails");
+                        : $"alert '{alert.Id}': the program {alert.Path} does not exist on {self}, so this node could not send the alert",
+                    "install it on every node, or use path = \"ha:mail\" to send email");
             }
         }
 
         return diagnostics.Items;
     }
 
-    private static async Task<Dictionary<AgentName, AgentDescription>> QueryMetadata(
-        List<Primitive> primitives, NodeSettings settings, CancellationToken cancel)
-    {
-        var descriptions = new AgentDescriptions(
-            settings.OcfRoot, settings.FenceDirectory, settings.InitDirectory, settings.RunDirectory)
+    /// <summary>Returns the source of metadata for all agents on this host.</summary>
+    public static AgentDescriptions DescriptionsOf(NodeSettings settings) =>
+        new(settings.OcfRoot, settings.FenceDirectory, settings.InitDirectory, settings.RunDirectory)
         {
             BuiltIn = agent => BuiltInAgents.Catalog.Find(agent)?.Metadata,
         };
+
+    private static async Task<Dictionary<AgentName, AgentDescription>> QueryMetadata(
+        List<Primitive> primitives, NodeSettings settings, CancellationToken cancel)
+    {
+        var descriptions = DescriptionsOf(settings);
         var known = new Dictionary<AgentName, AgentDescription>();
         foreach (var chunk in primitives.Select(primitive => primitive.Agent!).Distinct().Chunk(MaxConcurrentQueries))
         {
@@ -165,7 +168,7 @@ internal static class AgentInspection
                 return [.. AgentMetadataChecks.Check(primitive, known.Metadata), .. diagnostics.Items];
             case AgentDescription.Unreadable unreadable:
                 diagnostics.Warning(
-                    "HA2127", at, $"'{primitive.Id}': its parameters cannot be checked: {unreadable.Reason}");
+                    "HA2127", at, $"the parameters of '{primitive.Id}' cannot be checked: {unreadable.Reason}");
                 return diagnostics.Items;
             default:
                 return AgentMetadataChecks.Check(primitive, null);

@@ -8,6 +8,7 @@ using Ha.Cli.Commands.Help;
 using Ha.Cli.Commands.Queries;
 using Ha.Cli.Commands.Simulation;
 using Ha.Cli.Commands.VirtualRouters;
+using Ha.Node.Commands.Recipes;
 
 namespace Ha.Node.Commands;
 
@@ -30,7 +31,7 @@ internal static class CommandTree
     public static Task<int> RunInProcess(string[] args, InProcessInvocation call) =>
         CommandRunner.RunInProcess(s_inProcessTree.Value, args, call);
 
-    /// <summary>Builds the tree. <c>ha --help</c> lists the commands in this order.</summary>
+    /// <summary>Builds the tree. Each top-level command needs an entry in <see cref="CommandManual"/>.</summary>
     public static CommandRoot Build()
     {
         var root = new CommandRoot(() => BuiltInAgents.Catalog);
@@ -43,6 +44,8 @@ internal static class CommandTree
         DatabaseCommands.AddTo(root);
         FenceCommands.AddTo(root);
         AlertCommands.AddTo(root);
+        root.Add(InitCommand.Create());
+        root.Add(AgentCommands.Create());
         FileCommands.AddTo(root);
         ConfigCommands.AddTo(root);
         HelpCommands.AddTo(root);

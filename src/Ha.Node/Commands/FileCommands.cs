@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Cli;
 using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
@@ -18,7 +17,7 @@ namespace Ha.Node.Commands;
 /// result, with source locations, to the daemon.</summary>
 internal static class FileCommands
 {
-    private const string DefaultFile = "/etc/ha/cluster.conf";
+    private const string DefaultFile = ClusterFileInput.DefaultPath;
 
     public static void AddTo(RootCommand root)
     {
@@ -30,29 +29,29 @@ internal static class FileCommands
 
     private static Argument<string> FileArgument() => new("file")
     {
-        Description = $"The cluster file (default: {DefaultFile})",
+        Description = $"The configuration file (default: {DefaultFile})",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private static Option<string[]> AllowEnvironment() => new("--allow-env")
     {
-        Description = "Environment variables that the file may use",
+        Description = "Allow the file to use these environment variables",
         AllowMultipleArgumentsPerToken = true,
     };
 
     private static Option<bool> NoAgents() => new("--no-agents")
     {
-        Description = "Do not ask the agents of this host about their parameters",
+        Description = "Skip the checks against this host's agents, secrets and services",
     };
 
     private static Command Check()
     {
         var file = FileArgument();
-        var strict = new Option<bool>("--strict") { Description = "Warnings count as errors" };
+        var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var allow = AllowEnvironment();
         var noAgents = NoAgents();
-        var node = new Option<bool>("--node") { Description = $"It is a node's file (default: {NodeFile.DefaultPath})" };
-        var command = new Command("check", "Is a cluster file right; needs no running node")
+        var node = new Option<bool>("--node") { Description = $"Check a node.conf file instead (default: {NodeFile.DefaultPath})" };
+        var command = new Command("check", "Validate a configuration file, with or without a running cluster")
         {
             file, strict, allow, noAgents, node,
         };
@@ -102,7 +101,7 @@ internal static class FileCommands
         }
 
         diagnostics = [.. diagnostics, .. Hosting.HostWatchdog.CheckDevice(settings, path)];
-        DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "; next: systemctl restart ha");
+        DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "Run 'systemctl restart ha' to use it.");
         return settings is null ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
 
@@ -110,7 +109,7 @@ internal static class FileCommands
     {
         var file = FileArgument();
         var allow = AllowEnvironment();
-        var command = new Command("diff", "What a cluster file would change") { file, allow };
+        var command = new Command("diff", "Show how a configuration file differs from the cluster's configuration") { file, allow };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -136,12 +135,12 @@ internal static class FileCommands
                 {
                     Changes = [.. lines],
                     Actions = [],
-                    Summary = lines.IsEmpty ? "No difference." : $"{lines.Count} differences.",
+                    Summary = ChangeText.Summary(lines),
                     Revision = cib.Revision,
                 },
                 ReplyJson.Default.PlanReply,
                 reply => string.Join("", reply.Changes.Select(line => line + "\n"))
-                    + $"{reply.Summary}{(reply.Changes.Count > 0 ? $"      ha apply {path} --dry-run" : "")}\n");
+                    + $"{reply.Summary}{(reply.Changes.Count > 0 ? $" Run 'ha apply {path} --dry-run' to see the effects." : "")}\n");
             return lines.IsEmpty ? ExitCode.Ok : ExitCode.Differs;
         });
         return command;
@@ -151,11 +150,11 @@ internal static class FileCommands
     {
         var file = FileArgument();
         var allow = AllowEnvironment();
-        var expected = new Option<long?>("--expect-rev") { Description = "Refuse when the configuration's revision is another" };
-        var exitCode = new Option<bool>("--exit-code") { Description = "With --dry-run: end with 10 when there are changes" };
+        var expected = new Option<long?>("--expect-rev") { Description = "Fail with status 103 unless this is the cluster's current revision" };
+        var exitCode = new Option<bool>("--exit-code") { Description = "With --dry-run, exit with status 10 if there are differences" };
         var noAgents = NoAgents();
         var flags = new ChangeFlags();
-        var command = new Command("apply", "Make a cluster file the configuration")
+        var command = new Command("apply", "Apply a configuration file to the cluster")
         {
             file, allow, expected, exitCode, noAgents,
         };
@@ -184,23 +183,9 @@ internal static class FileCommands
             configuration = EditedConfiguration.WithCibadminConstraints(cib.Configuration, configuration);
             var change = new CibChange.SetConfiguration(
                 configuration, input.Text, parsed.GetValue(expected), parsed.GetValue(flags.Reason) ?? "");
-            var lines = ConfigurationDiff.Of(cib.Configuration, configuration);
-            if (!parsed.GetValue(flags.DryRun))
-            {
-                return await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now,
-                    cancel);
-            }
-
-            var preview = PreviewView.Of(cib, change, now);
-            if (preview.Refusal.Length > 0)
-            {
-                return call.Fail(ExitCode.RevisionMoved, preview.Refusal);
-            }
-
-            var reply = preview.Reply with { Changes = [.. lines] };
-            call.Print(reply, ReplyJson.Default.PlanReply, item =>
-                $"{path}: rev {cib.Revision} → {item.Revision}\n{PreviewText.Of(item)}");
-            return parsed.GetValue(exitCode) && !lines.IsEmpty ? ExitCode.Differs : ExitCode.Ok;
+            code = await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel, file: path);
+            return code == ExitCode.Ok && parsed.GetValue(flags.DryRun) && parsed.GetValue(exitCode)
+                && !ConfigurationDiff.Of(cib.Configuration, configuration).IsEmpty ? ExitCode.Differs : code;
         });
         return command;
     }
@@ -237,5 +222,5 @@ internal static class FileCommands
     }
 
     private static void Report(Invocation call, string path, ClusterFile read, bool always) =>
-        DiagnosticsText.Print(call, path, read.Diagnostics, always, $"; next: ha apply {path} --dry-run");
+        DiagnosticsText.Print(call, path, read.Diagnostics, always, $"Run 'ha apply {path} --dry-run' to preview it.");
 }

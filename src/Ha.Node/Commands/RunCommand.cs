@@ -14,13 +14,13 @@ internal static class RunCommand
 {
     public static void AddTo(RootCommand root)
     {
-        var config = new Option<string>("--config") { Description = $"The node's file (default: {NodeFile.DefaultPath}, where there is one)" };
-        var name = Arguments.NameOption("--name", "This node's name in corosync.conf (default: the host's name)");
-        var state = new Option<string>("--state") { Description = "Folder of the log (default: /var/lib/ha)" };
-        var tools = new Option<string>("--tools") { Description = "Folder of the helper commands for agents" };
-        var plaintext = new Option<bool>("--allow-plaintext-ring") { Description = "Go on although corosync does not encrypt" };
-        var debug = new Option<bool>("--debug") { Description = "Log messages, too" };
-        var command = new ServiceCommand("run", "Run this node; systemd does that")
+        var config = new Option<string>("--config") { Description = $"Read this node's settings from this file (default: {NodeFile.DefaultPath}, if it exists)" };
+        var name = Arguments.NameOption("--name", "Use this node name, as listed in nodes.conf or corosync.conf (default: the host name)");
+        var state = new Option<string>("--state") { Description = "Store the cluster's state in this directory (default: /var/lib/ha)" };
+        var tools = new Option<string>("--tools") { Description = "Link the Pacemaker-compatible tools for agents into this directory" };
+        var plaintext = new Option<bool>("--allow-plaintext-ring") { Description = "Start even if corosync's traffic is not encrypted" };
+        var debug = new Option<bool>("--debug") { Description = "Enable debug logging" };
+        var command = new ServiceCommand("run", "Run the ha daemon in the foreground, as ha.service does")
         {
             config, name, state, tools, plaintext, debug,
         };
@@ -84,8 +84,8 @@ internal static class RunCommand
         {
             return call.Fail(
                 ExitCode.Failed,
-                $"the node cannot start: {e.Message.TrimEnd('.')}"
-                + (e is IOException ? "" : $"; it needs root, {settings.StateDirectory} and {settings.Socket}"));
+                $"The ha daemon cannot start: {e.Message.TrimEnd('.')}."
+                + (e is IOException ? "" : $" It must run as root, with access to {settings.StateDirectory} and {settings.Socket}."));
         }
     }
 

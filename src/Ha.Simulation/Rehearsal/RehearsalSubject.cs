@@ -55,9 +55,9 @@ public sealed record RehearsalSubject
     /// <summary>The maximum duration of a start, stop or monitor when the agent works normally.</summary>
     public TimeSpan OperationTime { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a node may be silent before the others form a membership without it (corosync's token plus
-    /// consensus timeouts).</summary>
-    public TimeSpan DetectionTime { get; private init; }
+    /// <summary>How long a node may be silent before the others form a membership without it (by default, corosync's
+    /// token plus consensus timeouts).</summary>
+    public TimeSpan DetectionTime { get; init; }
 
     /// <summary>The longest stop timeout of any resource.</summary>
     public TimeSpan LongestStop => Longest(resource => resource.StopTimeout);

@@ -104,6 +104,19 @@ public sealed class AccessRoleTests : IAsyncLifetime
         Assert.Equal(isShown, CibOf(await Get("/v1/cib")).Contains("hunter2", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_viewers_dry_run_does_not_confirm_a_guessed_password()
+    {
+        static string With(string password) => $"{TestNode.Configuration}\nresources.a.params.passwd = {password}";
+        await Post("/v1/configuration", With("hunter2"));
+        _node.Become(CibChanges.Apply(_node.View.Cib, new CibChange.SetProperty("access-viewers", "ana", "")).Cib);
+        async Task<string> Guess(string password) =>
+            (await Post("/v1/configuration?dryRun=true", With(password))).Split("\r\n\r\n")[1];
+        var right = await Guess("hunter2");
+        Assert.Contains("params.passwd", right, StringComparison.Ordinal);
+        Assert.Equal(right, await Guess("hunter3"));
+    }
+
     // A node of an older version reads names and values of options, whatever they are called.
     [Fact]
     public void Roles_have_the_form_of_any_option()

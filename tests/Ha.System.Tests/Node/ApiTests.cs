@@ -53,19 +53,19 @@ public sealed class ApiTests : IAsyncLifetime
     [InlineData("GET", "/v1/why/", 404, 105, "There is no /v1/why/")]
     [InlineData("GET", "/v1/why/nobody", 404, 105, "no resource or node 'nobody'; there are: a, b, power, n1, n2")]
     [InlineData("GET", "/v1/why/a?on=n3", 404, 105, "no node 'n3'; did you mean n1?")]
-    [InlineData("GET", "/v1/why/a?on=n1&on=n2", 400, 64, "on is written 2 times")]
-    [InlineData("GET", "/v1/why/a?promoted=maybe", 400, 64, "promoted is 'maybe'; write true or false")]
+    [InlineData("GET", "/v1/why/a?on=n1&on=n2", 400, 64, "The parameter on is given 2 times.")]
+    [InlineData("GET", "/v1/why/a?promoted=maybe", 400, 64, "The parameter promoted must be true or false, not 'maybe'.")]
     [InlineData("GET", "/v1/why/a?promoted=true", 409, 113, "a is no promotable clone (cluster.conf:5:")]
     [InlineData("GET", "/v1/why/a%1b%5b31m", 404, 105, "no resource or node 'a\\u001b[31m'")]
     [InlineData("DELETE", "/v1/status", 405, 64, "/v1/status does not support DELETE. Use GET")]
     [InlineData("POST", "/v1/status", 405, 64, "/v1/status does not support POST. Use GET")]
     [InlineData("GET", "/v1/change", 405, 64, "/v1/change does not support GET. Use POST")]
-    [InlineData("GET", "/v1/status?after=1&after=2", 400, 64, "after is written 2 times")]
-    [InlineData("GET", "/v1/events?wait=5", 400, 64, "wait is '5'; write true or false")]
-    [InlineData("GET", "/v1/events?after=-1", 400, 64, "after is '-1'; write a whole number")]
-    [InlineData("GET", "/v1/events?after=99999999999999999999", 400, 64, "after is '99999999999999999999'")]
-    [InlineData("GET", "/v1/events?sinceMs=9223372036854775807", 400, 64, "sinceMs is '9223372036854775807'")]
-    [InlineData("GET", "/v1/settled?index=x", 400, 64, "index is 'x'; write a whole number")]
+    [InlineData("GET", "/v1/status?after=1&after=2", 400, 64, "The parameter after is given 2 times.")]
+    [InlineData("GET", "/v1/events?wait=5", 400, 64, "The parameter wait must be true or false, not '5'.")]
+    [InlineData("GET", "/v1/events?after=-1", 400, 64, "The parameter after must be an integer from 0 to 3162240000000, not '-1'.")]
+    [InlineData("GET", "/v1/events?after=99999999999999999999", 400, 64, "The parameter after must be an integer")]
+    [InlineData("GET", "/v1/events?sinceMs=9223372036854775807", 400, 64, "The parameter sinceMs must be an integer")]
+    [InlineData("GET", "/v1/settled?index=x", 400, 64, "The parameter index must be an integer")]
     public async Task A_request_that_makes_no_sense_is_answered_in_words(
         string method, string path, int status, int code, string text)
     {
@@ -245,7 +245,7 @@ public sealed class ApiTests : IAsyncLifetime
 
         using var refused = await Change();
         Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
-        Assert.Equal("16 changes are under way already; try again", (await ErrorOf(refused)).Text);
+        Assert.Equal("The ha daemon is already processing 16 changes. Try again later.", (await ErrorOf(refused)).Text);
         await AssertServes();
 
         gate.SetResult();

@@ -104,6 +104,12 @@ public sealed class CommandTests : IAsyncLifetime
         {
             await DatabaseDryRun.Check(_node, path, ArgumentsOf(path));
         }
+        else if (path == "init")
+        {
+            var target = Path.Combine(_node.Folder, "new.conf");
+            Assert.Equal(ExitCode.Ok, await Code("init", "redis", "--out", target, "--dry-run"));
+            Assert.False(System.IO.File.Exists(target));
+        }
         else if (Find(path).Options.Any(option => option.Name == "--dry-run"))
         {
             var (code, output, _) = await CommandLine.Run(_node, [.. path.Split(' '), .. ArgumentsOf(path), "--dry-run"]);
@@ -237,7 +243,7 @@ public sealed class CommandTests : IAsyncLifetime
         _node.Become(_node.View.Cib, new EpochState.Inactive("no quorum", IsQuorate: false, TimeSpan.Zero));
         var (code, _, error) = await CommandLine.Run(_node, "pause");
         Assert.Equal(ExitCode.NoQuorum, code);
-        Assert.Contains("n1 cannot change anything: no quorum; look here and on the other nodes: ha status", error, StringComparison.Ordinal);
+        Assert.Contains("n1 cannot accept changes: no quorum. Run 'ha status' on this node and on the others.", error, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
         Assert.Equal(0, await Code("status"));
         Assert.Equal(0, await Code("why", "a"));
@@ -266,7 +272,7 @@ public sealed class CommandTests : IAsyncLifetime
         _node.Become(Running("a n1", "b n2", "power n1"));
         var (code, _, error) = await CommandLine.Run(_node, "stop", "a", "--wait", "1ms");
         Assert.Equal(ExitCode.TimedOut, code);
-        Assert.Contains("still in progress after 0.001 s; it goes on: ha status, ha events -f", error, StringComparison.Ordinal);
+        Assert.Contains("still in progress after 0.001 s, and the cluster continues with it. Run 'ha status'", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -404,38 +410,6 @@ public sealed class CommandTests : IAsyncLifetime
         return cib;
     }
 
-    [Theory]
-    [InlineData("", "Stopped, its default")]
-    [InlineData("start", "Started, Stopped, Started")]     // what a command had set comes back
-    [InlineData("stop", "Stopped")]                        // there is nothing to restart
-    public async Task A_restart_stops_and_leaves_all_as_it_was(string before, string roles)
-    {
-        if (before.Length > 0)
-        {
-            await CommandLine.Run(_node, before, "a");
-        }
-
-        var (code, _, error) = await CommandLine.Run(_node, "restart", "a", "--wait", "100ms");
-        Assert.Equal(before == "stop" ? ExitCode.NoSuchObject : ExitCode.TimedOut, code);
-        Assert.Contains(before == "stop" ? "ha start a" : "still in progress", error, StringComparison.Ordinal);
-        Assert.Equal(
-            roles,
-            string.Join(", ", _node.Proposed.Select(one => ((CibChange.SetMeta)one.Change).Value ?? "its default")));
-    }
-
-    [Fact]
-    public async Task A_restart_is_one_change_once_all_nodes_support_it()
-    {
-        foreach (var node in (string[])["n1", "n2"])
-        {
-            var support = Ha.Api.NodeBuild.PendingRestartSupport(_node.View with { Self = node })!;
-            _node.Become(CibChanges.Apply(_node.View.Cib, support).Cib);
-        }
-
-        Assert.Equal(ExitCode.Ok, (await CommandLine.Run(_node, "restart", "a", "--no-wait")).Item1);
-        Assert.Equal(new CibChange.SetMeta("a", RestartRequests.Attribute, "true", ""), Assert.Single(_node.Proposed).Change);
-    }
-
     private string[] ArgumentsOf(string path) =>
     [
         .. Find(path).Arguments
@@ -452,6 +426,7 @@ public sealed class CommandTests : IAsyncLifetime
                 "file" when path == "restore" => Backup(),
                 "file" => File("cluster.conf", TestNode.Configuration),
                 "shell" => "bash",
+                "agent" => "ha:vip",
                 "token" => "none",
                 "revision" => "1",
                 "host" => "/nonexistent",

@@ -59,7 +59,7 @@ public sealed class FenceCommandTests : IDisposable
 
     [Theory]
     [InlineData("fence,targets,n9", 105, "no node 'n9'")]
-    [InlineData("fence,tset", 64, "did you mean test?")]
+    [InlineData("fence,tset", 64, "Did you mean test?")]
     [InlineData("fence,history,n1,n2", 64, "takes only NODE")]
     public async Task A_mistake_is_one_clear_error(string words, int code, string expected)
     {

@@ -73,8 +73,8 @@ public sealed class PrivateFileTests : IDisposable
         File.SetUnixFileMode(more, Own | UnixFileMode.OtherWrite);
         File.SetUnixFileMode(Target, Own | UnixFileMode.OtherWrite);
         var (_, _, error) = await CommandLine.Run(null, "check", Target);
-        Assert.Contains("everybody on this host can change cluster.conf", error, StringComparison.Ordinal);
-        Assert.Contains("everybody on this host can change more.conf", error, StringComparison.Ordinal);
+        Assert.Contains("cluster.conf is writable by all users", error, StringComparison.Ordinal);
+        Assert.Contains("more.conf is writable by all users", error, StringComparison.Ordinal);
     }
 
     [Fact]

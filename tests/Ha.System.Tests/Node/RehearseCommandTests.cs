@@ -84,18 +84,39 @@ public sealed class RehearseCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData(ExitCode.Usage, "name a file")]
-    [InlineData(ExitCode.Usage, "--runs is a number from 1", "three-nodes.conf", "--runs", "0")]
+    [InlineData(ExitCode.BadData, "/etc/ha/cluster.conf does not exist")]
+    [InlineData(ExitCode.Usage, "from 100ms to 10m", "three-nodes.conf", "--detection-time", "0s")]
+    [InlineData(ExitCode.Usage, "--runs must be a number from 1", "three-nodes.conf", "--runs", "0")]
     [InlineData(ExitCode.Usage, "lose-nodes", "three-nodes.conf", "--fault", "lose-nodes")]
-    [InlineData(ExitCode.Usage, "is no length of time", "three-nodes.conf", "--operation-time", "soon")]
-    [InlineData(ExitCode.BadConfiguration, "has no resource that shall run", "vrrp-pair.conf")]
-    [InlineData(ExitCode.BadData, "cannot be read", "none.conf")]
+    [InlineData(ExitCode.Usage, "is not a duration", "three-nodes.conf", "--operation-time", "soon")]
+    [InlineData(ExitCode.BadConfiguration, "has no enabled resources", "vrrp-pair.conf")]
+    [InlineData(ExitCode.BadData, "does not exist", "none.conf")]
     public async Task What_makes_no_sense_is_refused_in_a_line(int expected, string says, params string[] arguments)
     {
         string[] all = ["rehearse", .. arguments.Select(word => word.EndsWith(".conf", StringComparison.Ordinal) ? Example(word) : word)];
         var (code, output, error) = await CommandLine.Run(null, all);
         Assert.Equal((expected, ""), (code, output));
         Assert.Contains(says, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_for_the_running_cluster_gets_its_nodes_and_its_detection_time()
+    {
+        await using var node = await TestNode.Start();
+        node.DetectionTime = TimeSpan.FromSeconds(1.5);
+        node.Become(node.View.Cib);
+        var own = Path.Combine(_folder, "own.conf");
+        await File.WriteAllLinesAsync(own, TestNode.Configuration.Split('\n').Where(line => !line.StartsWith("nodes", StringComparison.Ordinal)));
+        async Task<double> Detection(params string[] words)
+        {
+            var (_, output, _) = await CommandLine.Run(node, ["rehearse", .. words, "--runs", "1", "--json"]);
+            using var json = JsonDocument.Parse(output);
+            return json.RootElement.GetProperty("detectionTime").GetDouble();
+        }
+
+        Assert.Equal(1.5, await Detection(own));
+        Assert.Equal(2, await Detection(own, "--detection-time", "2s"));
+        Assert.InRange(await Detection(Example("three-nodes.conf")), 8, 9);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

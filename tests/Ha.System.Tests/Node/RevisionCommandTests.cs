@@ -32,15 +32,15 @@ public sealed class RevisionCommandTests : IAsyncLifetime
         var (code, text, _) = await CommandLine.Run(_node, "history");
         var lines = text.Split('\n');
         Assert.Equal(ExitCode.Ok, code);
-        Assert.Matches(@"^REV    SINCE                 WHO +FROM  WHY$", lines[0]);
+        Assert.Matches(@"^REV    APPLIED               USER +NODE  REASON$", lines[0]);
         Assert.Matches(@"^2 \*    1970-01-01 00:00:00Z  \S+ +n1    it's ""slow""\\u000a\\u001b\[31m; DROP$", lines[1]);
         Assert.Matches(@"^1      1970-01-01 00:00:00Z  - +-$", lines[2]);
     }
 
     [Theory]
-    [InlineData("2", "rev 1 → 2", "2 differences.")]
-    [InlineData("2 1", "rev 2 → 1", "2 differences.")]
-    [InlineData("2 2", "rev 2 → 2", "No difference.")]
+    [InlineData("2", "Revision 1 → 2", "2 changed.")]
+    [InlineData("2 1", "Revision 2 → 1", "2 changed.")]
+    [InlineData("2 2", "Revision 2 → 2", "No difference.")]
     public async Task What_a_revision_changed_and_how_two_differ(string revisions, string first, string last)
     {
         var (code, text, _) = await CommandLine.Run(_node, ["history", .. revisions.Split(' ')]);
@@ -56,14 +56,14 @@ public sealed class RevisionCommandTests : IAsyncLifetime
         var before = _node.View.Cib;
         var (code, text, _) = await CommandLine.Run(_node, "rollback", "1", "--dry-run");
         Assert.Equal(ExitCode.Ok, code);
-        Assert.StartsWith("rev 2 → 3, as 1 was\n", text, StringComparison.Ordinal);
+        Assert.StartsWith("Revision 2 → 3\n", text, StringComparison.Ordinal);
         Assert.Contains("20s", text, StringComparison.Ordinal);
         Assert.Equal(before, _node.View.Cib);
 
         (code, _, _) = await CommandLine.Run(_node, "rollback", "1", "--yes");
         Assert.Equal(ExitCode.Ok, code);
         Assert.Equal((3, TestNode.Configuration), (_node.View.Cib.Revision, _node.View.Cib.SourceText));
-        Assert.Equal("back to revision 1", Assert.IsType<CibChange.SetConfiguration>(_node.Proposed[^1].Change).Reason);
+        Assert.Equal("rollback to revision 1", Assert.IsType<CibChange.SetConfiguration>(_node.Proposed[^1].Change).Reason);
         (_, text, _) = await CommandLine.Run(_node, "history", "1", "3");
         Assert.EndsWith("No difference.\n", text, StringComparison.Ordinal);
     }
@@ -76,7 +76,7 @@ public sealed class RevisionCommandTests : IAsyncLifetime
     {
         var (code, text, error) = await CommandLine.Run(_node, command, revision);
         Assert.Equal((ExitCode.NoSuchObject, ""), (code, text));
-        Assert.Matches(@"^ha: n1 has no revision '\d'; those that it has: ha history\n$", error);
+        Assert.Matches(@"^ha: n1 has no revision '\d'\. Run 'ha history' to list the available revisions\.\n$", error);
     }
 
     [Fact]

@@ -75,6 +75,9 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
     /// <summary>Nodes that the engine shows, from the next state on.</summary>
     public ValueList<string> LinkMembers { get; set; } = ["n1", "n2"];
 
+    /// <summary>The engine's failure detection time, from the next state on.</summary>
+    public TimeSpan DetectionTime { get; set; }
+
     /// <summary>The state becomes another one.</summary>
     public void Become(Cib cib, EpochState? epoch = null)
     {
@@ -156,5 +159,6 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private ReplicaView ViewOf(Cib cib, EpochState epoch) => new("n1", cib, epoch, 7, LinkMembers);
+    private ReplicaView ViewOf(Cib cib, EpochState epoch) =>
+        new("n1", cib, epoch, 7, LinkMembers) { DetectionTime = DetectionTime };
 }

@@ -73,7 +73,7 @@ public sealed class WhyThenTests : IAsyncLifetime
     {
         var (code, _, error) = await CommandLine.Run(_node, "why", "a", "--at", at);
         Assert.Equal(ExitCode.Usage, code);
-        Assert.Contains($"--at '{at}' is no moment of the past", error, StringComparison.Ordinal);
+        Assert.Contains($"--at '{at}' is not a time in the past", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -76,7 +76,7 @@ public sealed class AgentInspectionTests : IDisposable
     [InlineData("resources.r { agent = \"ocf:test:none\" }",
         "usable: warning HA2120 'r': its agent ocf:test:none is not on this host (install it on every node that may run the resource)")]
     [InlineData("resources.r { agent = \"ocf:test:mute\" }",
-        "usable: warning HA2127 'r': its parameters cannot be checked: PATH ended with exit code 1 when it was asked what it is")]
+        "usable: warning HA2127 the parameters of 'r' cannot be checked: PATH ended with exit code 1 when it was asked what it is")]
     [InlineData("nodes.n1 { id = 1 }, fencing.f { agent = fence_a, targets = [n1], params { ip = x } }", "usable")]
     public async Task The_agents_of_this_host_have_a_say(string text, string expected)
     {

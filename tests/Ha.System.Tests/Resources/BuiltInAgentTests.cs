@@ -52,8 +52,8 @@ public sealed class BuiltInAgentTests : IDisposable
         Assert.Contains("ha:marker", (await CommandLine.Run(null, "[suggest:8]", "ha help ")).Out.Split('\n').Select(line => line.Trim()));
         var (code, help, _) = await CommandLine.Run(null, "help", "ha:marker");
         Assert.Equal(ExitCode.Ok, code);
-        Assert.StartsWith("# params of agent = \"ha:marker\": A file that is on one host\n# path = ...", help, StringComparison.Ordinal);
-        Assert.Contains(help.TrimEnd(), ReferenceText.Write(
+        Assert.StartsWith("ha:marker: A file that is on one host\n\nParameters:\n  path ", help, StringComparison.Ordinal);
+        Assert.Contains("# params of agent = \"ha:marker\": A file that is on one host\n# path = ...", ReferenceText.Write(
             BuiltInAgents.Catalog.Metadata, BuiltInAgents.Catalog.Validation.Sections), StringComparison.Ordinal);
     }
 

@@ -8,27 +8,27 @@ namespace Ha.Tests.Node;
 public sealed class MistakeTests
 {
     [Theory]
-    [InlineData("sttaus", "there is no command 'ha sttaus'; did you mean status?")]
-    [InlineData("node drian n1", "there is no command 'ha node drian'; did you mean drain?")]
-    [InlineData("node", "which one? ha node drain|undrain|maintenance|fence|confirm-off")]
-    [InlineData("xyzzy", "there is no command 'ha xyzzy'")]
-    [InlineData("standby n1", "there is no command 'ha standby'; here that is: ha node drain NODE")]
-    [InlineData("crm_mon", "there is no command 'ha crm_mon'; here that is: ha status")]
-    [InlineData("status --jsno", "ha status has no option '--jsno'; did you mean --json?")]
-    [InlineData("move a --too n1", "ha move has no option '--too'; did you mean --to?")]
-    [InlineData("--frobnicate", "ha has no option '--frobnicate'")]
-    [InlineData("why", "ha why needs NAME: A resource or a node")]
-    [InlineData("why a b", "ha why takes only NAME; 'b' is too much")]
-    [InlineData("version x y z", "ha version takes no argument; 'x' and 2 more is too much")]
-    [InlineData("why a/b", "'a/b' cannot be a name: letters, digits, '_', '-', '.' and ':', at most 256")]
-    [InlineData("why a --on /", "--on: '/' cannot be a name")]
-    [InlineData("status n1 n/2", "'n/2' cannot be a name")]
-    [InlineData("status --timeout 5", "--timeout '5' is no length of time; write one with its unit, such as 500ms, 30s, 5m or 2h")]
-    [InlineData("pause --wait soon", "--wait 'soon' is no length of time")]
-    [InlineData("events --since yesterday", "--since 'yesterday' is no length of time")]
+    [InlineData("sttaus", "Unknown command 'ha sttaus'. Did you mean status?")]
+    [InlineData("node drian n1", "Unknown command 'ha node drian'. Did you mean drain?")]
+    [InlineData("node", "'ha node' requires a subcommand: drain, undrain, maintenance, fence, confirm-off")]
+    [InlineData("xyzzy", "Unknown command 'ha xyzzy'")]
+    [InlineData("standby n1", "Unknown command 'ha standby'. Use 'ha node drain NODE' instead.")]
+    [InlineData("crm_mon", "Unknown command 'ha crm_mon'. Use 'ha status' instead.")]
+    [InlineData("status --jsno", "Unknown option '--jsno' for 'ha status'. Did you mean --json?")]
+    [InlineData("move a --too n1", "Unknown option '--too' for 'ha move'. Did you mean --to?")]
+    [InlineData("--frobnicate", "Unknown option '--frobnicate' for 'ha'")]
+    [InlineData("why", "'ha why' requires the argument NAME. The resource or node to explain.")]
+    [InlineData("why a b", "Unexpected argument 'b'. 'ha why' takes only NAME.")]
+    [InlineData("version x y z", "Unexpected argument 'x'. 'ha version' takes no arguments.")]
+    [InlineData("why a/b", "'a/b' is not a valid name. Use at most 256 letters, digits, '_', '-', '.' and ':'.")]
+    [InlineData("why a --on /", "--on: '/' is not a valid name")]
+    [InlineData("status n1 n/2", "'n/2' is not a valid name")]
+    [InlineData("status --timeout 5", "--timeout '5' is not a duration. Use a number with a unit, such as 500ms, 30s, 5m or 2h")]
+    [InlineData("pause --wait soon", "--wait 'soon' is not a duration")]
+    [InlineData("events --since yesterday", "--since 'yesterday' is not a duration")]
     [InlineData("apply --expect-rev many", "'many'")]
     [InlineData("completion tcsh", "'tcsh'")]
-    [InlineData("help nodd", "there is no command 'ha nodd'; did you mean node?")]
+    [InlineData("help nodd", "Unknown command 'ha nodd'. Did you mean node?")]
     public async Task A_mistake_is_named_and_the_usage_follows(string line, string text)
     {
         var (code, output, error) = await CommandLine.Run(null, line.Split(' '));
@@ -55,11 +55,12 @@ public sealed class MistakeTests
     }
 
     [Fact]
-    public async Task Very_many_arguments_are_told_by_their_number()
+    public async Task Only_the_first_of_very_many_arguments_is_named()
     {
         var (code, _, error) = await CommandLine.Run(null, ["why", "a", .. Enumerable.Repeat("b", 50_000)]);
         Assert.Equal(ExitCode.Usage, code);
-        Assert.Contains("'b' and 49999 more is too much", error, StringComparison.Ordinal);
+        Assert.Contains("Unexpected argument 'b'.", error, StringComparison.Ordinal);
+        Assert.InRange(error.Length, 50, 200);
     }
 
     [Fact]
@@ -79,7 +80,7 @@ public sealed class MistakeTests
         {
             var (code, _, error) = await CommandLine.Run(null, $"@{path}");
             Assert.Equal(ExitCode.Usage, code);
-            Assert.Contains($"there is no command 'ha @{path}'", error, StringComparison.Ordinal);
+            Assert.Contains($"Unknown command 'ha @{path}'", error, StringComparison.Ordinal);
         }
         finally
         {

@@ -143,7 +143,7 @@ public sealed class NodeFileTests
             Assert.Equal(ExitCode.BadConfiguration, code);
             (code, _, error) = await CommandLine.Run(null, "run", "--config", path + ".missing");
             Assert.Equal(ExitCode.BadData, code);
-            Assert.Contains("cannot be read", error, StringComparison.Ordinal);
+            Assert.Contains("Cannot read", error, StringComparison.Ordinal);
         }
         finally
         {

@@ -80,7 +80,8 @@ public sealed partial class TidyTests
             .Where(path => !ImagePath().IsMatch(SourceTree.Relative(path))).ToList();
         AssertNone([.. files.Where(path => Path.GetExtension(path) != ".md")
             .Select(path => $"{SourceTree.Relative(path)} is not a page; test data belongs in tests/")]);
-        var lines = files.Sum(path => File.ReadLines(path).Count());
+        var lines = files.Where(path => !File.ReadAllText(path).StartsWith("<!-- Generated", StringComparison.Ordinal))
+            .Sum(path => File.ReadLines(path).Count());
         Assert.True(lines is > 0 and <= MaxManualLines, $"docs/ has {lines} lines; cut it to {MaxManualLines}");
     }
 

@@ -11,8 +11,8 @@ internal static class ChangeCommands
     public static void AddTo(RootCommand root)
     {
         root.Add(Move());
-        root.Add(TargetRole("start", "Let a resource run", "Started"));
-        root.Add(TargetRole("stop", "Stop a resource, and keep it stopped", "Stopped"));
+        root.Add(TargetRole("start", "Enable a resource so that the cluster starts it", "Started"));
+        root.Add(TargetRole("stop", "Stop a resource and keep it stopped", "Stopped"));
         root.Add(RestartCommand.Make());
         root.Add(Cleanup());
         root.Add(Pause());
@@ -21,10 +21,10 @@ internal static class ChangeCommands
 
     private static Command Move()
     {
-        var name = Arguments.Name("resource", "What to move");
-        var to = Arguments.NameOption("--to", "The node to move it to (default: wherever it does best but here)");
+        var name = Arguments.Name("resource", "The resource, group or clone to move");
+        var to = Arguments.NameOption("--to", "Move it to this node (default: the best other node)");
         var flags = new ChangeFlags();
-        var command = new Command("move", "Move a resource once; it leaves nothing behind in the configuration") { name, to };
+        var command = new Command("move", "Move a resource to another node, without leaving a constraint behind") { name, to };
         flags.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -41,7 +41,7 @@ internal static class ChangeCommands
 
     private static Command TargetRole(string verb, string text, string role)
     {
-        var name = Arguments.Name("resource", "The resource");
+        var name = Arguments.Name("resource", "The resource, group or clone");
         var flags = new ChangeFlags();
         var command = new Command(verb, text) { name };
         flags.AddTo(command);
@@ -60,9 +60,9 @@ internal static class ChangeCommands
     {
         var name = Arguments.Name("resource", "The resource (default: all)");
         name.Arity = ArgumentArity.ZeroOrOne;
-        var node = Arguments.NameOption("--node", "Only what failed on this node");
+        var node = Arguments.NameOption("--node", "Clear only the failures on this node");
         var flags = new ChangeFlags();
-        var command = new Command("cleanup", "Forget failures, and look again") { name, node };
+        var command = new Command("cleanup", "Clear a resource's failures and probe it again") { name, node };
         flags.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -78,14 +78,14 @@ internal static class ChangeCommands
     }
 
     private static Command Pause() => Maintenance(
-        "pause", "Hands off: nothing is started, stopped or monitored until resume; of one resource, or of all", "true");
+        "pause", "Enter maintenance mode, in which resources are not started, stopped or monitored", "true");
 
-    private static Command Resume() => Maintenance("resume", "The end of pause", null);
+    private static Command Resume() => Maintenance("resume", "Leave maintenance mode", null);
 
     // Builds a command that enters or leaves maintenance mode, for the whole cluster or one resource.
     private static Command Maintenance(string verb, string text, string? value)
     {
-        var name = Arguments.Name("resource", "One resource alone (default: the whole cluster)");
+        var name = Arguments.Name("resource", "The resource (default: the whole cluster)");
         name.Arity = ArgumentArity.ZeroOrOne;
         var flags = new ChangeFlags();
         var command = new Command(verb, text) { name };

@@ -9,7 +9,7 @@ internal sealed class ChangeFlags
 
     public Option<string> Wait { get; } = Arguments.Wait();
 
-    public Option<bool> NoWait { get; } = new("--no-wait") { Description = "Return as soon as the change is committed" };
+    public Option<bool> NoWait { get; } = new("--no-wait") { Description = "Return as soon as the cluster has accepted the change" };
 
     public Option<string> Reason { get; } = Arguments.Reason();
 
@@ -17,7 +17,7 @@ internal sealed class ChangeFlags
 
     public Option<string[]> Allow { get; } = new("--allow")
     {
-        Description = "Resources that may stop or move although the command does not name them",
+        Description = "Allow these other resources to stop or move as a side effect",
         AllowMultipleArgumentsPerToken = true,
     };
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Cli.Commands.Config;
 using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
@@ -58,39 +59,37 @@ internal static class ChangeRun
         return await Send(call, client, parsed, flags, state, cib, change, named, now, cancel, mustWait);
     }
 
-    /// <summary>Previews, checks and sends a change that has already been built. Also used by <c>ha
-    /// apply</c>.</summary>
+    /// <summary>Previews, checks and sends a change that has already been built. A new configuration goes through <see
+    /// cref="ConfigurationReview"/>; <c>file</c> is the path that it was read from, if any.</summary>
     public static async Task<int> Send(
         Invocation call, NodeClient client, ParseResult parsed, ChangeFlags flags, CibReply state, Cib cib,
-        CibChange change, IReadOnlyList<string>? named, long now, CancellationToken cancel, bool mustWait = false)
+        CibChange change, IReadOnlyList<string>? named, long now, CancellationToken cancel, bool mustWait = false,
+        string? file = null)
     {
-        if (NoQuorumError(state, change) is { } quorumError)
+        var request = new GuardedChange(
+            change, named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
+            parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
+        var isConfiguration = change is CibChange.SetConfiguration;
+        if (!(isConfiguration && request.IsDryRun) && NoQuorumError(state, change) is { } quorumError)
         {
             return call.Fail(ExitCode.NoQuorum, quorumError);
         }
 
-        var request = new GuardedChange(
-            change, named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
-            parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
-        switch (ChangeGuard.Check(cib, state.Active, request, now))
+        if (Guard(call, state, cib, isConfiguration ? request with { IsDryRun = false } : request, now) is { } refused)
         {
-            case GuardVerdict.Invalid invalid:
-                return call.Fail(ExitCodeOfInvalid(cib, change), invalid.Reason);
-            case GuardVerdict.DryRun dryRun:
-                call.Print(dryRun.Plan, ReplyJson.Default.PlanReply, PreviewText.Of);
-                if (dryRun.WhyUnreachable is { } why && !call.Json)
-                {
-                    call.Note($"Without --yes, the command would be refused. {why}");
-                }
+            return refused;
+        }
 
-                return ExitCode.Ok;
-            case GuardVerdict.Disturbs { Resources: var disturbed }:
-                return call.Fail(
-                    ExitCode.Refused,
-                    $"refused, since only what a command names may stop or move: {string.Join(", ", disturbed.Select(id => WithSourceLocation(cib, id)))}; "
-                    + $"look with --dry-run, then add --allow {string.Join(' ', disturbed)}, or --yes");
-            case GuardVerdict.Unreachable unreachable:
-                return call.Fail(ExitCode.CannotBeReached, $"{unreachable.Reason}; to ask for it all the same: --yes");
+        if (change is CibChange.SetConfiguration set)
+        {
+            var review = new ConfigurationReview(call, request.IsDryRun, request.IsForced, file);
+            var (reviewed, code) = await review.Run(client, state, cib, set, now, cancel);
+            if (reviewed is null)
+            {
+                return code;
+            }
+
+            change = reviewed;
         }
 
         var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
@@ -110,11 +109,44 @@ internal static class ChangeRun
                 reply.Text);
         }
 
+        if (file is not null)
+        {
+            OutdatedFile.Record(call, file, reply.Revision);
+        }
+
         var shouldWait = mustWait
             || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait));
         return await Report(
             call, reply, shouldWait ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null,
             idle => OutcomeView.Failures(change, cib, idle, now), cancel);
+    }
+
+    // Returns the exit code if the command ends here, with a refusal or a dry run; otherwise null.
+    private static int? Guard(Invocation call, CibReply state, Cib cib, GuardedChange request, long now)
+    {
+        switch (ChangeGuard.Check(cib, state.Active, request, now))
+        {
+            case GuardVerdict.Invalid invalid:
+                return call.Fail(ExitCodeOfInvalid(cib, request.Change), invalid.Reason);
+            case GuardVerdict.DryRun dryRun:
+                call.Print(dryRun.Plan, ReplyJson.Default.PlanReply, PreviewText.Of);
+                if (dryRun.WhyUnreachable is { } why && !call.Json)
+                {
+                    call.Note($"Without --yes, the command would be refused. {why}");
+                }
+
+                return ExitCode.Ok;
+            case GuardVerdict.Disturbs { Resources: var disturbed }:
+                return call.Fail(
+                    ExitCode.Refused,
+                    $"This command would also stop or move {string.Join(", ", disturbed.Select(id => WithSourceLocation(cib, id)))}. "
+                    + $"Use --dry-run to see the effects. To proceed, add --allow {string.Join(' ', disturbed)}, or --yes.");
+            case GuardVerdict.Unreachable unreachable:
+                return call.Fail(
+                    ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. Add --yes to submit the change anyway.");
+            default:
+                return null;
+        }
     }
 
     // Prints the outcome and, if requested, waits until the cluster is idle. In JSON mode, one object is printed at the
@@ -125,7 +157,8 @@ internal static class ChangeRun
     {
         if (!call.Json && !call.Quiet)
         {
-            call.Out.WriteLine($"ok: {PlainText.Line(reply.Text)}");
+            call.Out.WriteLine(PlainText.Line(reply.Text)
+                + (call.Verbose ? $" (epoch {reply.Epoch}, log index {reply.Index})" : ""));
         }
 
         var (idle, error) = wait is { } limit ? await WaitUntilIdle(call, reply.Index, limit, cancel) : (null, null);
@@ -136,7 +169,7 @@ internal static class ChangeRun
             error = new ErrorReply
             {
                 Code = ExitCode.NotAchieved,
-                Text = $"The change was committed, but {string.Join("; ", failures.Select(one => one.Text))}. For details, run: ha why {first.Resource}",
+                Text = $"The change was accepted, but {string.Join("; ", failures.Select(one => one.Text.TrimEnd('.')))}. Run 'ha why {first.Resource}' for details.",
             };
         }
 
@@ -148,7 +181,7 @@ internal static class ChangeRun
 
         if (wait is not null && error is null)
         {
-            call.Note("the cluster has settled");
+            call.Note("The cluster has finished all actions.");
         }
 
         return error is null ? ExitCode.Ok : call.Fail(error);
@@ -165,7 +198,7 @@ internal static class ChangeRun
     private static string? NoQuorumError(CibReply state, CibChange change) =>
         state.Active || state.Quorate || change is CibChange.ConfirmOff
             ? null
-            : $"{state.Node} cannot change anything: {state.Reason}; look here and on the other nodes: ha status";
+            : $"{state.Node} cannot accept changes: {state.Reason.TrimEnd('.')}. Run 'ha status' on this node and on the others.";
 
     private static string WithSourceLocation(Cib cib, string id)
     {
@@ -205,7 +238,7 @@ internal static class ChangeRun
         return (null, new ErrorReply
         {
             Code = ExitCode.TimedOut,
-            Text = $"still in progress after {wait.TotalSeconds:0.###} s; it goes on: ha status, ha events -f",
+            Text = $"The change is still in progress after {wait.TotalSeconds:0.###} s, and the cluster continues with it. Run 'ha status' or 'ha events -f' to follow it.",
         });
     }
 }

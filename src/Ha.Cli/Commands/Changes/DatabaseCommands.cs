@@ -34,21 +34,21 @@ internal static class DatabaseCommands
             : DatabaseView.Find(cib, resource) is { } database ? (database, ExitCode.Ok)
             : (null, call.Fail(
                 ExitCode.NoSuchObject,
-                NameLookup.UnknownResource(cib, resource) ?? $"{resource} does not use ha:postgresql, ha:mariadb or ha:redis"));
+                NameLookup.UnknownResource(cib, resource) ?? $"{resource} does not use ha:postgresql, ha:mariadb or ha:redis."));
     }
 
     /// <summary>Returns the reason why a node's agent cannot take a request now, or null if it can.</summary>
     public static string? Refusal(DatabaseView database, string node, string request) =>
-        database.Cib.Status.Find(node) is not { IsMember: true } ? $"{node} is not online"
+        database.Cib.Status.Find(node) is not { IsMember: true } ? $"{node} is not online."
         : request == DatabaseNames.PurgeRequest ? null
-        : database.Primary is not { } primary ? $"{database.Id} has no primary, so the data of {node} may be needed. For details, run: ha why {database.Id}"
-        : primary == node ? $"{node} is the primary. Switch over first: ha move {database.CloneId}"
+        : database.Primary is not { } primary ? $"{database.Id} has no primary, so the data of {node} may be needed. Run 'ha why {database.Id}' for details."
+        : primary == node ? $"{node} is the primary. Run 'ha move {database.CloneId}' to switch over first."
         : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
-        : $"{database.Id} is not running on {node}. For details, run: ha why {database.Id}";
+        : $"{database.Id} is not running on {node}. Run 'ha why {database.Id}' for details.";
 
     private static Command Request(string request, string description)
     {
-        var (name, target, flags) = (Arguments.Name("resource", "The database"), Arguments.Name("node", "The node"), new ChangeFlags());
+        var (name, target, flags) = (Arguments.Name("resource", "The database resource"), Arguments.Name("node", "The node"), new ChangeFlags());
         var command = new Command(request, description) { name, target };
         flags.AddTo(command);
         command.SetAction(async (parsed, cancel) =>
@@ -68,7 +68,7 @@ internal static class DatabaseCommands
 
     private static Command AcceptLoss(string verb, string description, Argument<string>? target)
     {
-        var (name, flags) = (Arguments.Name("resource", "The database"), new ChangeFlags());
+        var (name, flags) = (Arguments.Name("resource", "The database resource"), new ChangeFlags());
         var command = new Command(verb, description) { name };
         if (target is not null)
         {
@@ -89,8 +89,8 @@ internal static class DatabaseCommands
             if (database.Primary is not null || (database.Record is null && node is null))
             {
                 return call.Fail(ExitCode.Refused, database.Primary is { } primary
-                    ? $"{database.Id} has a primary on {primary}. To replace its data, stop it first: ha stop {database.CloneId}"
-                    : $"{database.Id} has never had a primary. Choose the node that has the data: ha db adopt {database.Id} NODE");
+                    ? $"{database.Id} has a primary on {primary}. To replace its data, run 'ha stop {database.CloneId}' first."
+                    : $"{database.Id} has never had a primary. Run 'ha db adopt {database.Id} NODE' with the node that has the data.");
             }
 
             // Refused promotions may have banned the candidates, so their failures are cleared as well.

@@ -10,10 +10,10 @@ internal static class NodeCommands
 {
     public static void AddTo(RootCommand root, params Command[] membership)
     {
-        var command = new Command("node", "Take nodes out of work and back")
+        var command = new Command("node", "Drain, fence, add and remove nodes")
         {
-            Attribute("drain", "Move everything off a node", "standby", "on"),
-            Attribute("undrain", "Allow resources on a node again", "standby", null),
+            Attribute("drain", "Move all resources off a node (standby)", "standby", "on"),
+            Attribute("undrain", "Allow a drained node to run resources again", "standby", null),
             Maintenance(),
             Fence(),
             ConfirmOff(),
@@ -42,9 +42,9 @@ internal static class NodeCommands
     private static Command Maintenance()
     {
         var name = Arguments.Name("node", "The node");
-        var off = new Option<bool>("--off") { Description = "The end of maintenance" };
+        var off = new Option<bool>("--off") { Description = "Leave maintenance mode" };
         var flags = new ChangeFlags();
-        var command = new Command("maintenance", "Hands off what runs on a node") { name, off };
+        var command = new Command("maintenance", "Put a node in maintenance mode, in which its resources keep running unmanaged") { name, off };
         flags.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -61,15 +61,15 @@ internal static class NodeCommands
     private static Command Fence()
     {
         var name = Arguments.Name("node", "The node to fence");
-        var off = new Option<bool>("--off") { Description = "Leave it switched off instead of rebooting it" };
+        var off = new Option<bool>("--off") { Description = "Power the node off instead of rebooting it" };
         var flags = new ChangeFlags();
-        var command = new Command("fence", "Make a node surely harmless, by its fencing devices") { name, off };
+        var command = new Command("fence", "Reboot or power off a node through its fence devices") { name, off };
         flags.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
             var node = parsed.GetRequiredValue(name);
             var action = parsed.GetValue(off) ? "off" : "reboot";
-            return Confirm(parsed, flags, $"{action} {node}: everything on it ends at once")
+            return Confirm(parsed, flags, $"This will {(action == "off" ? "power off" : "reboot")} {node} immediately, without stopping its resources first.")
                 ?? ChangeRun.Submit(
                     parsed, flags, cancel, named: null,
                     cib => NameLookup.UnknownNode(cib, node),
@@ -78,7 +78,7 @@ internal static class NodeCommands
                         Id = string.Create(CultureInfo.InvariantCulture, $"person-{node}-{now}"),
                         Target = node,
                         Action = action,
-                        Reason = reason.Length == 0 ? "a person asked for it" : reason,
+                        Reason = reason.Length == 0 ? "requested by an administrator" : reason,
                         Origin = Environment.UserName,
                         RequestedAt = now,
                     }));
@@ -88,10 +88,10 @@ internal static class NodeCommands
 
     private static Command ConfirmOff()
     {
-        var name = Arguments.Name("node", "The node that is off");
+        var name = Arguments.Name("node", "The node that you have verified to be powered off");
         var flags = new ChangeFlags();
         var command = new Command(
-            "confirm-off", "Vouch that a node is switched off: its resources start elsewhere. A wrong word here destroys data")
+            "confirm-off", "Confirm that an unreachable node is powered off, so that its resources fail over. If it is still running, data can be corrupted")
         {
             name,
         };
@@ -99,7 +99,7 @@ internal static class NodeCommands
         command.SetAction((parsed, cancel) =>
         {
             var node = parsed.GetRequiredValue(name);
-            return Confirm(parsed, flags, $"you vouch that {node} is off")
+            return Confirm(parsed, flags, $"You are confirming that {node} is powered off. If it is still running, data can be corrupted.")
                 ?? ChangeRun.Submit(
                     parsed, flags, cancel, named: null,
                     cib => NameLookup.UnknownNode(cib, node),
@@ -118,10 +118,9 @@ internal static class NodeCommands
         var call = CommandRoot.InvocationOf(parsed);
         if (!call.Interactive)
         {
-            return Task.FromResult(call.Fail(ExitCode.Refused, $"{what}; nobody is there to confirm it: add --yes"));
+            return Task.FromResult(call.Fail(ExitCode.Refused, $"{what} Add --yes to confirm this without a terminal."));
         }
 
-        call.Error.Write($"{what}. Type yes to go on: ");
-        return Console.ReadLine()?.Trim() == "yes" ? null : Task.FromResult(call.Fail(ExitCode.Refused, "not confirmed; nothing was done"));
+        return call.Confirm(what) ? null : Task.FromResult(call.Fail(ExitCode.Refused, "Canceled. Nothing was changed."));
     }
 }

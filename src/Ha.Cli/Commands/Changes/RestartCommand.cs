@@ -48,7 +48,7 @@ internal static class RestartCommand
         string? before = null;
         var isSent = false;
         var call = CommandRoot.InvocationOf(parsed);
-        call.Note($"Not all nodes are upgraded, so this command must run to its end. If it is interrupted, run: ha start {resource}");
+        call.Note($"Not all nodes are upgraded, so do not interrupt this command. If it is interrupted, run 'ha start {resource}'.");
         await using var first = new StringWriter();
         var code = await ChangeRun.Submit(
             parsed, flags, cancel, named: [resource],
@@ -85,6 +85,6 @@ internal static class RestartCommand
             .ToList();
         before = roles.FirstOrDefault(role => role.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).Value;
         return (before ?? roles.FirstOrDefault().Value) == Stopped
-            ? $"{resource} is disabled. To enable it, run: ha start {resource}" : null;
+            ? $"{resource} is disabled. Run 'ha start {resource}' to enable it." : null;
     }
 }

@@ -17,7 +17,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
     public static Command Make()
     {
-        var (name, flags) = (Arguments.Name("resource", "The database"), new ChangeFlags());
+        var (name, flags) = (Arguments.Name("resource", "The database resource"), new ChangeFlags());
         var command = new Command("restart", "Restart the replicas one at a time, then switch over and restart the old primary") { name };
         flags.AddTo(command);
         command.SetAction(
@@ -43,7 +43,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
         if (database.Primary is not { } primary || replicas.Count == 0 || !IsReady(database))
         {
             return _call.Fail(
-                ExitCode.Refused, $"a rolling restart needs a primary, and replicas that all replicate. For details, run: ha why {database.Id}");
+                ExitCode.Refused, $"A rolling restart requires a primary and at least one replica, and all replicas must be replicating. Run 'ha why {database.Id}' for details.");
         }
 
         if (parsed.GetValue(flags.DryRun))
@@ -63,8 +63,14 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
             code = await SwitchOver(database, Silent, cancel);
         }
 
-        code = code == ExitCode.Ok ? await WaitUntil(now => now.Primary != primary && IsReady(now), "the switchover", cancel) : code;
-        return code == ExitCode.Ok ? await Restart(database, primary, _call, cancel) : code;
+        code = code == ExitCode.Ok ? await WaitUntil(now => now.Primary != primary && IsReady(now), "The switchover", cancel) : code;
+        code = code == ExitCode.Ok ? await Restart(database, primary, _call, cancel) : code;
+        if (code == ExitCode.Ok)
+        {
+            _call.Note("The rolling restart is complete.");
+        }
+
+        return code;
     }
 
     private Invocation Silent => _call with { Out = TextWriter.Null, Interactive = false };
@@ -84,7 +90,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
             call with { Interactive = false });
         return code != ExitCode.Ok ? code : await WaitUntil(
             now => IsReady(now) && now.Servers().Any(server => server.Node == node && server.LagSeconds is not null),
-            $"the restart of {node}", cancel);
+            $"The restart of {node}", cancel);
     }
 
     // The state must hold for longer than a replica's monitor interval, because its last result may be out of date.
@@ -100,7 +106,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
             {
                 return database is null ? code : _call.Fail(
                     ExitCode.TimedOut,
-                    $"{what} did not complete within {limit.TotalSeconds:0} s, so the rolling restart was stopped. For details, run: ha why {database.Id}");
+                    $"{what} did not complete within {limit.TotalSeconds:0} s, so the rolling restart was stopped. Run 'ha why {database.Id}' for details.");
             }
 
             seen = isDone(database) ? seen + 1 : 0;

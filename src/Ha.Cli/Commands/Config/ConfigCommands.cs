@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ha.Api;
 using Ha.Cli.Commands.Queries;
+using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -21,19 +22,19 @@ internal static class ConfigCommands
 
     public static void AddTo(RootCommand root)
     {
-        var import = new Command("import", "Make a cluster file of another cluster's configuration") { ImportCib(), KeepalivedCommand.Import() };
-        root.Add(new Command("config", "Configurations of other forms") { import, Export() });
+        var import = new Command("import", "Convert a Pacemaker or keepalived configuration") { ImportCib(), KeepalivedCommand.Import() };
+        root.Add(new Command("config", "Show, import or export the configuration") { ShowCommand.Create(), import, Export() });
     }
 
     private static Command ImportCib()
     {
         var file = new Argument<string>("file")
         {
-            Description = "A CIB in XML, such as 'cibadmin --query' prints; - for the standard input",
+            Description = "The XML output of 'cibadmin --query', or - for standard input",
         };
-        var output = new Option<string?>("--out") { Description = "Write the cluster file here, for root alone" };
-        var force = new Option<bool>("--force") { Description = "With --out: replace what is there" };
-        var command = new Command("cib", "Of a Pacemaker CIB; says what it cannot carry over") { file, output, force };
+        var output = new Option<string?>("--out") { Description = "Write the result to this file, readable only by its owner" };
+        var force = new Option<bool>("--force") { Description = "Overwrite the --out file if it exists" };
+        var command = new Command("cib", "Convert a Pacemaker CIB to cluster.conf, and report what cannot be converted") { file, output, force };
         command.SetAction(parsed => Import(
             CommandRoot.InvocationOf(parsed), parsed.GetValue(file)!, parsed.GetValue(output), parsed.GetValue(force)));
         return command;
@@ -43,27 +44,27 @@ internal static class ConfigCommands
     {
         if (output is not null && File.Exists(output) && !isForced)
         {
-            return call.Fail(ExitCode.Refused, $"{output} exists; add --force to replace it, or name another file");
+            return call.Fail(ExitCode.Refused, $"{output} already exists. Add --force to overwrite it, or choose another file.");
         }
 
         var diagnostics = new DiagnosticList();
         var cib = ReadCib(call, path, diagnostics, out var code);
         if (cib is null || diagnostics.HasErrors)
         {
-            call.Note(string.Join('\n', diagnostics.Items));
-            return code != ExitCode.Ok ? code : call.Fail(ExitCode.BadData, $"{path}: nothing was written");
+            call.Note(string.Join('\n', diagnostics.Items.Select(DiagnosticsText.Line)));
+            return code != ExitCode.Ok ? code : call.Fail(ExitCode.BadData, $"{path} has errors. Nothing was written.");
         }
 
         var result = CibImport.ToClusterFile(cib.Configuration, call.Root.Agents.Validation);
         var reply = new ImportReply
         {
             Text = result.Text,
-            Notes = [.. diagnostics.Items.Concat(result.Notes).Select(note => note.ToString())],
-            Problems = [.. result.Problems.Select(problem => problem.ToString())],
+            Notes = [.. diagnostics.Items.Concat(result.Notes).Select(DiagnosticsText.Line)],
+            Problems = [.. result.Problems.Select(DiagnosticsText.Line)],
         };
         if (output is not null && !TryWrite(output, result.Text, out var error))
         {
-            return call.Fail(ExitCode.Failed, $"{output} cannot be written: {error}");
+            return call.Fail(ExitCode.Failed, $"Cannot write {output}: {error}");
         }
 
         call.PrintDocument(reply, ConfigJson.Default.ImportReply, item => output is null ? item.Text : "");
@@ -82,37 +83,39 @@ internal static class ConfigCommands
             call.Note(line);
         }
 
-        var target = output ?? "the cluster file";
+        var target = output ?? "the result";
         call.Note(reply.Problems.Length > 0
             ? string.Create(CultureInfo.InvariantCulture,
-                $"{path}: {reply.Problems.Length} things in {target} must be mended before it can be applied")
+                $"Converted {path}. Fix the errors above ({reply.Problems.Length}) in {target} before you apply it.")
             : reply.Notes.Length > 0
                 ? string.Create(CultureInfo.InvariantCulture,
-                    $"{path}: {reply.Notes.Length} notes; read them, then: ha check {output ?? "FILE"}")
-                : $"{path}: all of it was carried over; next: ha check {output ?? "FILE"}");
+                    $"Converted {path}. Read the notes above ({reply.Notes.Length}), then run 'ha check {output ?? "FILE"}'.")
+                : $"Converted all of {path}. Next, run 'ha check {output ?? "FILE"}'.");
     }
 
     private static Command Export()
     {
         var file = new Argument<string?>("file")
         {
-            Description = "A cluster file; the running cluster's configuration and state where none is named",
+            Description = "The configuration file to export (default: the running cluster's configuration and status)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var form = new Option<string>("--as")
         {
-            Description = "The form: cib (Pacemaker's XML) or conf (a cluster file)",
+            Description = "Use this format: cib (Pacemaker XML) or conf (cluster.conf without comments)",
             DefaultValueFactory = _ => "cib",
         };
+        form.HelpName = "FORMAT";
         form.AcceptOnlyFromAmong("cib", "conf");
         var version = new Option<string>("--for")
         {
-            Description = "With --as cib: the Pacemaker that shall read it, 3.0 or 2.1",
+            Description = "Write the XML for this Pacemaker version: 3.0 or 2.1",
             DefaultValueFactory = _ => "3.0",
         };
+        version.HelpName = "VERSION";
         version.AcceptOnlyFromAmong("3.0", "2.1");
-        var output = new Option<string?>("--out") { Description = "Write it here, for root alone" };
-        var command = new Command("export", "The configuration in another form") { file, form, version, output };
+        var output = new Option<string?>("--out") { Description = "Write the result to this file, readable only by its owner" };
+        var command = new Command("export", "Export the configuration as Pacemaker XML or as a single cluster.conf") { file, form, version, output };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -130,7 +133,7 @@ internal static class ConfigCommands
                 : CibXmlWriter.Write(cib, dialect);
             if (parsed.GetValue(output) is { } target && !TryWrite(target, text, out var error))
             {
-                return call.Fail(ExitCode.Failed, $"{target} cannot be written: {error}");
+                return call.Fail(ExitCode.Failed, $"Cannot write {target}: {error}");
             }
 
             call.PrintDocument(new ExportReply { Text = text }, ConfigJson.Default.ExportReply,
@@ -164,8 +167,8 @@ internal static class ConfigCommands
             return (Cib.Empty with { Configuration = configuration }, ExitCode.Ok);
         }
 
-        call.Note(string.Join('\n', read.Diagnostics));
-        return (null, call.Fail(ExitCode.BadConfiguration, $"{path} has errors; next: ha check {path}"));
+        call.Note(string.Join('\n', read.Diagnostics.Select(DiagnosticsText.Line)));
+        return (null, call.Fail(ExitCode.BadConfiguration, $"{path} has errors. Run 'ha check {path}' for details."));
     }
 
     private static Cib? ReadCib(Invocation call, string path, DiagnosticList diagnostics, out int code)
@@ -178,7 +181,7 @@ internal static class ConfigCommands
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            code = call.Fail(ExitCode.BadData, $"{path} cannot be read: {e.Message}");
+            code = call.Fail(ExitCode.BadData, $"Cannot read {path}: {e.Message}");
             return null;
         }
     }

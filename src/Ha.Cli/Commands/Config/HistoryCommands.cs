@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
 using Ha.InformationBase.ConfigFile;
@@ -25,15 +24,15 @@ internal static class HistoryCommands
     {
         var revision = new Argument<long?>("revision")
         {
-            Description = "What this revision changed (default: list them all)",
+            Description = "The revision whose changes to show (default: list all revisions)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var other = new Argument<long?>("other")
         {
-            Description = "What is different in this one instead",
+            Description = "A second revision to compare the first with",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("history", "Which configurations the cluster had: who made them when, from where and why")
+        var command = new Command("history", "List the revisions of the configuration, or show what one changed")
         {
             revision, other,
         };
@@ -55,7 +54,7 @@ internal static class HistoryCommands
 
             if (reply.Trouble is { } historyError && !call.Json)
             {
-                call.Note($"older revisions are missing: {historyError}");
+                call.Note($"Older revisions are not available: {historyError}");
             }
 
             call.Print(reply, ReplyJson.Default.RevisionsReply, RevisionsText.Of);
@@ -87,19 +86,19 @@ internal static class HistoryCommands
             {
                 Changes = [.. lines],
                 Actions = [],
-                Summary = lines.IsEmpty ? "No difference." : $"{lines.Count} differences.",
+                Summary = ChangeText.Summary(lines),
                 Revision = to,
             },
             ReplyJson.Default.PlanReply,
-            reply => $"rev {from} → {to}\n{string.Concat(reply.Changes.Select(line => line + "\n"))}{reply.Summary}\n");
+            reply => $"Revision {from} → {to}\n{string.Concat(reply.Changes.Select(line => line + "\n"))}{reply.Summary}\n");
         return ExitCode.Ok;
     }
 
     private static Command Rollback()
     {
-        var revision = new Argument<long>("revision") { Description = "The revision to go back to, as ha history lists it" };
+        var revision = new Argument<long>("revision") { Description = "The revision to restore, as listed by 'ha history'" };
         var flags = new ChangeFlags();
-        var command = new Command("rollback", "Make an earlier configuration the cluster's again") { revision };
+        var command = new Command("rollback", "Restore an earlier revision of the configuration") { revision };
         flags.AddTo(command);
         command.SetAction(async (parsed, cancel) =>
         {
@@ -118,7 +117,7 @@ internal static class HistoryCommands
                 return code;
             }
 
-            var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"back to revision {wanted}";
+            var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"rollback to revision {wanted}";
             // Make the change conditional on the current revision, so that the rollback cannot silently undo a
             // concurrent change.
             var restored = EditedConfiguration.WithCibadminConstraints(
@@ -126,17 +125,14 @@ internal static class HistoryCommands
                 ClusterNodes.Of(cib.Configuration)?.Complete(old.Configuration) ?? old.Configuration);
             var change = new CibChange.SetConfiguration(restored, old.SourceText, cib.Revision, reason);
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
-            var preview = PreviewView.Of(cib, change, now);
-            if (!parsed.GetValue(flags.DryRun) || preview.Refusal.Length > 0)
+            code = await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel);
+            if (!parsed.GetValue(flags.DryRun) && old.SourceText != cib.SourceText
+                && code is ExitCode.Ok or ExitCode.NotAchieved or ExitCode.TimedOut)
             {
-                return await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel);
+                call.Note($"A rollback does not change files on disk, so your cluster.conf may now be out of date. Run 'ha config show --out {ClusterFileInput.DefaultPath}' to update it.");
             }
 
-            call.Print(
-                preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, restored)] },
-                ReplyJson.Default.PlanReply,
-                reply => $"rev {cib.Revision} → {reply.Revision}, as {wanted} was\n{PreviewText.Of(reply)}");
-            return ExitCode.Ok;
+            return code;
         });
         return command;
     }
@@ -144,10 +140,18 @@ internal static class HistoryCommands
     private static async Task<(Cib? Cib, int Code)> Read(
         Invocation call, NodeClient client, long revision, CancellationToken cancel)
     {
+        var (cib, error) = await Fetch(client, revision, cancel);
+        return (cib, cib is null ? call.Fail(error!) : ExitCode.Ok);
+    }
+
+    /// <summary>Returns the configuration and file text of a revision, or an error.</summary>
+    public static async Task<(Cib? Cib, ErrorReply? Error)> Fetch(
+        NodeClient client, long revision, CancellationToken cancel)
+    {
         var path = string.Create(CultureInfo.InvariantCulture, $"v1/revisions/{revision}");
         var answer = await client.Get(path, ReplyJson.Default.ConfigurationReply, cancel);
-        return answer.Value is not { } reply ? (null, call.Fail(answer.Error!))
-            : CibCodec.TryDecode(reply.Cib, out Cib? cib, out var bad) ? (cib, ExitCode.Ok)
-            : (null, call.Fail(ExitCode.Failed, $"revision {revision} cannot be read: {bad}"));
+        return answer.Value is not { } reply ? (null, answer.Error)
+            : CibCodec.TryDecode(reply.Cib, out Cib? cib, out var bad) ? (cib, null)
+            : (null, new ErrorReply { Code = ExitCode.Failed, Text = $"Cannot read revision {revision}: {bad}" });
     }
 }

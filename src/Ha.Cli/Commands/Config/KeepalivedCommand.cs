@@ -12,15 +12,15 @@ internal static class KeepalivedCommand
 {
     public static Command Import()
     {
-        var file = new Argument<string>("file") { Description = "A keepalived.conf" };
-        var name = Arguments.NameOption("--name", "The name of its host among the members (default: this host's)");
-        var output = new Option<string?>("--out") { Description = "Write the file here, for root alone" };
-        var force = new Option<bool>("--force") { Description = "With --out: replace what is there" };
+        var file = new Argument<string>("file") { Description = "The keepalived.conf to convert" };
+        var name = Arguments.NameOption("--name", "Use this member name for the file's host (default: this host's name)");
+        var output = new Option<string?>("--out") { Description = "Write the result to this file, readable only by its owner" };
+        var force = new Option<bool>("--force") { Description = "Overwrite the --out file if it exists" };
         var configId = new Option<string?>("--config-id", "-i")
         {
-            Description = "What its lines that begin with @ are for, as keepalived -i (default: the host's name)",
+            Description = "Select the lines that start with @ID, as 'keepalived -i' does (default: the host name)",
         };
-        var command = new Command("keepalived", "Of keepalived.conf, for 'ha vrrp run'; says what it cannot carry over")
+        var command = new Command("keepalived", "Convert keepalived.conf for 'ha vrrp run', and report what cannot be converted")
         {
             file, name, configId, output, force,
         };
@@ -35,7 +35,7 @@ internal static class KeepalivedCommand
     {
         if (output is not null && File.Exists(output) && !isForced)
         {
-            return call.Fail(ExitCode.Refused, $"{output} exists; add --force to replace it, or name another file");
+            return call.Fail(ExitCode.Refused, $"{output} already exists. Add --force to overwrite it, or choose another file.");
         }
 
         var (bytes, error) = ClusterFileInput.ReadBytes(path);
@@ -60,7 +60,7 @@ internal static class KeepalivedCommand
         };
         if (output is not null && !ConfigCommands.TryWrite(output, result.Text, out var why))
         {
-            return call.Fail(ExitCode.Failed, $"{output} cannot be written: {why}");
+            return call.Fail(ExitCode.Failed, $"Cannot write {output}: {why}");
         }
 
         call.PrintDocument(reply, ConfigJson.Default.ImportReply, item => output is null ? item.Text : "");
@@ -73,11 +73,12 @@ internal static class KeepalivedCommand
 
             call.Note(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{path}: {reply.Notes.Length} notes, {reply.Problems.Length} problems; next: ha vrrp check {output ?? "FILE"} --name {node}"));
+                $"{path}: {reply.Notes.Length} notes, {reply.Problems.Length} problems. Next, run 'ha vrrp check {output ?? "FILE"} --name {node}'."));
         }
 
         return reply.Problems.Length > 0 ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
+
     // Resolves an include directive. Wildcards are supported only in the file name, as in
     // /etc/keepalived/conf.d/*.conf.
     private static IReadOnlyList<(string Folder, string? Text)> ReadIncludes(string name, string directory)

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using System.Data.Common;
-using System.Diagnostics;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
@@ -9,130 +8,146 @@ using Ha.Resources.Database.Workload;
 
 namespace Ha.Cli.Commands.Failover;
 
-/// <summary>The <c>ha test failover</c> command. Clients write numbered rows to the database's address during a
-/// failure, and afterward every acknowledged row is verified. It acts as an ordinary database client and needs no local
-/// daemon.</summary>
-internal static class TestCommand
+/// <summary>The <c>ha test failover</c> command. For a database, clients write numbered rows during a failure, and
+/// afterward every acknowledged row is verified. Other services are handled by <see cref="ServiceTest"/>. It acts as an
+/// ordinary client and needs no local daemon.</summary>
+internal sealed class TestCommand(CommandRoot root)
 {
     private static readonly WorkloadPlan s_default = new() { Host = "" };
+    private static readonly TimeSpan s_maxDuration = TimeSpan.FromDays(7);
 
-    // Returns the database types that can be tested; the first is the default. This is a method, not a field, so that
-    // the agents are loaded only when this command runs and not on every start of ha.
-    private static WorkloadKind[] Kinds(CommandRoot root) =>
-        [.. root.Agents.All.Select(agent => agent.Workload).OfType<WorkloadKind>()];
-
-    public static void AddTo(CommandRoot root) => root.Add(new Command("test", "Try a cluster under load, and judge it")
+    private readonly Argument<string> _host = new("host")
     {
-        Failover(root),
-    });
+        Description = "The service's virtual IP or host name, or an http:// or https:// URL. For a database, also several hosts separated by commas",
+    };
 
-    private static Command Failover(CommandRoot root)
+    private readonly Option<string> _kind = new("--kind")
     {
-        var host = new Argument<string>("host")
+        Description = "Test this kind of service: http, tcp, postgresql, mariadb or redis (default: http for a URL, otherwise postgresql)",
+    };
+
+    private readonly Option<int?> _port = new("--port") { Description = "Connect to this port (default: the standard port; required for tcp)" };
+    private readonly Option<string> _database = new("--database") { Description = "Write to this database (default: postgres; test for mariadb; 0 for redis)" };
+    private readonly Option<string> _user = new("--user")
+    {
+        Description = "Connect as this database user (default: postgres; root for mariadb; default for redis). The password is read from PGPASSWORD or .pgpass, MYSQL_PWD, or REDISCLI_AUTH",
+    };
+
+    private readonly Option<string> _length = Arguments.DurationOption("--for", "Run the test for this long (default: 30s)");
+    private readonly Option<int> _writers = Clients("--writers", "Use this many database clients that write", s_default.Writers, 1);
+    private readonly Option<int> _readers = Clients("--readers", "Use this many database clients that read", s_default.Readers, 0);
+    private readonly Option<string> _pause = Arguments.DurationOption("--pause", "Pause this long between requests (default: 1ms for a database, otherwise 50ms)");
+    private readonly Option<string> _attempt = Arguments.DurationOption("--attempt", "Give up on a request after this long (default: 1s)");
+    private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait this long for the service to recover (default: 60s)");
+    private readonly Option<string> _run = new("--run") { Description = "Run this shell command during the test to cause the failover", HelpName = "COMMAND" };
+    private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Run the command after this long (default: a third of --for)");
+    private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test this long after the command exits");
+    private readonly Option<bool> _keep = new("--keep") { Description = "Keep the database table ha_test_failover" };
+
+    // This is a property, not a field, so that the agents are loaded only when this command runs and not on every start
+    // of ha. The first kind is the default.
+    private WorkloadKind[] Databases => [.. root.Agents.All.Select(agent => agent.Workload).OfType<WorkloadKind>()];
+
+    private IEnumerable<string> KindNames => Databases.Select(one => one.Name).Concat(["http", "tcp"]);
+
+    public static void AddTo(CommandRoot root) =>
+        root.Add(new Command("test", "Test a failover from a client's point of view") { new TestCommand(root).Failover() });
+
+    private Command Failover()
+    {
+        _kind.CompletionSources.Add(_ => KindNames.Select(name => new CompletionItem(name)));
+        _kind.Validators.Add(result =>
         {
-            Description = "Where the primary is reached: its address, or several hosts with commas",
-        };
-        var kind = new Option<string>("--kind") { Description = "What the servers are (postgresql)" };
-        kind.CompletionSources.Add(_ => Kinds(root).Select(one => new CompletionItem(one.Name)));
-        kind.Validators.Add(result =>
-        {
-            if (result.Tokens is [{ Value: var word }] && Array.TrueForAll(Kinds(root), one => one.Name != word))
+            if (result.Tokens is [{ Value: var word }] && !KindNames.Contains(word))
             {
-                result.AddError($"Argument '{word}' not recognized. Must be one of:"
-                    + string.Concat(Kinds(root).Select(one => $"\n\t'{one.Name}'")));
+                result.AddError($"--kind must be one of {string.Join(", ", KindNames)}, not '{word}'.");
             }
         });
-        var port = new Option<int?>("--port") { Description = "Port of the servers (5432; of mariadb 3306, of redis 6379)" };
-        var database = new Option<string>("--database") { Description = "The database (postgres; of mariadb test, of redis 0)" };
-        var user = new Option<string>("--user")
+        var command = new Command("failover", "Measure the outage of a TCP, HTTP or database service, and verify that a database loses no writes")
         {
-            Description = "Who connects (postgres; of mariadb root, of redis default); his password is in PGPASSWORD or a password file, in MYSQL_PWD or REDISCLI_AUTH",
+            _host, _kind, _port, _database, _user, _length, _writers, _readers, _pause, _attempt, _settle, _run, _after,
+            _then, _keep,
         };
-        var length = Arguments.DurationOption("--for", "How long the clients write (30s)");
-        var writers = Clients("--writers", "Clients that write", s_default.Writers, 1);
-        var readers = Clients("--readers", "Clients that read", s_default.Readers, 0);
-        var pause = Arguments.DurationOption("--pause", "Pause of a writer after an acknowledged row (1ms)");
-        var attempt = Arguments.DurationOption("--attempt", "After this long without an answer a client tries anew (1s)");
-        var settle = Arguments.DurationOption("--settle", "How long a primary may take to accept a write at the end (60s)");
-        var run = new Option<string>("--run") { Description = "A shell command that breaks something, while the clients write" };
-        var after = Arguments.DurationOption("--run-after", "When it is run (a third of the time)");
-        var then = Arguments.DurationOption("--then", "How long the clients go on after that command; --for is the most then");
-        var keep = new Option<bool>("--keep") { Description = "Leave the table ha_test_failover in place" };
-        var command = new Command("failover", "Write through a failover; is every acknowledged row there afterwards?")
-        {
-            host, kind, port, database, user, length, writers, readers, pause, attempt, settle, run, after, then, keep,
-        };
-        command.SetAction((parsed, cancel) =>
-        {
-            var kinds = Kinds(root);
-            var servers = Array.Find(kinds, one => one.Name == parsed.GetValue(kind)) ?? kinds[0];
-            var plan = s_default with
-            {
-                Host = parsed.GetRequiredValue(host),
-                Port = parsed.GetValue(port) ?? servers.Port,
-                Database = parsed.GetValue(database) ?? servers.Database,
-                User = parsed.GetValue(user) ?? servers.User,
-                Password = servers.PasswordName is { } name ? Environment.GetEnvironmentVariable(name) : null,
-                Writers = parsed.GetValue(writers),
-                Readers = parsed.GetValue(readers),
-                Length = Arguments.Duration(parsed.GetValue(length)) ?? s_default.Length,
-                Pause = Arguments.Duration(parsed.GetValue(pause)) ?? s_default.Pause,
-                AttemptTimeout = Arguments.Duration(parsed.GetValue(attempt)) ?? s_default.AttemptTimeout,
-                SettleTimeout = Arguments.Duration(parsed.GetValue(settle)) ?? s_default.SettleTimeout,
-            };
-            var fault = parsed.GetValue(run) is { } text
-                ? new FaultInjection(
-                    text, Arguments.Duration(parsed.GetValue(after)) ?? plan.Length / 3,
-                    Arguments.Duration(parsed.GetValue(then)))
-                : null;
-            return Run(CommandRoot.InvocationOf(parsed), servers, plan, fault, parsed.GetValue(keep), cancel);
-        });
+        command.SetAction(Run);
         return command;
     }
 
     private static Option<int> Clients(string name, string description, int otherwise, int least)
     {
-        var option = new Option<int>(name)
-        {
-            Description = $"{description} ({otherwise})",
-            DefaultValueFactory = _ => otherwise,
-        };
+        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => otherwise };
         option.Validators.Add(result =>
         {
             if (result.Tokens.Count > 0 && int.TryParse(result.Tokens[0].Value, out var number)
                 && (number < least || number > WorkloadPlan.MaxClients))
             {
-                result.AddError($"{name} is a number from {least} to {WorkloadPlan.MaxClients}, not {number}");
+                result.AddError($"{name} must be a number from {least} to {WorkloadPlan.MaxClients}, not {number}.");
             }
         });
         return option;
     }
 
-    private static async Task<int> Run(
-        Invocation call, WorkloadKind kind, WorkloadPlan plan, FaultInjection? fault, bool keep,
+    private async Task<int> Run(ParseResult parsed, CancellationToken cancel)
+    {
+        TimeSpan? Duration(Option<string> option) => Arguments.Duration(parsed.GetValue(option));
+        var (call, host) = (CommandRoot.InvocationOf(parsed), parsed.GetRequiredValue(_host));
+        if (Array.Find([_length, _pause, _attempt, _settle, _after, _then], one => Duration(one) > s_maxDuration)
+            is { } tooLong)
+        {
+            return call.Fail(ExitCode.Usage, $"{tooLong.Name} must be at most {s_maxDuration.TotalDays:0}d.");
+        }
+
+        var plan = s_default with
+        {
+            Host = host,
+            Writers = parsed.GetValue(_writers),
+            Readers = parsed.GetValue(_readers),
+            Length = Duration(_length) ?? s_default.Length,
+            Pause = Duration(_pause) ?? s_default.Pause,
+            AttemptTimeout = Duration(_attempt) ?? s_default.AttemptTimeout,
+            SettleTimeout = Duration(_settle) ?? s_default.SettleTimeout,
+        };
+        var fault = parsed.GetValue(_run) is { } text
+            ? new FaultInjection(text, Duration(_after) ?? plan.Length / 3, Duration(_then)) : null;
+        var kind = parsed.GetValue(_kind) ?? (ServiceProbe.IsUrl(host) ? "http" : Databases[0].Name);
+        if (Array.Find(Databases, one => one.Name == kind) is { } servers)
+        {
+            plan = plan with
+            {
+                Port = parsed.GetValue(_port) ?? servers.Port,
+                Database = parsed.GetValue(_database) ?? servers.Database,
+                User = parsed.GetValue(_user) ?? servers.User,
+                Password = servers.PasswordName is { } name ? Environment.GetEnvironmentVariable(name) : null,
+            };
+            return await TestDatabase(call, parsed, servers, plan, fault, cancel);
+        }
+
+        if (ServiceProbe.TargetOf(kind, host, parsed.GetValue(_port)) is not { } target)
+        {
+            return call.Fail(ExitCode.Usage, "Specify a URL such as http://10.0.0.100/, or a host with --kind tcp and a --port from 1 to 65535.");
+        }
+
+        var interval = TimeSpan.FromMilliseconds(
+            Math.Max(1, (Duration(_pause) ?? ServiceTest.DefaultInterval).TotalMilliseconds));
+        return await new ServiceTest(
+            new ServiceProbe(target, plan.AttemptTimeout), plan.Length, interval, plan.SettleTimeout)
+            .Run(call, fault, cancel);
+    }
+
+    private async Task<int> TestDatabase(
+        Invocation call, ParseResult parsed, WorkloadKind kind, WorkloadPlan plan, FaultInjection? fault,
         CancellationToken cancel)
     {
         int? exitCode = null;
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        async Task During(CancellationToken end)
-        {
-            if (fault is not null)
-            {
-                exitCode = await InjectFault(call, fault, end);
-                if (fault.Then is { } rest)
-                {
-                    enough.CancelAfter(rest);
-                }
-            }
-        }
-
+        async Task During(CancellationToken end) =>
+            exitCode = fault is null ? null : await fault.Inject(call, enough, end);
         try
         {
-            call.Note($"{plan.Writers} writers and {plan.Readers} readers at {UserText.Printable(plan.Host)} for {plan.Length.TotalSeconds:0.#} s");
+            call.Note($"Testing {kind.Name} at {UserText.Printable(plan.Host)} with {plan.Writers} writers and {plan.Readers} readers for up to {plan.Length.TotalSeconds:0.#} s.");
             var history = await kind.Run(plan, During, TimeProvider.System, enough.Token);
             var reply = FailoverText.Of(history, WorkloadChecks.Check(history), exitCode);
             call.Print(reply, ReplyJson.Default.FailoverReply, FailoverText.Text);
-            if (!keep)
+            if (!parsed.GetValue(_keep))
             {
                 await Clean(call, kind, plan);
             }
@@ -141,10 +156,12 @@ internal static class TestCommand
         }
         catch (Exception e) when (e is DbException or OperationCanceledException or IOException or ArgumentException)
         {
+            var cause = e.InnerException ?? e;
             return call.Fail(
                 ExitCode.Unreachable,
-                $"no server at {UserText.Printable(plan.Host)}:{plan.Port} accepts writes of {UserText.Printable(plan.User)}: "
-                + $"{UserText.Printable(e.InnerException?.Message ?? e.Message)}");
+                $"Cannot write to {kind.Name} at {UserText.Printable(plan.Host)}:{plan.Port} as user {UserText.Printable(plan.User)} "
+                + $"({(cause is OperationCanceledException ? "no primary responded in time" : UserText.Printable(cause.Message).TrimEnd('.'))})."
+                + (parsed.GetValue(_kind) is null ? $" For another kind of service, use --kind with one of {string.Join(", ", KindNames.Skip(1))}." : ""));
         }
     }
 
@@ -157,32 +174,7 @@ internal static class TestCommand
         }
         catch (Exception e) when (e is DbException or OperationCanceledException or IOException)
         {
-            call.Note($"the table {plan.Table} is still there: {UserText.Printable(e.Message)}");
+            call.Note($"Cannot remove the test table {plan.Table}: {UserText.Printable(e.Message)}");
         }
     }
-
-    // Runs the --run command with its stdout redirected to stderr, so that stdout contains only the report.
-    private static async Task<int?> InjectFault(Invocation call, FaultInjection fault, CancellationToken end)
-    {
-        try
-        {
-            await Task.Delay(fault.After, TimeProvider.System, end);
-        }
-        catch (OperationCanceledException)
-        {
-            return null;
-        }
-
-        call.Note($"runs: {UserText.Printable(fault.Run)}");
-        using var process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", fault.Run + " >&2"]))!;
-        await process.WaitForExitAsync(CancellationToken.None);
-        return process.ExitCode;
-    }
-
-    /// <summary>A fault to inject during the test.</summary>
-    /// <param name="Run">The shell command that causes the fault.</param>
-    /// <param name="After">How long after the clients start the command is run.</param>
-    /// <param name="Then">How long the clients continue after the command exits; null to continue until the test's
-    /// normal end.</param>
-    private sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then);
 }

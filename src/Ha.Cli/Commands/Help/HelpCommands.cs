@@ -2,8 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Completions;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Hocon;
-using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Help;
@@ -43,6 +41,7 @@ internal static class HelpCommands
 
     public static void AddTo(CommandRoot root)
     {
+        HelpText.Install(root);
         root.Add(Help(root));
         root.Add(Completion());
     }
@@ -51,51 +50,74 @@ internal static class HelpCommands
     {
         var words = new Argument<string[]>("command")
         {
-            Description = "The command, such as node drain, or a built-in agent, such as ha:vip",
+            Description = "A command such as 'node drain', an agent such as ha:vip or fence_ipmilan, a code such as HA2105, cluster.conf or node.conf",
             Arity = ArgumentArity.ZeroOrMore,
         };
         words.CompletionSources.Add(_ =>
             root.Agents.Metadata.Select(agent => new CompletionItem(agent.Agent.ToString())));
-        var manual = new Option<bool>("--man") { Description = "As a manual page, for man -l -" };
-        var command = new Command("help", "What there is, and how a command is called") { words, manual };
-        command.SetAction(parsed =>
+        var manual = new Option<bool>("--man") { Description = "Print the source of the man page, for 'man -l -'" };
+        var command = new Command("help", "Explain a command, an agent, a diagnostic code or a configuration file") { words, manual };
+        command.SetAction(async (parsed, cancel) =>
         {
-            var call = CommandRoot.InvocationOf(parsed);
-            var path = parsed.GetValue(words) ?? [];
-            if (path is [var name] && AgentName.TryParse(name, out var agent) && root.Agents.Find(agent) is { } known)
+            var (call, path) = (CommandRoot.InvocationOf(parsed), parsed.GetValue(words) ?? []);
+            return path switch
             {
-                call.Print(
-                    Describe(known.Metadata), ReplyJson.Default.HelpReply, _ => ReferenceText.Agent(known.Metadata));
-                return ExitCode.Ok;
-            }
-
-            var found = (Command)root;
-            foreach (var word in path)
-            {
-                if (found.Subcommands.FirstOrDefault(sub => sub.Name == word) is not { } next)
-                {
-                    return call.Fail(
-                        ExitCode.Usage, string.Join('\n', UsageErrors.Of(CommandRunner.Parse(root, [.. path]))));
-                }
-
-                found = next;
-            }
-
-            if (parsed.GetValue(manual))
-            {
-                call.Out.Write(ManualPage.Of(found));
-                return ExitCode.Ok;
-            }
-
-            if (call.Json)
-            {
-                call.Print(Describe(found), ReplyJson.Default.HelpReply, _ => "");
-                return ExitCode.Ok;
-            }
-
-            return CommandRunner.Parse(root, [.. path, "--help"]).Invoke(parsed.InvocationConfiguration);
+                [var code] when HelpTopics.IsCode(code) => HelpTopics.Explanation(code) is { } text
+                    ? Print(call, code.ToUpperInvariant(), $"{code.ToUpperInvariant()}: {text}\n")
+                    : call.Fail(ExitCode.NoSuchObject, $"This version of ha has no diagnostic code {code}."),
+                [var file] when HelpTopics.Settings(file) is { } settings =>
+                    Print(call, file, parsed.GetValue(manual) ? ManualPage.OfSettings(file, settings) : settings),
+                [var name] when name.Contains(':') || name.StartsWith("fence_", StringComparison.Ordinal) =>
+                    await OfAgent(call, parsed, name, cancel),
+                _ => OfCommand(call, path, parsed.GetValue(manual)),
+            };
         });
         return command;
+    }
+
+    private static int Print(Invocation call, string topic, string text)
+    {
+        var reply = new HelpReply { Command = topic, Description = text, Usage = "", Options = [], Commands = [] };
+        call.Print(reply, ReplyJson.Default.HelpReply, _ => text);
+        return ExitCode.Ok;
+    }
+
+    private static async Task<int> OfAgent(Invocation call, ParseResult parsed, string name, CancellationToken cancel)
+    {
+        if (call.Json && AgentName.TryParse(name, out var agent) && call.Root.Agents.Find(agent) is { } known)
+        {
+            call.Print(Describe(known.Metadata), ReplyJson.Default.HelpReply, _ => "");
+            return ExitCode.Ok;
+        }
+
+        return await CommandRunner.Parse(call.Root, ["agent", "describe", .. call.Json ? ["--json"] : (string[])[], "--", name])
+            .InvokeAsync(parsed.InvocationConfiguration, cancel);
+    }
+
+    private static int OfCommand(Invocation call, string[] path, bool isManual)
+    {
+        var found = (Command)call.Root;
+        foreach (var word in path)
+        {
+            if (found.Subcommands.FirstOrDefault(sub => sub.Name == word) is not { } next)
+            {
+                return call.Fail(
+                    ExitCode.Usage, string.Join('\n', UsageErrors.Of(CommandRunner.Parse(call.Root, path))));
+            }
+
+            found = next;
+        }
+
+        if (isManual)
+        {
+            call.Out.Write(ManualPage.Of(found));
+        }
+        else
+        {
+            call.Print(Describe(found), ReplyJson.Default.HelpReply, _ => HelpText.Of(found));
+        }
+
+        return ExitCode.Ok;
     }
 
     private static HelpReply Describe(AgentMetadata agent) => new()
@@ -118,9 +140,9 @@ internal static class HelpCommands
 
     private static Command Completion()
     {
-        var shell = new Argument<string>("shell") { Description = "bash, zsh or fish" };
+        var shell = new Argument<string>("shell") { Description = "The shell: bash, zsh or fish" };
         shell.AcceptOnlyFromAmong([.. s_scripts.Keys.Order(StringComparer.Ordinal)]);
-        var command = new Command("completion", "A script that completes commands, for a shell") { shell };
+        var command = new Command("completion", "Print a shell completion script") { shell };
         command.SetAction(parsed =>
         {
             var name = parsed.GetRequiredValue(shell);

@@ -1,100 +1,84 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text;
 
 namespace Ha.Cli.Commands.Help;
 
-/// <summary>Generates man(7) pages from the command tree: ha(8) as the overview, and ha-NAME(8) for each command with
-/// its subcommands.</summary>
+/// <summary>Generates man(7) pages: ha(8) as the overview, ha-NAME(8) for each command with its subcommands, and
+/// cluster.conf(5) and node.conf(5).</summary>
 internal static class ManualPage
 {
-    private const string Codes = "0 done, 1 failed, 10 there are differences, 64 usage, 65 a file cannot be read, "
-        + "69 no node answers, 77 not permitted, 78 configuration invalid, 102 connection lost, 103 the revision moved on, "
-        + "105 no such object, 106 no quorum, 107 refused, 113 cannot come about, 114 no coordinator yet, 124 still in progress";
-
-    private static readonly (string Path, string What)[] s_files =
+    private static readonly (string Term, string Meaning)[] s_files =
     [
-        ("/etc/ha/cluster.conf", "the cluster: nodes, fencing, resources, constraints"),
-        ("/etc/ha/node.conf", "what is set for this node alone"),
-        ("/var/lib/ha", "the cluster's log"),
-        ("/run/ha/api.sock", "where the node answers"),
+        ("/etc/ha/cluster.conf", "The resources, constraints and fence devices. It takes effect only through 'ha apply'"),
+        ("/etc/ha/node.conf", "The settings of this node"),
+        ("/etc/ha/nodes.conf", "The names and addresses of the nodes, unless the cluster uses corosync"),
+        ("/etc/ha/cluster.key", "The key with which the nodes authenticate each other, unless the cluster uses corosync"),
+        ("/var/lib/ha", "The cluster's state, history and secrets"),
+        ("/run/ha/api.sock", "The API socket of the ha daemon"),
     ];
 
     /// <summary>Returns the man page source for a command.</summary>
     public static string Of(Command command)
     {
-        var text = new StringBuilder();
         var isRoot = command is RootCommand;
-        var name = isRoot ? "ha" : $"ha-{command.Name}";
-        text.Append(CultureInfo.InvariantCulture, $".TH {name.ToUpperInvariant().Replace("-", "\\-", StringComparison.Ordinal)} 8 \"\" HaCluster\n");
-        text.Append(CultureInfo.InvariantCulture, $".SH NAME\n{Escape(name)} \\- {Escape(command.Description ?? "")}\n");
-        text.Append(CultureInfo.InvariantCulture, $".SH SYNOPSIS\n{Bold(Synopsis(command))}\n");
-        if (command.Subcommands.Any(sub => !sub.Hidden))
-        {
-            text.Append(".SH COMMANDS\n");
-            Commands(text, command, isRoot);
-        }
-
-        Options(text, ".SH OPTIONS\n", command);
-        if (isRoot)
-        {
-            text.Append(".SH FILES\n");
-            foreach (var (path, what) in s_files)
-            {
-                Item(text, path, what);
-            }
-
-            text.Append(CultureInfo.InvariantCulture, $".SH EXIT STATUS\n{Escape(Codes)}\n");
-        }
-
-        var others = isRoot ? command.Subcommands.Where(sub => !sub.Hidden).Select(sub => $"ha-{sub.Name}") : ["ha"];
-        text.Append(CultureInfo.InvariantCulture, $".SH SEE ALSO\n{string.Join(",\n", others.Select(other => $"{Bold(other)}(8)"))}\n");
-        return text.ToString();
+        var examples = CommandManual.ExamplesOf(command).Select(one =>
+            $".PP\n{Escape(one.Purpose)}:\n.PP\n.RS\n.nf\n{Escape(one.Line)}\n.fi\n.RE\n");
+        var others = isRoot
+            ? command.Subcommands.Where(sub => !sub.Hidden).Select(sub => $"{Bold($"ha-{sub.Name}")}(8)") : [$"{Bold("ha")}(8)"];
+        return Head(UsageErrors.NameOf(command).Replace(' ', '-'), 8, command.Description ?? "")
+            + Section("SYNOPSIS", Bold(UsageErrors.Usage(command)) + "\n")
+            + Section("DESCRIPTION", Paragraphs(CommandManual.Of(command)?.Description ?? $"{command.Description}."))
+            + Section("COMMANDS", isRoot ? Overview(command) : Subcommands(command))
+            + Section("ARGUMENTS", Items(HelpText.Arguments(command)))
+            + Section("OPTIONS", Items(HelpText.Options(command.Options)))
+            + Section("EXAMPLES", string.Concat(examples))
+            + (isRoot ? Section("FILES", Items(s_files)) + Section("EXIT STATUS", Items(CommandManual.ExitCodes)) : "")
+            + Section("SEE ALSO", string.Join(",\n", others.Append($"{Bold("cluster.conf")}(5)").Append($"{Bold("node.conf")}(5)")) + "\n");
     }
 
-    private static void Commands(StringBuilder text, Command command, bool isRoot)
+    /// <summary>Returns the man page source for cluster.conf or node.conf.</summary>
+    /// <param name="file">The file's name.</param>
+    /// <param name="reference">The text of its annotated list of settings.</param>
+    public static string OfSettings(string file, string reference)
     {
-        foreach (var sub in command.Subcommands.Where(sub => !sub.Hidden))
-        {
-            Item(text, Synopsis(sub), sub.Description ?? "");
-            if (!isRoot)
-            {
-                text.Append(".RS\n");
-                Options(text, "", sub);
-                Commands(text, sub, isRoot);
-                text.Append(".RE\n");
-            }
-        }
+        var (summary, description, example) = CommandManual.OfFile(file);
+        var sections = file == "node.conf" ? SettingsSection.OfNodeFile(reference) : SettingsSection.OfClusterFile(reference);
+        var settings = sections.Select(section => (section.Title.Length > 0 ? $".SS\n{Escape(section.Title)}\n" : "")
+            + (section.Text.Length > 0 ? Escape(section.Text) + "\n" : "") + Items(section.Settings));
+        return Head(file, 5, summary)
+            + Section("SYNOPSIS", Bold($"/etc/ha/{file}") + "\n")
+            + Section("DESCRIPTION", Paragraphs(description))
+            + Section("SETTINGS", string.Concat(settings))
+            + Section("EXAMPLES", $".nf\n{string.Concat(example.Split('\n').Select(line => Escape(line) + "\n"))}.fi\n")
+            + Section("SEE ALSO", $"{Bold("ha")}(8),\n{Bold("ha-check")}(8)\n");
     }
 
-    private static void Options(StringBuilder text, string title, Command command)
-    {
-        var options = command.Options.Where(option => !option.Hidden).ToList();
-        if (options.Count > 0)
-        {
-            text.Append(title);
-        }
+    private static string Overview(Command root) => string.Concat(HelpText.Groups(root).Select(group =>
+        $".SS {group.Title}\n{Items(group.Commands.Select(sub => (UsageErrors.Usage(sub), sub.Description ?? "")))}"));
 
-        foreach (var option in options)
-        {
-            var value = option.Arity.MaximumNumberOfValues > 0 && option.ValueType != typeof(bool) ? " VALUE" : "";
-            Item(text, string.Join(", ", option.Aliases.Prepend(option.Name)) + value, option.Description ?? "");
-        }
-    }
+    private static string Subcommands(Command command) => string.Concat(command.Subcommands
+        .Where(sub => !sub.Hidden).Select(sub =>
+        $"{Items([(UsageErrors.Usage(sub), sub.Description ?? "")])}.RS\n"
+        + $"{Items(HelpText.Arguments(sub).Concat(HelpText.Options(sub.Options)))}{Subcommands(sub)}.RE\n"));
 
-    private static string Synopsis(Command command) =>
-        UsageErrors.Usage(command).Split("    more: ")[0];
+    private static string Head(string name, int section, string summary) =>
+        $".TH {Escape(name.ToUpperInvariant())} {section} \"\" HaCluster\n.SH NAME\n{Escape(name)} \\- {Escape(summary)}\n";
 
-    private static void Item(StringBuilder text, string what, string meaning) =>
-        text.Append(CultureInfo.InvariantCulture, $".TP\n{Bold(what)}\n{Escape(meaning)}\n");
+    private static string Section(string title, string body) => body.Length == 0 ? "" : $".SH {title}\n{body}";
+
+    private static string Paragraphs(string text) =>
+        string.Join(".PP\n", text.Split("\n\n").Select(paragraph => Escape(paragraph) + "\n"));
+
+    private static string Items(IEnumerable<(string Term, string Meaning)> items) =>
+        string.Concat(items.Select(item => $".TP\n{Bold(item.Term)}\n{Escape(item.Meaning)}\n"));
 
     private static string Bold(string text) => $"\\fB{Escape(text)}\\fR";
 
-    // Escapes text for roff, which treats a line starting with a dot or an apostrophe as a request.
+    // Escapes text for roff, which treats a line starting with a dot as a request, and prints an apostrophe as a
+    // typographic quote that a shell does not accept.
     private static string Escape(string text)
     {
         var safe = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)
-            .Replace('\n', ' ');
-        return safe.StartsWith('.') || safe.StartsWith('\'') ? "\\&" + safe : safe;
+            .Replace("'", "\\(aq", StringComparison.Ordinal).Replace('\n', ' ');
+        return safe.StartsWith('.') ? "\\&" + safe : safe;
     }
 }

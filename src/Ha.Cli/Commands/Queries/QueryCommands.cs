@@ -23,11 +23,11 @@ internal static class QueryCommands
 
     private static Command Status()
     {
-        var names = Arguments.Names("name", "Only these resources and nodes (default: all)");
-        var watch = new Option<bool>("--watch", "-w") { Description = "Show it again whenever it changes, until Ctrl-C" };
-        var check = new Option<bool>("--check") { Description = "One line and 0, 1, 2 or 3, for monitoring systems" };
-        var exitCode = new Option<bool>("--exit-code") { Description = "End with 20 when degraded, 21 when down" };
-        var command = new Command("status", "How the cluster is: its state first, then what to do")
+        var names = Arguments.Names("name", "The resources and nodes to show (default: all)");
+        var watch = new Option<bool>("--watch", "-w") { Description = "Refresh the status whenever it changes, until Ctrl-C" };
+        var check = new Option<bool>("--check") { Description = "Print one line and exit like a Nagios plugin: 0 healthy, 1 degraded, 2 down, 3 unknown" };
+        var exitCode = new Option<bool>("--exit-code") { Description = "Exit with status 20 if the cluster is degraded, or 21 if it is down" };
+        var command = new Command("status", "Show the state of the cluster, its nodes and its resources")
         {
             names, watch, check, exitCode,
         };
@@ -136,14 +136,14 @@ internal static class QueryCommands
 
     private static Command Events()
     {
-        var follow = new Option<bool>("--follow", "-f") { Description = "Go on with what happens next, until Ctrl-C" };
-        var since = Arguments.DurationOption("--since", "Only the last while, such as 30m");
-        var node = Arguments.NameOption("--node", "Only about this node");
-        var resource = Arguments.NameOption("--resource", "Only about this resource");
-        var kind = new Option<string>("--kind") { Description = "Only of this kind: config, plan, op, fence, member, history" };
-        var transition = new Option<string>("--transition") { Description = "Only of this transition, such as T12" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new events, until Ctrl-C" };
+        var since = Arguments.DurationOption("--since", "Show only events this recent, such as 30m");
+        var node = Arguments.NameOption("--node", "Show only events about this node");
+        var resource = Arguments.NameOption("--resource", "Show only events about this resource");
+        var kind = new Option<string>("--kind") { Description = "Show only events of this kind: config, plan, op, fence, member, history" };
+        var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };
         var cause = new Option<bool>("--cause") { Description = "Show what caused each event" };
-        var command = new Command("events", "What happened, one line each") { follow, since, node, resource, kind, transition, cause };
+        var command = new Command("events", "Show the cluster's event log") { follow, since, node, resource, kind, transition, cause };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -187,7 +187,7 @@ internal static class QueryCommands
         var now = TimeProvider.System.GetUtcNow();
         if (events.Trouble is { } historyError && isFirst && !call.Json)
         {
-            call.Note($"older events are missing: {historyError}");
+            call.Note($"Older events are not available: {historyError}");
         }
 
         if (!isFollowing)
@@ -208,7 +208,7 @@ internal static class QueryCommands
 
     private static Command Version()
     {
-        var command = new Command("version", "The versions of this program and of the nodes' ones");
+        var command = new Command("version", "Show the version of ha on each node");
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);

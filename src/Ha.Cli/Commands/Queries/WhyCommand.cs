@@ -13,29 +13,28 @@ namespace Ha.Cli.Commands.Queries;
 /// file.</summary>
 internal static class WhyCommand
 {
-    private static readonly Argument<string> s_name = Arguments.Name("name", "A resource or a node");
-    private static readonly Option<string> s_on = Arguments.NameOption("--on", "Why (not) on this node");
-    private static readonly Option<bool> s_promoted = new("--promoted") { Description = "Why (not) promoted" };
+    private static readonly Argument<string> s_name = Arguments.Name("name", "The resource or node to explain");
+    private static readonly Option<string> s_on = Arguments.NameOption("--on", "Explain why the resource does or does not run on this node");
+    private static readonly Option<bool> s_promoted = new("--promoted") { Description = "Explain why the resource is or is not promoted" };
 
     private static readonly Option<string?> s_cib = new("--cib", "-x")
     {
-        Description = "In a CIB in Pacemaker's XML, or a cluster file, rather than in the running cluster",
+        Description = "Use this Pacemaker CIB or configuration file instead of the running cluster",
     };
 
     private static readonly Option<string?> s_at = new("--at", "-t")
     {
-        Description = "At a moment of the past, as ha events has it: 03:12:05, 2026-02-28T03:12, or 20m ago; with --cib: the time that "
-            + "counts as now",
+        Description = "Explain the state at a past time (UTC), such as 03:12:05, 2026-02-28T03:12, or 20m for 20 minutes ago. With --cib, evaluate rules at this time",
     };
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
-        Description = "With --cib: environment variables that a cluster file may use",
+        Description = "Allow the --cib file to use this environment variable",
     };
 
     public static Command Create()
     {
-        var command = new Command("why", "Why a resource runs where it does, or does not run")
+        var command = new Command("why", "Explain why a resource runs where it does, or why it is not running")
         {
             s_name, s_on, s_promoted, s_cib, s_at, s_allow,
         };
@@ -51,8 +50,8 @@ internal static class WhyCommand
         var moment = at is null ? null : PastTimeParser.Parse(at, Clock());
         if (at is not null && moment is null)
         {
-            return call.Fail(ExitCode.Usage, $"--at '{UserText.Printable(at)}' is no moment of the past; write one such as "
-                + "03:12:05 (UTC, as ha events has it), 2026-02-28T03:12 or 20m");
+            return call.Fail(ExitCode.Usage, $"--at '{UserText.Printable(at)}' is not a time in the past. Use a form such as "
+                + "03:12:05 (UTC), 2026-02-28T03:12 or 20m.");
         }
 
         using var client = call.Connect();

@@ -3,6 +3,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
 using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Simulation;
 using Ha.Simulation.Faults;
@@ -20,69 +21,75 @@ internal static class RehearseCommand
 
     private const int MaxRuns = 1_000_000;
 
+    private static readonly TimeSpan s_minDetection = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_maxDetection = TimeSpan.FromMinutes(10);
+
     private static readonly Argument<string?> s_file = new("file")
     {
-        Description = "A cluster file, or a CIB in Pacemaker's XML",
+        Description = "A configuration file, or a Pacemaker CIB in XML (default: /etc/ha/cluster.conf)",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private static readonly Option<int> s_runs = new("--runs", "-n")
     {
-        Description = "How many fault schedules",
+        Description = "Simulate this many failure scenarios",
         DefaultValueFactory = _ => 1000,
     };
 
     private static readonly Option<string[]> s_faults = FaultOption();
 
     private static readonly Option<string> s_operation = Arguments.DurationOption(
-        "--operation-time", "How long a start or a stop takes at most when all is well (default 2s)");
+        "--operation-time", "Assume that a normal start or stop takes at most this long (default: 2s)");
+
+    private static readonly Option<string> s_detection = Arguments.DurationOption(
+        "--detection-time", "Assume that a failed node is detected after this long (default: the running cluster's setting if it has the file's nodes, otherwise corosync's)");
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Tell one run in full; without a file, one of the simulated clusters of our own tests",
+        Description = "Show the timeline of the scenario with this number. Without FILE, replay a scenario of HaCluster's own test suite",
     };
 
     private static readonly Option<int> s_lines = new("--lines")
     {
-        Description = "With --seed: how many lines of what happened",
+        Description = "Limit the timeline of --seed to this many lines",
         DefaultValueFactory = _ => 120,
     };
 
-    private static readonly Option<string?> s_html = new("--html") { Description = "Also write a page with pictures" };
+    private static readonly Option<string?> s_html = new("--html") { Description = "Also write an HTML report with charts to this file" };
 
     private static readonly Option<bool> s_exitCode = new("--exit-code")
     {
-        Description = $"End with {ExitCode.Degraded} when there are weak points",
+        Description = $"Exit with status {ExitCode.Degraded} if the configuration has weak points",
     };
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
-        Description = "Environment variables that the file may use",
+        Description = "Allow the file to use these environment variables",
         AllowMultipleArgumentsPerToken = true,
     };
 
     public static void AddTo(RootCommand root)
     {
-        var command = new Command("rehearse", "What would faults do to a cluster: its file in simulation")
+        var command = new Command("rehearse", "Simulate failures against a configuration, and report the outages")
         {
-            s_file, s_runs, s_faults, s_operation, s_seed, s_lines, s_html, s_exitCode, s_allow,
+            s_file, s_runs, s_faults, s_operation, s_detection, s_seed, s_lines, s_html, s_exitCode, s_allow,
         };
         s_runs.Validators.Add(result =>
         {
             if (result.Tokens is [{ Value: var text }, ..] && int.TryParse(text, out var runs)
                 && runs is < 1 or > MaxRuns)
             {
-                result.AddError($"--runs is a number from 1 to {MaxRuns}");
+                result.AddError($"--runs must be a number from 1 to {MaxRuns}.");
             }
         });
         s_seed.Validators.Add(result =>
         {
             if (result.Tokens is [{ Value: var text }, ..] && int.TryParse(text, out var seed) && seed < 0)
             {
-                result.AddError("--seed is a number from 0 on");
+                result.AddError("--seed must not be negative.");
             }
         });
-        command.SetAction((parsed, cancel) => Task.FromResult(Run(CommandRoot.InvocationOf(parsed), parsed, cancel)));
+        command.SetAction((parsed, cancel) => Run(CommandRoot.InvocationOf(parsed), parsed, cancel));
         root.Add(command);
     }
 
@@ -91,20 +98,24 @@ internal static class RehearseCommand
         var names = Enum.GetValues<RehearsalFault>().Select(RehearsalSchedule.NameOf).ToArray();
         var option = new Option<string[]>("--fault", "-f")
         {
-            Description = "Only this kind of fault (may be given several times): " + string.Join(", ", names),
+            Description = "Simulate only this kind of failure (repeatable): " + string.Join(", ", names),
         };
         option.AcceptOnlyFromAmong(names);
         return option;
     }
 
-    private static int Run(Invocation call, ParseResult parsed, CancellationToken cancel)
+    private static async Task<int> Run(Invocation call, ParseResult parsed, CancellationToken cancel)
     {
-        var seed = parsed.GetValue(s_seed);
-        if (parsed.GetValue(s_file) is not { } path)
+        var (seed, path) = (parsed.GetValue(s_seed), parsed.GetValue(s_file) ?? ClusterFileInput.DefaultPath);
+        if (parsed.GetValue(s_file) is null && seed is { } own)
         {
-            return seed is { } own
-                ? ShowTestSeed(call, own, parsed.GetValue(s_lines))
-                : call.Fail(ExitCode.Usage, "name a file: ha rehearse /etc/ha/cluster.conf");
+            return ShowTestSeed(call, own, parsed.GetValue(s_lines));
+        }
+
+        if (Arguments.Duration(parsed.GetValue(s_detection)) is { } time
+            && (time < s_minDetection || time > s_maxDetection))
+        {
+            return call.Fail(ExitCode.Usage, "--detection-time must be from 100ms to 10m.");
         }
 
         if (Environment.GetEnvironmentVariable(ExitOnEofVariable) == "1")
@@ -121,7 +132,9 @@ internal static class RehearseCommand
             ThroughputMode.Enter();
         }
 
-        var (code, subject) = Read(call, path, parsed);
+        using var client = call.Connect();
+        var (state, cluster, _) = File.Exists(call.Socket) ? await client.ReadCib(cancel) : default;
+        var (code, subject) = Read(call, path, parsed, state, cluster);
         if (subject is null)
         {
             return code;
@@ -132,20 +145,30 @@ internal static class RehearseCommand
             : Rehearse(call, path, subject, parsed, cancel);
     }
 
-    private static (int Code, RehearsalSubject? Subject) Read(Invocation call, string path, ParseResult parsed)
+    private static (int Code, RehearsalSubject? Subject) Read(
+        Invocation call, string path, ParseResult parsed, CibReply? state, Cib? cluster)
     {
         var diagnostics = new DiagnosticList();
         var input = SimulationInput.Read(path, parsed.GetValue(s_allow), call.Root.Agents, diagnostics, out var error);
+        if (input is { Cib.Configuration.Nodes.IsEmpty: true } && cluster is not null)
+        {
+            // A file without a nodes section describes the cluster that this host belongs to.
+            var nodes = ClusterNodes.Of(cluster.Configuration)
+                ?? new ClusterNodes(cluster.Configuration, new MemberList(0, 0, []), IsCommitted: false);
+            input = SimulationInput.Read(
+                path, parsed.GetValue(s_allow), call.Root.Agents, diagnostics, out error, nodes);
+        }
+
         if (input is null)
         {
             foreach (var diagnostic in diagnostics.Items)
             {
-                call.Error.WriteLine(diagnostic.ToString());
+                call.Error.WriteLine(DiagnosticsText.Line(diagnostic));
             }
 
             return error.Length > 0
                 ? (call.Fail(ExitCode.BadData, error), null)
-                : (call.Fail(ExitCode.BadConfiguration, $"{path} has errors; ha check {path} tells them all"), null);
+                : (call.Fail(ExitCode.BadConfiguration, $"{path} has errors. Run 'ha check {path}' for details."), null);
         }
 
         var subject = RehearsalSubject.Of(input.Cib.Configuration);
@@ -154,13 +177,18 @@ internal static class RehearseCommand
             subject = subject with { OperationTime = length };
         }
 
+        var known = cluster is null ? [] : cluster.Configuration.Nodes.Select(node => node.Name)
+            .Concat(MemberList.Of(cluster.Configuration)?.Members.Select(member => member.Name) ?? []);
+        var real = state?.DetectionMs is { } ms && !subject.Hosts.Except(known).Any()
+            ? TimeSpan.FromMilliseconds(ms) : subject.DetectionTime;
+        subject = subject with { DetectionTime = Arguments.Duration(parsed.GetValue(s_detection)) ?? real };
         return (subject.Hosts.Count, subject.Resources.Count) switch
         {
-            (0, _) => (call.Fail(ExitCode.BadConfiguration, $"{path} names no node; there is nothing to rehearse"), null),
+            (0, _) => (call.Fail(ExitCode.BadConfiguration, $"{path} has no nodes, so there is nothing to simulate. List them in a nodes section, or run this command on a cluster node."), null),
             ( > RehearsalSubject.MaxHosts, _) => (call.Fail(
                 ExitCode.BadConfiguration,
-                $"{path} has {subject.Hosts.Count} nodes; at most {RehearsalSubject.MaxHosts} can be rehearsed"), null),
-            (_, 0) => (call.Fail(ExitCode.BadConfiguration, $"{path} has no resource that shall run; there is nothing to rehearse"), null),
+                $"{path} has {subject.Hosts.Count} nodes, but at most {RehearsalSubject.MaxHosts} can be simulated."), null),
+            (_, 0) => (call.Fail(ExitCode.BadConfiguration, $"{path} has no enabled resources, so there is nothing to simulate."), null),
             _ => (ExitCode.Ok, subject),
         };
     }
@@ -174,7 +202,7 @@ internal static class RehearseCommand
         if (kinds.IsEmpty)
         {
             return call.Fail(
-                ExitCode.Usage, $"{string.Join(", ", wanted)} cannot happen to this cluster: it has no such thing");
+                ExitCode.Usage, $"The selected failures ({string.Join(", ", wanted)}) do not apply to this configuration.");
         }
 
         var began = TimeProvider.System.GetTimestamp();

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.Policy.Scheduling.CrmSimulate;
 
@@ -14,47 +15,47 @@ internal static class SimulateCommand
 {
     private static readonly Argument<string?> s_file = new("file")
     {
-        Description = "A cluster file, or a CIB in Pacemaker's XML",
+        Description = "A configuration file, or a Pacemaker CIB in XML",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private static readonly Option<string?> s_cib = new("--cib", "-x") { Description = "The same, as an option" };
-    private static readonly Option<string?> s_at = new("--at", "-t") { Description = "The time that counts as now" };
-    private static readonly Option<string?> s_summary = new("--summary") { Description = "File for the text" };
-    private static readonly Option<string?> s_graph = new("--graph", "-G") { Description = "File for the graph (XML)" };
-    private static readonly Option<string?> s_scores = new("--scores") { Description = "File for the scores" };
-    private static readonly Option<string?> s_dot = new("--dot", "-D") { Description = "File for a picture (DOT)" };
+    private static readonly Option<string?> s_cib = new("--cib", "-x") { Description = "Read this file, as an alternative to the FILE argument" };
+    private static readonly Option<string?> s_at = new("--at", "-t") { Description = "Evaluate rules at this date and time" };
+    private static readonly Option<string?> s_summary = new("--summary") { Description = "Write the summary to this file" };
+    private static readonly Option<string?> s_graph = new("--graph", "-G") { Description = "Write the transition graph to this file, in XML" };
+    private static readonly Option<string?> s_scores = new("--scores") { Description = "Write the placement scores to this file" };
+    private static readonly Option<string?> s_dot = new("--dot", "-D") { Description = "Write the transition graph to this file, in Graphviz DOT format" };
     private static readonly Option<bool> s_all = new("--all-actions", "-a")
     {
-        Description = "In the picture, also what is left out",
+        Description = "Include optional and unrunnable actions in the DOT graph",
     };
 
     private static readonly Option<bool> s_planOnly = new("--plan-only", "-R")
     {
-        Description = "Do not carry the plan out on paper",
+        Description = "Show the planned actions without simulating their results",
     };
 
     private static readonly Option<bool> s_crm = new("--simulate", "-S")
     {
-        Description = "The text in the form of crm_simulate -S, rather than our own",
+        Description = "Print the summary in the format of 'crm_simulate -S'",
     };
 
     private static readonly Option<string?> s_batch = new("--batch")
     {
-        Description = "Many cases: a file with a line each, name, file and further arguments (JSON), by tabs",
+        Description = "Run the cases in this file. Each line has a name, a file and a JSON array of options, separated by tabs",
     };
 
-    private static readonly Option<string?> s_out = new("--out") { Description = "With --batch: folder to write to" };
+    private static readonly Option<string?> s_out = new("--out") { Description = "Write the results of --batch to this directory", HelpName = "DIR" };
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
-        Description = "Environment variables that a cluster file may use",
+        Description = "Allow the configuration file to use this environment variable",
     };
 
     public static void AddTo(RootCommand root)
     {
         var events = new SimulateOptions();
-        var command = new Command("simulate", "What would the cluster do: on a file alone")
+        var command = new Command("simulate", "Show what the scheduler would do with a file, like crm_simulate")
         {
             s_file, s_cib, s_at, s_crm, s_summary, s_graph, s_scores, s_dot, s_all, s_planOnly, s_batch, s_out,
             s_allow,
@@ -70,7 +71,7 @@ internal static class SimulateCommand
     {
         if ((parsed.GetValue(s_cib) ?? parsed.GetValue(s_file)) is not { } path)
         {
-            return call.Fail(ExitCode.Usage, "name a file: ha simulate /etc/ha/cluster.conf");
+            return call.Fail(ExitCode.Usage, "Specify a file, as in 'ha simulate /etc/ha/cluster.conf'.");
         }
 
         var isPrinted = parsed.GetValue(s_summary) is null;
@@ -90,7 +91,7 @@ internal static class SimulateCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return call.Fail(ExitCode.Failed, $"{parsed.GetValue(s_graph)} cannot be written: {e.Message}");
+            return call.Fail(ExitCode.Failed, $"Cannot write {parsed.GetValue(s_graph)}: {e.Message}");
         }
 
         if (result is null)
@@ -124,7 +125,7 @@ internal static class SimulateCommand
     {
         if (output is null || !File.Exists(list))
         {
-            return call.Fail(ExitCode.Usage, output is null ? "--batch needs --out DIR" : $"{list} cannot be read");
+            return call.Fail(ExitCode.Usage, output is null ? "--batch requires --out DIR." : $"The file {list} does not exist.");
         }
 
         Directory.CreateDirectory(output);
@@ -135,7 +136,7 @@ internal static class SimulateCommand
             var arguments = parts.Length > 2 ? JsonSerializer.Deserialize(parts[2], ReplyJson.Default.StringArray) : [];
             var parsed = command.Parse(arguments ?? []);
             var (code, result) = parts.Length < 2 || parsed.Errors.Count > 0
-                ? (call.Fail(ExitCode.Usage, $"'{line}' is no case"), null)
+                ? (call.Fail(ExitCode.Usage, $"Invalid batch line '{line}'. Expected a name, a file and optional arguments, separated by tabs."), null)
                 : Simulate(call, parts[1], parsed, events, s_wholeCase, out _);
             if (result is null)
             {
@@ -173,7 +174,7 @@ internal static class SimulateCommand
         // Warnings about individual cases are suppressed in batch mode.
         foreach (var diagnostic in ReferenceEquals(asked, s_wholeCase) ? [] : start.Diagnostics)
         {
-            call.Error.WriteLine(diagnostic.ToString());
+            call.Error.WriteLine(DiagnosticsText.Line(diagnostic));
         }
 
         at = start.Remark.Length > 0 ? start.Now : null;

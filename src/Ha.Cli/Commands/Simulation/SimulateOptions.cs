@@ -8,20 +8,20 @@ namespace Ha.Cli.Commands.Simulation;
 /// have the same names as in <c>crm_simulate</c>.</summary>
 internal sealed class SimulateOptions
 {
-    private readonly Option<string[]> _nodeUp = Many("--node-up", "-u", "A node joined");
-    private readonly Option<string[]> _nodeDown = Many("--node-down", "-d", "A node left in good order");
-    private readonly Option<string[]> _nodeFail = Many("--node-fail", "-f", "A node is lost");
+    private readonly Option<string[]> _nodeUp = Many("--node-up", "-u", "Simulate that this node has joined");
+    private readonly Option<string[]> _nodeDown = Many("--node-down", "-d", "Simulate that this node has shut down cleanly");
+    private readonly Option<string[]> _nodeFail = Many("--node-fail", "-f", "Simulate that this node has failed");
     private readonly Option<string[]> _inject =
-        Many("--op-inject", "-i", "A result: resource_task_intervalms@node=exitcode");
+        Many("--op-inject", "-i", "Inject an operation result, written as RESOURCE_ACTION_INTERVALMS@NODE=EXITCODE");
 
     private readonly Option<string[]> _fail =
-        Many("--op-fail", "-F", "While the plan is carried out, this operation ends so");
+        Many("--op-fail", "-F", "Make a planned operation fail, in the format of --op-inject");
 
-    private readonly Option<string?> _quorum = new("--quorum") { Description = "true or false" };
-    private readonly Option<string[]> _grant = Many("--ticket-grant", "-g", "A ticket is granted");
-    private readonly Option<string[]> _revoke = Many("--ticket-revoke", "-r", "A ticket is revoked");
-    private readonly Option<string[]> _standby = Many("--ticket-standby", "-b", "A ticket is held back");
-    private readonly Option<string[]> _activate = Many("--ticket-activate", "-e", "A ticket is let go");
+    private readonly Option<string?> _quorum = new("--quorum") { Description = "Simulate that the cluster has or lacks quorum", HelpName = "true|false" };
+    private readonly Option<string[]> _grant = Many("--ticket-grant", "-g", "Grant this ticket");
+    private readonly Option<string[]> _revoke = Many("--ticket-revoke", "-r", "Revoke this ticket");
+    private readonly Option<string[]> _standby = Many("--ticket-standby", "-b", "Put this ticket in standby");
+    private readonly Option<string[]> _activate = Many("--ticket-activate", "-e", "Take this ticket out of standby");
 
     public void AddTo(Command command)
     {
@@ -43,7 +43,7 @@ internal sealed class SimulateOptions
         {
             if (quorum is not ("true" or "false" or "1" or "0"))
             {
-                error = $"--quorum takes true or false, not '{quorum}'";
+                error = $"--quorum must be true or false, not '{quorum}'.";
                 return null;
             }
 
@@ -64,7 +64,7 @@ internal sealed class SimulateOptions
             {
                 if (SimulationEvent.ParseOperation(text) is not { } operation)
                 {
-                    error = $"'{text}' is no operation; write one such as web_monitor_10000@n1=7";
+                    error = $"'{text}' is not a valid operation result. Use the form web_monitor_10000@n1=7.";
                     return null;
                 }
 

@@ -1,5 +1,7 @@
 using Ha.Api;
+using Ha.Cli.Text;
 using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy;
@@ -20,8 +22,10 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
     /// <param name="allow">The environment variables that a configuration file may use.</param>
     /// <param name="diagnostics">Receives the errors in the file's content.</param>
     /// <param name="error">The error if the file cannot be read at all; otherwise empty.</param>
+    /// <param name="cluster">The running cluster, whose nodes complete a configuration file; null for none.</param>
     public static SimulationInput? Read(
-        string path, string[]? allow, AgentCatalog agents, DiagnosticList diagnostics, out string error)
+        string path, string[]? allow, AgentCatalog agents, DiagnosticList diagnostics, out string error,
+        ClusterNodes? cluster = null)
     {
         error = "";
         try
@@ -34,19 +38,24 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
             {
                 if (!file.CanSeek)
                 {
-                    error = $"{path} is no regular file, and a cluster file may include others beside it: save it first";
+                    error = $"{path} is not a regular file. Only XML can be read from a pipe, so save the configuration to a file first.";
                     return null;
                 }
 
-                return OfClusterFile(path, allow, agents, diagnostics, out error);
+                return OfClusterFile(path, allow, agents, diagnostics, out error, cluster);
             }
 
             var cib = CibXmlReader.Read(stream, path, diagnostics);
             return cib is null ? null : new SimulationInput(cib, diagnostics.Items);
         }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            error = ClusterFileInput.NotFound(path);
+            return null;
+        }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            error = $"{path} cannot be read: {e.Message}";
+            error = $"Cannot read {path}: {e.Message}";
             return null;
         }
     }
@@ -68,7 +77,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
         {
             foreach (var diagnostic in diagnostics.Items)
             {
-                call.Error.WriteLine(diagnostic.ToString());
+                call.Error.WriteLine(DiagnosticsText.Line(diagnostic));
             }
 
             return error.Length > 0 ? call.Fail(ExitCode.BadData, error) : ExitCode.BadConfiguration;
@@ -78,7 +87,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
         var cib = ClusterTimeZone.WithHostZone(input.Cib);
         if (SimulationTime.Of(cib, at, clock, out var remark) is not { } now)
         {
-            return call.Fail(ExitCode.Usage, $"'{at}' is no time; write one such as 2024-02-29T10:30");
+            return call.Fail(ExitCode.Usage, $"'{at}' is not a valid time. Use the form 2024-02-29T10:30.");
         }
 
         start = new SimulationStart(cib, now, remark) { Diagnostics = diagnostics.Items };
@@ -99,12 +108,12 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
     }
 
     private static SimulationInput? OfClusterFile(
-        string path, string[]? allow, AgentCatalog agents, DiagnosticList diagnostics, out string error)
+        string path, string[]? allow, AgentCatalog agents, DiagnosticList diagnostics, out string error,
+        ClusterNodes? cluster)
     {
-        error = "";
-        if (ClusterFileInput.Read(path, allow, agents).File is not { } file)
+        (var file, _, error) = ClusterFileInput.Read(path, allow, agents, cluster);
+        if (file is null)
         {
-            error = $"{path} cannot be read";
             return null;
         }
 

@@ -59,6 +59,12 @@ public static class AgentMetadataXml
                 continue;
             }
 
+            if (reader.NodeType is XmlNodeType.Text or XmlNodeType.CDATA
+                && parents.TryPeek(out var element) && element == "shortdesc")
+            {
+                draft.Describe(parents.ElementAtOrDefault(1), reader.Value.Trim());
+            }
+
             if (reader.NodeType != XmlNodeType.Element)
             {
                 continue;
@@ -95,14 +101,31 @@ public static class AgentMetadataXml
         private readonly List<AgentParameter> _parameters = [];
         private readonly List<AgentAction> _actions = [];
         private readonly Dictionary<string, string> _replacedBy = new(StringComparer.Ordinal);
+        private string _description = "";
         private int _words;
 
         public int Count => _parameters.Count + _actions.Count + _words;
+
+        // Of descriptions in several languages, the first is kept.
+        public void Describe(string? owner, string text)
+        {
+            if (owner == Root && _description.Length == 0)
+            {
+                _description = text;
+            }
+            else if (owner == "parameter")
+            {
+                Change(one => one.ShortDescription.Length > 0 ? one : one with { ShortDescription = text });
+            }
+        }
 
         public void Take(XmlReader reader, string parent)
         {
             switch (parent, reader.LocalName)
             {
+                case ("", Root):
+                    Describe(Root, reader.GetAttribute("shortdesc") ?? "");
+                    break;
                 case ("parameters", "parameter") when reader.GetAttribute("name") is { Length: > 0 } name:
                     Begin(reader, name);
                     break;
@@ -138,6 +161,7 @@ public static class AgentMetadataXml
         public AgentMetadata Finish() => new()
         {
             Agent = agent,
+            ShortDescription = _description,
             Parameters = _parameters
                 .DistinctBy(parameter => parameter.Name, StringComparer.Ordinal)
                 .Select(parameter => parameter with

@@ -1,0 +1,76 @@
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli.Commands.Config;
+using Ha.Cli.Text;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.Cli.Commands.Changes;
+
+/// <summary>Shows the differences and effects of a new configuration, and asks for confirmation at a terminal. <see
+/// cref="ChangeRun"/> runs this step for every command that replaces the configuration.</summary>
+/// <param name="Call">The command's options and streams.</param>
+/// <param name="IsDryRun">True for --dry-run.</param>
+/// <param name="IsConfirmed">True for --yes.</param>
+/// <param name="File">The path of the file being applied; null if the configuration does not come from a file.</param>
+internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool IsConfirmed, string? File)
+{
+    /// <summary>Reviews a valid change.</summary>
+    /// <returns>The change to send; or null and the exit code, after a dry run or if the user declined.</returns>
+    public async Task<(CibChange? Change, int Code)> Run(
+        NodeClient client, CibReply state, Cib cib, CibChange.SetConfiguration set, long now, CancellationToken cancel)
+    {
+        var mayAsk = Call.Interactive && !IsConfirmed;
+        var isShown = !Call.Json && !Call.Quiet;
+        if (!IsDryRun && ((!mayAsk && !isShown) || ConfigurationChange.IsUnchanged(cib, set)))
+        {
+            return (set, ExitCode.Ok);
+        }
+
+        var change = ConfigurationChange.Of(cib, set, now);
+        var warnings = new List<string>();
+        if (File is not null && change.Plan.Changes.Count > 0
+            && await OutdatedFile.Warning(Call, client, cib, set.Configuration, File, cancel) is { } outdated)
+        {
+            warnings.Add(outdated);
+        }
+
+        if (!state.Active)
+        {
+            warnings.Add("The cluster is still forming or waiting for fencing, so it may start, stop or fence more than is shown.");
+        }
+
+        if (IsDryRun)
+        {
+            Call.Print(change.Plan, ReplyJson.Default.PlanReply, plan => Heading(cib, plan) + PreviewText.Of(plan));
+            warnings.ForEach(warning => Call.Note($"Warning: {warning}"));
+            if (!Call.Json && change.Plan.Changes.Any(line => line.StartsWith("+ resources.", StringComparison.Ordinal)))
+            {
+                Call.Note("This preview assumes that the new resources are not running yet. One that already runs on several nodes is by default stopped on all of them and then started on one.");
+            }
+
+            return (null, ExitCode.Ok);
+        }
+
+        var mustAsk = mayAsk && (change.Risks.Count > 0 || warnings.Count > 0);
+        if (isShown || mustAsk)
+        {
+            var output = mustAsk ? Call.Error : Call.Out;
+            await output.WriteAsync(PlainText.Lines(Text(change.Plan)));
+            warnings.ForEach(warning => Call.Error.WriteLine(PlainText.Lines($"Warning: {warning}")));
+        }
+
+        var risks = change.Risks.Count > 0 ? $"This change will {string.Join(" and ", change.Risks)}. " : "";
+        return !mustAsk ? (set, ExitCode.Ok)
+            // The user confirmed the difference from this revision, so a change made meanwhile must not be undone.
+            : Call.Confirm(risks) ? (set with { ExpectedRevision = set.ExpectedRevision ?? cib.Revision }, ExitCode.Ok)
+            : (null, Call.Fail(ExitCode.Refused, "Canceled. Nothing was changed."));
+    }
+
+    private static string Heading(Cib cib, PlanReply plan) => plan.Revision == cib.Revision
+        ? $"The configuration is the same as revision {cib.Revision}.\n"
+        : $"Revision {cib.Revision} → {plan.Revision}\n";
+
+    private static string Text(PlanReply plan) => string.Concat(plan.Changes.Select(line => line + "\n"))
+        + (plan.Actions.Count == 0 ? "" : $"Planned actions:\n{string.Concat(plan.Actions.Select(line => $"  {line}\n"))}");
+}

@@ -1,0 +1,70 @@
+using System.CommandLine;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Cli.Commands.Changes;
+using Ha.InformationBase.ConfigFile;
+
+namespace Ha.Cli.Commands.Config;
+
+/// <summary>The <c>ha config show</c> command, which prints the configuration file that the cluster has
+/// stored.</summary>
+internal static class ShowCommand
+{
+    public static Command Create()
+    {
+        var revision = new Argument<long?>("revision")
+        {
+            Description = "The revision to show (default: the current one)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var output = new Option<string?>("--out") { Description = "Write the text to this file. An existing file is moved aside" };
+        var command = new Command("show", "Show the configuration file as it was applied, with its comments") { revision, output };
+        command.SetAction((parsed, cancel) =>
+            Show(CommandRoot.InvocationOf(parsed), parsed.GetValue(revision), parsed.GetValue(output), cancel));
+        return command;
+    }
+
+    private static async Task<int> Show(Invocation call, long? revision, string? output, CancellationToken cancel)
+    {
+        using var client = call.Connect();
+        var (cib, error) = revision is { } number
+            ? await HistoryCommands.Fetch(client, number, cancel)
+            : await client.ReadCib(cancel) is var current ? (current.Cib, current.Error) : default;
+        if (cib is null)
+        {
+            return call.Fail(error!);
+        }
+
+        if (cib.SourceText.Length == 0 && cib.Configuration.Resources.IsEmpty)
+        {
+            return call.Fail(ExitCode.NoSuchObject, "No configuration file has been applied yet. Run 'ha init' to create one.");
+        }
+
+        // The daemon withholds the text from users who may not see secrets.
+        var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
+        if (cib.SourceText.Length == 0)
+        {
+            call.Note("The original file is not available, so this text was generated. Users without the admin role do not see secrets.");
+        }
+        else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
+        {
+            call.Note("Warning: This file is not the whole configuration. The rest came from conf.d, included files, environment variables or cibadmin. Run 'ha config export --as conf' to see all of it.");
+        }
+
+        if (output is not null)
+        {
+            if (PrivateFile.WriteKeepingOld(output, text, out var old) is { Length: > 0 } why)
+            {
+                return call.Fail(ExitCode.Failed, $"Cannot write {output}: {why}");
+            }
+
+            OutdatedFile.Record(call, output, cib.Revision);
+            call.Note($"Wrote revision {cib.Revision} to {output}.{(old is null ? "" : $" The previous file is now {old}.")}");
+        }
+
+        call.PrintDocument(
+            new ClusterFileReply { Revision = cib.Revision, Text = text }, ReplyJson.Default.ClusterFileReply,
+            reply => output is null ? reply.Text : "");
+        return ExitCode.Ok;
+    }
+}

@@ -1,0 +1,45 @@
+using System.Diagnostics;
+
+namespace Ha.Cli.Commands.Failover;
+
+/// <summary>A fault to inject during <c>ha test failover</c>.</summary>
+/// <param name="Run">The shell command that causes the fault.</param>
+/// <param name="After">How long after the clients start the command is run.</param>
+/// <param name="Then">How long the clients continue after the command exits; null to continue until the test's normal
+/// end.</param>
+internal sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then)
+{
+    /// <summary>Runs the command with its stdout redirected to stderr, so that stdout contains only the
+    /// report.</summary>
+    /// <param name="call">Receives the notes.</param>
+    /// <param name="test">Ends the test when it is canceled.</param>
+    /// <param name="end">Another signal that the test has ended.</param>
+    /// <returns>The command's exit code; null if the test ended before it was due.</returns>
+    public async Task<int?> Inject(Invocation call, CancellationTokenSource test, CancellationToken? end = null)
+    {
+        try
+        {
+            await Task.Delay(After, TimeProvider.System, end ?? test.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            call.Note("The test ended before the --run command was due.");
+            return null;
+        }
+
+        call.Note($"Running: {Run}");
+        using var process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", $"exec >&2\n{Run}"]))!;
+        await process.WaitForExitAsync(CancellationToken.None);
+        if (process.ExitCode != 0)
+        {
+            call.Note($"The --run command failed with exit status {process.ExitCode}.");
+        }
+
+        if (Then is { } rest)
+        {
+            test.CancelAfter(rest);
+        }
+
+        return process.ExitCode;
+    }
+}

@@ -1,0 +1,354 @@
+using System.CommandLine;
+
+namespace Ha.Cli.Commands.Help;
+
+/// <summary>The long help of one top-level command.</summary>
+/// <param name="Name">The command's name; empty for <c>ha</c> itself.</param>
+/// <param name="Group">Its heading in <c>ha --help</c>.</param>
+/// <param name="Description">Paragraphs, separated by blank lines.</param>
+/// <param name="Examples">Command lines, each with its purpose.</param>
+internal sealed record CommandEntry(
+    string Name, string Group, string Description, params (string Purpose, string Line)[] Examples);
+
+/// <summary>The descriptions and examples for --help, the man pages and the command reference. Commands are listed in
+/// the order of this table. A test parses every example.</summary>
+internal static class CommandManual
+{
+    private const string Setup = "Set up a cluster";
+    private const string Inspect = "Inspect the cluster";
+    private const string Resources = "Manage resources and nodes";
+    private const string Configure = "Change the configuration";
+    private const string Verify = "Test and simulate";
+    private const string Other = "Other commands";
+
+    public static IReadOnlyList<(string Term, string Meaning)> ExitCodes { get; } =
+    [
+        ("0", "Success"),
+        ("1", "The command failed"),
+        ("10", "There are differences ('ha diff', or 'ha apply --dry-run --exit-code')"),
+        ("20", "The cluster is degraded ('ha status --exit-code'), or has weak points ('ha rehearse --exit-code')"),
+        ("21", "A resource is down ('ha status --exit-code')"),
+        ("22", "The change was accepted, but a resource did not reach the requested state"),
+        ("64", "The command line is invalid"),
+        ("65", "An input file is unreadable or invalid"),
+        ("69", "The ha daemon, or the service under test, is not reachable"),
+        ("77", "Permission denied"),
+        ("78", "The configuration has errors"),
+        ("102", "The connection to the ha daemon was lost"),
+        ("103", "The configuration's revision is not the expected one"),
+        ("105", "The resource, node or other object does not exist"),
+        ("106", "This node has no quorum"),
+        ("107", "The command was refused, because it is unsafe or was not confirmed"),
+        ("108", "The object already exists"),
+        ("113", "The cluster could not reach the requested state, so the change was not submitted"),
+        ("114", "The cluster has quorum, but no coordinator yet"),
+        ("124", "The wait timed out. The change may still take effect"),
+    ];
+
+    private static readonly CommandEntry[] s_entries =
+    [
+        new("", "", """
+            HaCluster is a high-availability cluster manager. It monitors resources such as services, virtual IPs and
+            databases, and fails them over to another node when they or their host fail. It fences a failed node first,
+            so that a resource never runs twice.
+
+            Commands can be run on any node. At a terminal, a command that changes the cluster waits until the cluster
+            has carried out the change. In a script it returns once the change is accepted, unless --wait is given, and
+            it never prompts.
+            """,
+            ("Create a cluster of two nodes", "ha cluster make n1=10.0.0.11 n2=10.0.0.12"),
+            ("Write a configuration for nginx with a virtual IP", "ha init service --unit nginx --address 10.0.0.100"),
+            ("Show the state of the cluster", "ha status")),
+        new("cluster", Setup, """
+            Manages the cluster as a whole. Run 'ha cluster make' on the first host. It creates the cluster key, starts
+            the ha daemon, and prints a join command for each of the other hosts.
+            """,
+            ("Create a cluster of two nodes", "ha cluster make n1=10.0.0.11 n2=10.0.0.12"),
+            ("Join it from the second host, with the printed token", "ha cluster join TOKEN")),
+        new("init", Setup, """
+            Writes a commented cluster.conf with this cluster's node names, and lists the steps that remain. It does not
+            change the cluster. An existing file is saved as cluster.conf.old1, or with the next free number.
+
+            A value that was not given as an option appears as ${FILL_IN}. The file cannot be applied until all of them
+            are replaced.
+            """,
+            ("List the recipes", "ha init"),
+            ("Run nginx with a virtual IP, fenced through IPMI",
+                "ha init service --unit nginx --address 10.0.0.100 --fence-param username=admin --fence-param n1:ip=10.9.0.11 --fence-param n2:ip=10.9.0.12"),
+            ("Preview a PostgreSQL cluster on libvirt guests", "ha init postgresql --address 10.0.0.200 --fence fence_virsh --dry-run")),
+        new("agent", Setup, """
+            Shows the agents on this host: built-in agents (ha:NAME), OCF resource agents (ocf:PROVIDER:NAME), systemd
+            units (systemd:UNIT) and fence agents (fence_NAME). An agent must be installed on every node that may use
+            it.
+            """,
+            ("List the fence agents", "ha agent list fence_"),
+            ("Show the parameters of an agent, and an example", "ha agent describe ocf:heartbeat:Filesystem")),
+        new("secret", Setup, """
+            Stores passwords outside the configuration. In cluster.conf, write "secret://NAME" in place of the password.
+            The value is read from standard input, so that it does not appear in the shell history.
+            """,
+            ("Store the password of the fence devices", "ha secret set fence"),
+            ("List the names of the secrets", "ha secret list")),
+        new("status", Inspect, """
+            Shows whether the cluster is HEALTHY, DEGRADED or DOWN, followed by its nodes, its resources and any
+            problems. It also works on a node without quorum, where the information may be out of date.
+            """,
+            ("Show the whole cluster", "ha status"),
+            ("Watch one resource", "ha status web --watch"),
+            ("Use it as a monitoring check", "ha status --check")),
+        new("why", Inspect, """
+            Explains the scheduler's decision about a resource or node. It names the constraints, failures and settings
+            that are responsible, with their lines in the configuration file.
+            """,
+            ("Explain the state of a resource", "ha why web"),
+            ("Explain why it does not run on n2", "ha why web --on n2"),
+            ("Explain its state 20 minutes ago", "ha why web --at 20m")),
+        new("events", Inspect, """
+            Shows configuration changes, resource operations, fencing and membership changes, oldest first. Times are in
+            UTC.
+            """,
+            ("Show the last hour", "ha events --since 1h"),
+            ("Follow the events of one resource", "ha events --follow --resource web")),
+        new("web", Inspect, """
+            Serves the web UI on the loopback address and prints a link that signs you in once. To reach it from another
+            computer, forward the port with ssh. For permanent access, set page.listen in node.conf and use 'ha token'.
+            """,
+            ("Serve the web UI on a fixed port", "ha web --port 8123")),
+        new("report", Inspect, """
+            Collects the configuration, status, events and logs into an archive for a bug report or a support request.
+            Known secrets are removed. Review the archive before you share it.
+            """,
+            ("Create a support bundle", "ha report")),
+        new("version", Inspect, """
+            Shows the version of this program and, if the ha daemon is running, the version on each node. Use it to
+            follow a rolling upgrade.
+            """,
+            ("Show all versions", "ha version")),
+        new("start", Resources, """
+            Sets the resource's target-role to Started. This is a runtime override: it takes precedence over the file
+            and survives 'ha apply'. If the resource does not start, run 'ha why RESOURCE'.
+            """,
+            ("Start a resource and wait for the result", "ha start web --wait")),
+        new("stop", Resources, """
+            Sets the resource's target-role to Stopped. It stays stopped, even after 'ha apply', until you run 'ha
+            start'. If other resources would stop or move too, the command is refused unless you name them with --allow
+            or add --yes.
+            """,
+            ("See what else would stop", "ha stop db --dry-run"),
+            ("Stop a resource and one that depends on it", "ha stop db --allow web")),
+        new("restart", Resources, """
+            Stops a resource and starts it again. Resources that depend on it restart too. To restart a replicated
+            database one node at a time, use 'ha db restart' instead.
+            """,
+            ("Restart a resource", "ha restart web")),
+        new("move", Resources, """
+            Moves a resource once. For a promotable clone it moves the promoted role (a switchover). No location
+            constraint remains, so the command is refused if the resource would move straight back. Set
+            resource-stickiness to prevent that.
+            """,
+            ("Move a resource to n2", "ha move web --to n2"),
+            ("Switch over a database together with its virtual IP", "ha move db-clone --allow vip")),
+        new("cleanup", Resources, """
+            Resets fail counts, deletes the operation history and probes the resource again. Run it after you have fixed
+            the cause of a failure, so that the resource may run on that node again.
+            """,
+            ("Clear the failures of one resource on one node", "ha cleanup web --node n1"),
+            ("Clear all failures", "ha cleanup")),
+        new("pause", Resources, """
+            Puts the whole cluster or one resource in maintenance mode. Resources keep running, but the cluster does not
+            recover them or fail them over. Run 'ha resume' when you have finished.
+            """,
+            ("Put one resource in maintenance mode", "ha pause web --reason upgrade"),
+            ("Put the whole cluster in maintenance mode", "ha pause")),
+        new("resume", Resources, """
+            Ends the maintenance mode that 'ha pause' started. A resource that was paused by name must be resumed by
+            name.
+            """,
+            ("Preview what the cluster would do", "ha resume --dry-run"),
+            ("Resume one resource", "ha resume web")),
+        new("node", Resources, """
+            Manages single nodes. Draining a node moves its resources away, like Pacemaker's standby. Maintenance mode
+            leaves them running but unmanaged. Both last until you undo them, even across reboots. Run 'ha status' to
+            list the nodes.
+            """,
+            ("Move all resources off n1 before a reboot", "ha node drain n1"),
+            ("Let n1 run resources again", "ha node undrain n1"),
+            ("Put n1 in maintenance mode", "ha node maintenance n1"),
+            ("Add a node", "ha node add n3=10.0.0.13"),
+            ("Allow a failover after fencing failed and you powered n2 off yourself", "ha node confirm-off n2")),
+        new("db", Resources, """
+            Operates a database that uses the agent ha:postgresql, ha:mariadb or ha:redis. For a switchover, use 'ha
+            move'.
+            """,
+            ("Restart all servers, one at a time", "ha db restart db"),
+            ("Rebuild the replica on n2 from the primary", "ha db reclone db n2")),
+        new("check", Configure, """
+            Reports the errors and warnings of a configuration file, each with its line and a code that 'ha help CODE'
+            explains. It also checks the agents, secrets and services of this host, so run it on every node if their
+            setups may differ.
+            """,
+            ("Check /etc/ha/cluster.conf", "ha check"),
+            ("Check a file on a host without the agents, and fail on warnings", "ha check cluster.conf --no-agents --strict"),
+            ("Check /etc/ha/node.conf", "ha check --node")),
+        new("diff", Configure, """
+            Lists the settings that applying the file would add (+), change (~) or remove (-). The exit status is 0 if
+            there are none, and 10 otherwise.
+            """,
+            ("Compare /etc/ha/cluster.conf with the cluster", "ha diff")),
+        new("apply", Configure, """
+            Checks the file and the drop-ins in conf.d beside it, prints the differences and the planned actions, and
+            makes it the configuration of all nodes. Resources that are not in the file are stopped and deleted. Runtime
+            overrides, such as those of 'ha stop' and 'ha node drain', are kept. An unchanged file creates no new
+            revision.
+
+            At a terminal, the command asks before it stops, deletes or fences anything, and if the file would undo a
+            recent revision that was not applied from it. Without a terminal it does not ask. Use --expect-rev to
+            protect a script against concurrent changes.
+            """,
+            ("Preview the effects of /etc/ha/cluster.conf", "ha apply --dry-run"),
+            ("Apply it", "ha apply"),
+            ("Apply a file from a script, only if revision 7 is still current", "ha apply cluster.conf --expect-rev 7 --wait --json")),
+        new("config", Configure, """
+            The cluster stores the text of the applied file, so 'ha config show' returns it on any node. Drop-ins and
+            included files are not stored as text, but 'ha config export --as conf' includes their settings.
+            """,
+            ("Get the current file on this node", "ha config show --out /etc/ha/cluster.conf"),
+            ("Convert a Pacemaker configuration", "ha config import cib cib.xml --out cluster.conf"),
+            ("Export the configuration and status as Pacemaker XML", "ha config export")),
+        new("history", Configure, """
+            Each applied configuration is a numbered revision. This command lists them with the time, user, node and
+            reason, or shows the differences between two of them.
+            """,
+            ("List the revisions", "ha history"),
+            ("Show what revision 8 changed", "ha history 8"),
+            ("Compare revisions 5 and 8", "ha history 5 8")),
+        new("rollback", Configure, """
+            Applies an earlier configuration as a new revision, with the same preview and confirmation as 'ha apply'. It
+            does not change the nodes of the cluster or any file on disk. Afterward, update your file with 'ha config
+            show'.
+            """,
+            ("Preview a rollback", "ha rollback 7 --dry-run"),
+            ("Roll back", "ha rollback 7")),
+        new("backup", Configure, """
+            Writes the cluster's configuration and this host's settings, key and secrets to an archive. The archive
+            contains passwords, so store it safely. It does not contain the data of your services.
+            """,
+            ("Create a backup", "ha backup /root/ha-backup.tar")),
+        new("restore", Configure, """
+            Applies the configuration from an archive of 'ha backup', with the same preview and confirmation as 'ha
+            apply'. With --host, it restores this host's files and secrets instead.
+            """,
+            ("Preview a restore", "ha restore /root/ha-backup.tar --dry-run"),
+            ("Restore the files of a reinstalled host", "ha restore /root/ha-backup.tar --host")),
+        new("test", Verify, """
+            Acts as a client while you, or the --run command, cause a failover. Run it on a host that stays up. It needs
+            no ha daemon.
+
+            For http and tcp, it opens a new connection for each request and reports the longest outage. An HTTP status
+            of 400 or above counts as a failure. For a database, it writes numbered rows and verifies that every
+            acknowledged row survived. The exit status is 1 if the service did not recover, data was lost, or the --run
+            command failed.
+            """,
+            ("Measure the outage of a web service when n1 is fenced", "ha test failover http://10.0.0.100/ --run 'ha node fence n1 --yes'"),
+            ("Watch any TCP service for two minutes", "ha test failover 10.0.0.100 --kind tcp --port 25 --for 2m"),
+            ("Verify that PostgreSQL loses no writes", "ha test failover 10.0.0.200 --user app --run 'ha node fence n1 --yes'")),
+        new("fence", Verify, """
+            Shows which devices fence each node, checks that they respond, and lists past fencing. To fence a node, use
+            'ha node fence'.
+            """,
+            ("Check the fence devices without powering anything off", "ha fence test"),
+            ("Show past fencing", "ha fence history")),
+        new("alerts", Verify, """
+            Tests the recipients in the alerts section of the configuration. Any node may have to send alerts, so run
+            the test on each of them.
+            """,
+            ("Send a test alert to every recipient", "ha alerts test")),
+        new("simulate", Verify, """
+            Runs the scheduler once on a configuration file or a Pacemaker CIB, and prints the planned actions. It does
+            not contact the cluster. To simulate from the current state, save it first with 'ha config export'.
+            """,
+            ("Show where the resources would start", "ha simulate cluster.conf"),
+            ("Show what would happen if n1 failed", "ha simulate cib.xml --node-fail n1")),
+        new("rehearse", Verify, """
+            Runs a configuration through many simulated failures, and reports the outages and weak points. It runs no
+            agents and changes nothing. On a node of the cluster that the file describes, it uses that cluster's failure
+            detection time. Elsewhere it uses --detection-time, or corosync's timing from the file's totem section or
+            defaults.
+            """,
+            ("Simulate failures against /etc/ha/cluster.conf", "ha rehearse"),
+            ("Write a report with charts", "ha rehearse cluster.conf --runs 200 --html report.html")),
+        new("token", Other, """
+            Manages the tokens with which users sign in to this host's web UI. Each token has a role: viewer, operator
+            or admin.
+            """,
+            ("Create a token that is valid for 90 days", "ha token add ana --role operator --for 90d"),
+            ("Revoke it", "ha token remove ana")),
+        new("vrrp", Other, """
+            Runs and inspects virtual routers (VRRP), which can replace keepalived. They work with or without a cluster.
+            """,
+            ("Validate a configuration", "ha vrrp check /etc/ha/vrrp.conf"),
+            ("Show the state of the virtual routers", "ha vrrp ls")),
+        new("arp", Other, """
+            Listens to ARP and IPv6 neighbor discovery on a network interface. Use it to see which MAC address has a
+            virtual IP, and to find address conflicts.
+            """,
+            ("Watch one address", "ha arp watch eth0 10.0.0.100")),
+        new("run", Other, """
+            Runs the ha daemon. Normally systemd does this, so use 'systemctl start ha' instead.
+            """,
+            ("Run the daemon in the foreground with debug logging", "ha run --debug")),
+        new("completion", Other, """
+            Prints a script that completes commands, options, and the names of resources and nodes. The packages install
+            these scripts already.
+            """,
+            ("Print the script for bash", "ha completion bash")),
+        new("help", Other, """
+            Explains a command, an agent, a diagnostic code, or the settings of cluster.conf and node.conf.
+            """,
+            ("Show the help for a command", "ha help node drain"),
+            ("Explain a warning of 'ha check'", "ha help HA2105"),
+            ("Show the parameters of a fence agent", "ha help fence_ipmilan")),
+    ];
+
+    /// <summary>Returns the entry of <c>ha</c> or of a top-level command; otherwise null.</summary>
+    public static CommandEntry? Of(Command command) => s_entries.ElementAtOrDefault(PositionOf(command));
+
+    /// <summary>Returns a command's position in the table; past its end if it has no entry.</summary>
+    public static int PositionOf(Command command) =>
+        s_entries.TakeWhile(entry => $"ha {entry.Name}".TrimEnd() != UsageErrors.NameOf(command)).Count();
+
+    /// <summary>Returns a command's examples. A subcommand gets those of its top-level command that use it.</summary>
+    public static IEnumerable<(string Purpose, string Line)> ExamplesOf(Command command) => Of(command)?.Examples
+        ?? s_entries.Skip(1).SelectMany(entry => entry.Examples)
+            .Where(example => $"{example.Line} ".StartsWith($"{UsageErrors.NameOf(command)} ", StringComparison.Ordinal));
+
+    /// <summary>Returns the introduction to cluster.conf or node.conf.</summary>
+    public static (string Summary, string Description, string Example) OfFile(string file) => file == "node.conf"
+        ? ("settings of one HaCluster node", """
+            The ha daemon reads /etc/ha/node.conf when it starts. The file is optional, is written in HOCON, and applies
+            only to this node. After a change, run 'ha check --node' and then 'systemctl restart ha'.
+            """, """
+            watchdog = /dev/watchdog
+            metrics.listen = "127.0.0.1:9664"
+            """)
+        : ("resources, constraints and fence devices of a HaCluster cluster", """
+            /etc/ha/cluster.conf describes what the cluster runs. It takes effect only when you run 'ha apply' on one
+            node, which distributes it to all nodes. Files named conf.d/*.conf beside it are read after it, in
+            alphabetical order. Run 'ha init' to create a first file, and 'ha check' to validate it.
+
+            The syntax is HOCON. A setting is written as 'key = value' and a section as 'key { ... }'. 'a.b = 1' is
+            short for 'a { b = 1 }'. Lists are in square brackets, and comments start with #. A value that contains a
+            colon needs double quotes.
+            """, """
+            cluster.name = web
+            fencing {
+              fence-n1 { agent = fence_ipmilan, targets = [n1], params { ip = 10.9.0.11, username = ha, password = "secret://fence" } }
+              fence-n2 { agent = fence_ipmilan, targets = [n2], params { ip = 10.9.0.12, username = ha, password = "secret://fence" } }
+            }
+            resources {
+              vip { agent = "ha:vip", params.ip = 10.0.0.100 }
+              nginx { agent = "systemd:nginx" }
+            }
+            groups.web { members = [vip, nginx] }
+            """);
+}

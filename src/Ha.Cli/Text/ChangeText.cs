@@ -1,0 +1,66 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Database;
+
+namespace Ha.Cli.Text;
+
+/// <summary>Describes a committed change in one sentence.</summary>
+internal static class ChangeText
+{
+    /// <summary>Returns the sentence.</summary>
+    /// <param name="before">The configuration before the change.</param>
+    /// <param name="change">The change.</param>
+    /// <param name="revision">The revision after the change.</param>
+    public static string Of(Configuration before, CibChange change, long revision) => change switch
+    {
+        CibChange.SetConfiguration set =>
+            $"Applied revision {revision}: {Counts(ConfigurationDiff.Of(before, set.Configuration))}.",
+        CibChange.RequestMove { ResourceId: var id } move =>
+            move.ToNode is null ? $"Moving {id} to another node." : $"Moving {id} to {move.ToNode}.",
+        CibChange.SetMeta set => Of(set),
+        CibChange.SetAttribute set => Of(set),
+        CibChange.SetProperty { Name: "maintenance-mode" } set => Maintenance("The cluster", set.Value),
+        CibChange.SetProperty set => $"{(set.Value is null ? "Removed" : "Set")} the cluster option {set.Name}.",
+        CibChange.Cleanup cleanup =>
+            $"Cleared the failures of {cleanup.ResourceId ?? "all resources"}{(cleanup.Node is null ? "" : $" on {cleanup.Node}")}.",
+        CibChange.RequestFencing { Record: var record } => $"Requested fencing of {record.Target} ({record.Action}).",
+        CibChange.ConfirmOff off => $"Node {off.Node} is confirmed to be powered off.",
+        CibChange.SetTicket set => $"Updated ticket {set.Id}.",
+        _ => "The change was applied.",
+    };
+
+    /// <summary>Counts the lines of a <see cref="ConfigurationDiff"/>, as in "1 changed, 1 removed".</summary>
+    public static string Counts(IReadOnlyList<string> differences)
+    {
+        var counts = new[] { (Sign: '+', Word: "added"), (Sign: '~', Word: "changed"), (Sign: '-', Word: "removed") }
+            .Select(kind => (kind.Word, Count: differences.Count(line => line[0] == kind.Sign)))
+            .Where(kind => kind.Count > 0).Select(kind => $"{kind.Count} {kind.Word}");
+        return differences.Count == 0 ? "no settings changed" : string.Join(", ", counts);
+    }
+
+    /// <summary>Returns the last line of a list of differences.</summary>
+    public static string Summary(IReadOnlyList<string> differences) =>
+        differences.Count == 0 ? "No difference." : $"{Counts(differences)}.";
+
+    private static string Of(CibChange.SetMeta set) => set switch
+    {
+        { Name: "target-role", Value: "Stopped" } => $"Resource {set.ResourceId} is disabled and will be stopped.",
+        { Name: "target-role" } => $"Resource {set.ResourceId} is enabled.",
+        { Name: "maintenance" } => Maintenance($"Resource {set.ResourceId}", set.Value),
+        { Name: RestartRequests.Attribute } => $"Restarting {set.ResourceId}.",
+        _ => $"{(set.Value is null ? "Removed" : "Set")} the meta attribute {set.Name} of {set.ResourceId}.",
+    };
+
+    private static string Of(CibChange.SetAttribute set) => set switch
+    {
+        { Name: "standby" } =>
+            BooleanText.Parse(set.Value) is true ? $"Node {set.Node} is draining." : $"Node {set.Node} can run resources again.",
+        { Name: "maintenance" } => Maintenance($"Node {set.Node}", set.Value),
+        { IsPermanent: false, Value: DatabaseNames.RecloneRequest or DatabaseNames.PurgeRequest
+            or DatabaseNames.RestartRequest } =>
+            $"Requested a {set.Value} of the database on {set.Node}.",
+        _ => $"{(set.Value is null ? "Removed" : "Set")} the attribute {set.Name} of node {set.Node}.",
+    };
+
+    private static string Maintenance(string subject, string? value) =>
+        BooleanText.Parse(value) is true ? $"{subject} is in maintenance mode." : $"{subject} has left maintenance mode.";
+}

@@ -1,0 +1,202 @@
+using System.CommandLine;
+using System.Net;
+using Ha.Api;
+using Ha.Cli;
+using Ha.Cli.Commands.Config;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Node.Hosting;
+using Ha.Node.Settings;
+using Ha.Resources.Agents.Metadata;
+
+namespace Ha.Node.Commands.Recipes;
+
+/// <summary>The <c>ha init</c> command, which writes a first cluster.conf for this cluster and lists the remaining
+/// steps. It does not change the cluster.</summary>
+internal sealed class InitCommand
+{
+    private const string DebianPostgres = "/etc/postgresql";
+    private const string RedHatPostgres = "/var/lib/pgsql/data";
+
+    private readonly Argument<string?> _recipe = new("recipe")
+    {
+        Description = $"The kind of service: {string.Join(", ", Recipe.All.Select(one => one.Name))} (default: list the recipes)",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<string?> _address = new("--address") { Description = "Use this virtual IP, such as 10.0.0.100 or 10.0.0.100/24", HelpName = "IP" };
+    private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (recipes service and haproxy)" };
+    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a parameter of the database agent (repeatable)", HelpName = "NAME=VALUE" };
+    private readonly Option<string?> _fence = new("--fence")
+    {
+        Description = $"Fence nodes with this agent, with 'watchdog', or with 'none' in a test cluster (default: {RecipeFencing.DefaultAgent})",
+        HelpName = "AGENT",
+    };
+
+    private readonly Option<string[]> _fenceParameters = new("--fence-param")
+    {
+        Description = "Set a parameter of the fence agent for all nodes or for one, such as username=admin, n1:ip=10.9.0.11 or n1:plug=3 (repeatable)",
+        HelpName = "[NODE:]NAME=VALUE",
+    };
+
+    private readonly Option<string?> _output = new("--out") { Description = $"Write this file. An existing file is moved aside (default: {ClusterFileInput.DefaultPath})" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Print the file instead of writing it" };
+
+    public static Command Create()
+    {
+        var init = new InitCommand();
+        init._recipe.AcceptOnlyFromAmong([.. Recipe.All.Select(one => one.Name)]);
+        var command = new Command("init", "Create a commented cluster.conf for a common service")
+        {
+            init._recipe, init._address, init._unit, init._parameters, init._fence, init._fenceParameters, init._output,
+            init._dryRun,
+        };
+        command.SetAction(init.Run);
+        return command;
+    }
+
+    private async Task<int> Run(ParseResult parsed, CancellationToken cancel)
+    {
+        var call = CommandRoot.InvocationOf(parsed);
+        if (Recipe.All.FirstOrDefault(one => one.Name == parsed.GetValue(_recipe)) is not { } recipe)
+        {
+            call.Print(
+                new RecipesReply([.. Recipe.All.Select(one => new RecipeReply(one.Name, one.Summary))]),
+                SetupJson.Default.RecipesReply,
+                reply => string.Concat(reply.Recipes.Select(one => $"{one.Name,-12}{one.Description}\n"))
+                    + "\nRun 'ha init RECIPE --dry-run' to see a file, or 'ha init --help' for the options.\n");
+            return ExitCode.Ok;
+        }
+
+        using var client = call.Connect();
+        var (_, cib, error) = await client.ReadCib(cancel);
+        if (cib is null)
+        {
+            return call.Fail(error!.Code != ExitCode.Unreachable ? error : error with
+            {
+                Text = "'ha init' needs the names of the nodes, but the ha daemon is not running. Create the cluster first with 'ha cluster make', or run 'systemctl start ha'.",
+            });
+        }
+
+        var (code, settings) = RunCommand.ReadSettings(call, null);
+        if (settings is null)
+        {
+            return code;
+        }
+
+        var request = RequestOf(parsed, recipe, cib, settings);
+        if (Mistake(parsed, request) is { } mistake)
+        {
+            return call.Fail(ExitCode.Usage, mistake);
+        }
+
+        var agent = new AgentName(AgentName.FencingClass, null, request.Fence ?? RecipeFencing.DefaultAgent);
+        var described = request.Fence is "none" or "watchdog" ? null
+            : await AgentInspection.DescriptionsOf(settings).Describe(agent, AgentDescriptions.DefaultTimeout, cancel);
+        return Write(
+            call, parsed, request with { FenceMetadata = (described as AgentDescription.Known)?.Metadata },
+            cib, settings);
+    }
+
+    private RecipeRequest RequestOf(ParseResult parsed, Recipe recipe, Cib cib, NodeSettings settings)
+    {
+        var configured = cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
+        var members = MemberList.Of(cib.Configuration)
+            ?? (settings.IsEmbedded && configured.Count == 0
+                ? EngineFiles.Of(settings).ReadNodes(out _)?.ToMembers() : null);
+        var listed = members is null ? configured : [];
+        var names = members?.Members.Select(member => member.Name)
+            ?? (listed.Count > 0 ? listed.Select(node => node.Name) : cib.Status.Nodes.Select(node => node.Name));
+        var given = Parameters(parsed, _parameters);
+        return new RecipeRequest(
+            recipe, cib.Configuration.ClusterName is { Length: > 0 } name ? name : recipe.Name, [.. names])
+        {
+            ListedNodes = listed,
+            Address = parsed.GetValue(_address),
+            Unit = parsed.GetValue(_unit),
+            Parameters = recipe.Name == "postgresql" && !given.Exists(one => one.Name == "pgdata")
+                ? [.. InstalledPostgres(), .. given] : given,
+            Fence = parsed.GetValue(_fence),
+            FenceParameters = Parameters(parsed, _fenceParameters),
+        };
+    }
+
+    private static List<RecipeParameter> Parameters(ParseResult parsed, Option<string[]> option) =>
+        [.. (parsed.GetValue(option) ?? []).Select(RecipeParameter.Parse).OfType<RecipeParameter>()];
+
+    // Returns the paths of the packaged server, if this host has exactly one.
+    private static RecipeParameter[] InstalledPostgres() =>
+        Directory.Exists(DebianPostgres) && Directory.GetDirectories(DebianPostgres) is [var version]
+        && File.Exists($"{version}/main/postgresql.conf")
+            ? [new(null, "pgdata", $"/var/lib/postgresql/{Path.GetFileName(version)}/main"), new(null, "config", $"{version}/main/postgresql.conf")]
+            : Directory.Exists(RedHatPostgres) ? [new(null, "pgdata", RedHatPostgres)] : [];
+
+    private string? Mistake(ParseResult parsed, RecipeRequest request)
+    {
+        var texts = (parsed.GetValue(_parameters) ?? []).Concat(parsed.GetValue(_fenceParameters) ?? []);
+        return request switch
+        {
+            { Nodes.Count: 0 } => "The cluster has no nodes yet. Run 'ha status' to see why.",
+            _ when texts.FirstOrDefault(text => RecipeParameter.Parse(text) is null) is { } text =>
+                $"'{UserText.Printable(text)}' is not a parameter. Use the form NAME=VALUE.",
+            _ when request.Parameters.Any(one => one.Node is not null) => "--param applies to all nodes. Use the form NAME=VALUE.",
+            _ when request.FenceParameters.FirstOrDefault(one => one.Node is { } node && !request.Nodes.Contains(node))
+                is { } stray =>
+                $"--fence-param names the unknown node '{UserText.Printable(stray.Node!)}'. The nodes are {string.Join(", ", request.Nodes)}.",
+            { Address: { } address } when !IsAddress(address) =>
+                $"--address '{UserText.Printable(address)}' is not an IP address. Use a form such as 10.0.0.100 or 10.0.0.100/24.",
+            { Unit: not null, Recipe.IsDatabase: true } => $"The recipe {request.Recipe.Name} does not take --unit, because the cluster starts the server itself.",
+            { Parameters.Count: > 0, Recipe.IsDatabase: false } => $"The recipe {request.Recipe.Name} does not take --param, because a systemd unit has no parameters.",
+            { Unit: { } unit } when unit.Length == 0 || !unit.All(one => char.IsAsciiLetterOrDigit(one) || "@_.-\\".Contains(one)) =>
+                $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
+            { Fence: "watchdog", Nodes.Count: < 3 } => "Watchdog fencing needs at least three nodes. Choose a fence agent from 'ha agent list fence_'.",
+            { Fence: "none" or "watchdog", FenceParameters.Count: > 0 } => $"--fence {request.Fence} does not take --fence-param.",
+            { Fence: { } agent and not ("none" or "watchdog") } when !agent.StartsWith("fence_", StringComparison.Ordinal) || NameChecks.Problem(agent) is not null =>
+                $"--fence '{UserText.Printable(agent)}' is not a fence agent. Use a name from 'ha agent list fence_', 'watchdog' or 'none'.",
+            _ => null,
+        };
+    }
+
+    // IPAddress also accepts abbreviations such as 10.1, which here are typing mistakes.
+    private static bool IsAddress(string text) =>
+        text.Split('/') is { Length: <= 2 } parts && IPAddress.TryParse(parts[0], out var address)
+        && (parts[0].Contains(':') || address.ToString() == parts[0])
+        && (parts.Length == 1 || (parts[1].All(char.IsAsciiDigit) && byte.TryParse(parts[1], out var length)
+            && length <= address.GetAddressBytes().Length * 8));
+
+    private int Write(Invocation call, ParseResult parsed, RecipeRequest request, Cib cib, NodeSettings settings)
+    {
+        var (draft, path) = (new RecipeDraft(), parsed.GetValue(_output) ?? ClusterFileInput.DefaultPath);
+        var (text, isDryRun) = (RecipeFile.Of(request, draft), parsed.GetValue(_dryRun));
+        var secrets = settings.OpenSecrets();
+        draft.Steps.AddRange(draft.Secrets.Where(name => secrets.Find($"secret://{name}", out _).Length > 0)
+            .Select(name => $"Run 'ha secret set {name}' to store the password that the file calls secret://{name}."));
+        var argument = path == ClusterFileInput.DefaultPath ? "" : $" {path}";
+        var test = request.Recipe.Test.Replace("ADDRESS", request.Address?.Split('/')[0] ?? "ADDRESS", StringComparison.Ordinal);
+        draft.Steps.Add($"Run 'ha apply{argument}'. It checks the file and shows the changes."
+            + (cib.Configuration.Resources.IsEmpty ? "" : " The file replaces the cluster's current resources."));
+        draft.Steps.Add($"Run 'ha test failover {test}', and meanwhile drain or power off the node that has the virtual IP.");
+        string? old = null;
+        if (!isDryRun)
+        {
+            if (PrivateFile.WriteKeepingOld(path, text, out old) is { Length: > 0 } error)
+            {
+                return call.Fail(ExitCode.Failed, $"Cannot write {path}: {error}");
+            }
+
+            OutdatedFile.Record(call, path, cib.Revision);
+        }
+
+        var steps = "Next steps:\n" + string.Concat(draft.Steps.Select((step, index) => $"{index + 1,2}. {step}\n"));
+        call.PrintDocument(
+            new InitReply(path, text, !isDryRun, old, draft.Steps), SetupJson.Default.InitReply,
+            _ => isDryRun ? text : $"Wrote {path} for the nodes {string.Join(", ", request.Nodes)}."
+                + $"{(old is null ? "" : $" The previous file is now {old}.")}\n{steps}");
+        if (isDryRun && !call.Json)
+        {
+            call.Note($"{steps}Nothing was changed. Run the command without --dry-run to write {path}.");
+        }
+
+        return ExitCode.Ok;
+    }
+}

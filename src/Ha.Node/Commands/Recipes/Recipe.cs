@@ -1,0 +1,89 @@
+namespace Ha.Node.Commands.Recipes;
+
+/// <summary>A kind of service for which <c>ha init</c> writes a configuration. Each one has a lab test in
+/// tests/Ha.Lab.Tests/manual/recipes.txt.</summary>
+/// <param name="Name">The name on the command line.</param>
+/// <param name="Summary">What the configuration runs.</param>
+/// <param name="Test">The arguments of <c>ha test failover</c>, with ADDRESS for the virtual IP.</param>
+/// <param name="Steps">What the administrator must prepare on the hosts, with UNIT for the systemd unit.</param>
+internal sealed record Recipe(string Name, string Summary, string Test, string[] Steps)
+{
+    private const string Manual = "/usr/share/doc/ha/docs";
+
+    public static IReadOnlyList<Recipe> All { get; } =
+    [
+        new(
+            "service", "A virtual IP and a systemd service that run together on one node", "ADDRESS --kind tcp --port PORT",
+            ["On every node, install UNIT and run 'systemctl disable --now UNIT', so that only the cluster starts it."]),
+        new(
+            "haproxy", "HAProxy on every node, and a virtual IP on a node where it is running", "ADDRESS --kind tcp --port PORT",
+            [
+                "On every node, install haproxy and run 'systemctl disable --now UNIT', so that only the cluster starts it.",
+                "Use the same /etc/haproxy/haproxy.cfg on every node. Bind to all addresses ('bind :80'), because only one node has the virtual IP.",
+            ]),
+        new(
+            "postgresql", "PostgreSQL with synchronous standbys, and a virtual IP on the primary", "ADDRESS --user USER",
+            [
+                "On every node, install PostgreSQL and run 'systemctl disable --now postgresql', so that only the cluster starts it.",
+                $"On one node, create the role 'replicator' with the password of the secret, and grant it the functions listed in {Manual}/postgresql.md.",
+                "On every node, set listen_addresses = '*' in postgresql.conf, and allow 'replicator' from all nodes in pg_hba.conf, for the databases 'all' and 'replication'.",
+                "On the other nodes, move the contents of the data directory aside. These nodes will copy the primary.",
+            ]),
+        new(
+            "mariadb", "MariaDB with semi-synchronous replicas, and a virtual IP on the primary", "ADDRESS --kind mariadb --user USER",
+            [
+                "On every node, install mariadb-server and mariadb-backup, and run 'systemctl disable --now mariadb.socket mariadb', so that only the cluster starts it.",
+                "On every node, set 'bind-address = *' in the server's configuration.",
+            ]),
+        new(
+            "redis", "Redis with replicas, and a virtual IP on the primary", "ADDRESS --kind redis",
+            [
+                "On every node, install Redis and disable its unit ('systemctl disable --now redis-server' on Debian), so that only the cluster starts it.",
+                "On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass' with the password of the secret in redis.conf.",
+            ]),
+    ];
+
+    /// <summary>True if the recipe uses a built-in database agent instead of a systemd unit.</summary>
+    public bool IsDatabase => Name is not ("service" or "haproxy");
+}
+
+/// <summary>The facts and options from which a configuration is generated.</summary>
+/// <param name="Recipe">The kind of service.</param>
+/// <param name="Cluster">The cluster's name.</param>
+/// <param name="Nodes">The names of the cluster's nodes.</param>
+internal sealed record RecipeRequest(Recipe Recipe, string Cluster, IReadOnlyList<string> Nodes)
+{
+    /// <summary>The nodes section, if the cluster's nodes are defined by its file; otherwise empty.</summary>
+    public IReadOnlyList<InformationBase.Model.Node> ListedNodes { get; init; } = [];
+
+    /// <summary>The virtual IP, with or without a prefix length; null if it was not given.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>The systemd unit; null if it was not given.</summary>
+    public string? Unit { get; init; }
+
+    /// <summary>Parameters of the database agent.</summary>
+    public IReadOnlyList<RecipeParameter> Parameters { get; init; } = [];
+
+    /// <summary>A fence agent, "watchdog" or "none"; null if it was not given.</summary>
+    public string? Fence { get; init; }
+
+    /// <summary>The fence agent's metadata; null if the agent is not installed on this host.</summary>
+    public InformationBase.Model.AgentMetadata? FenceMetadata { get; init; }
+
+    /// <summary>Parameters of the fence agent.</summary>
+    public IReadOnlyList<RecipeParameter> FenceParameters { get; init; } = [];
+}
+
+/// <summary>An agent parameter from the command line.</summary>
+/// <param name="Node">The node that it applies to; null for all nodes.</param>
+/// <param name="Name">The parameter's name.</param>
+/// <param name="Value">Its value.</param>
+internal sealed record RecipeParameter(string? Node, string Name, string Value)
+{
+    /// <summary>Parses NAME=VALUE or NODE:NAME=VALUE. Returns null for other text.</summary>
+    public static RecipeParameter? Parse(string text) =>
+        text.Split('=', 2) is [var key, var value] && key.LastIndexOf(':') is var colon && colon < key.Length - 1
+            ? new RecipeParameter(colon < 0 ? null : key[..colon], key[(colon + 1)..], value)
+            : null;
+}

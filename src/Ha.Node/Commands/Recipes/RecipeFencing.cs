@@ -1,0 +1,109 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+using Ha.Simulation.Rehearsal;
+
+namespace Ha.Node.Commands.Recipes;
+
+/// <summary>Generates the fencing part of a recipe.</summary>
+internal static class RecipeFencing
+{
+    /// <summary>The agent that is used if none was chosen.</summary>
+    public const string DefaultAgent = "fence_ipmilan";
+
+    private const string Plug = "plug";
+
+    /// <summary>Returns the fencing section, or the cluster option that takes its place.</summary>
+    public static string Of(RecipeRequest request, RecipeDraft draft)
+    {
+        switch (request.Fence)
+        {
+            case "none":
+                draft.Steps.Add("Configure fencing before you store data in this cluster. Without it, a network failure can start the service on two nodes at once.");
+                return "# Fencing is disabled. This is safe only for a test cluster.\ncluster.properties.fencing-enabled = false\n";
+            case "watchdog":
+                draft.Steps.Add("On every node, set 'watchdog = /dev/watchdog' in /etc/ha/node.conf and run 'systemctl restart ha'.");
+                return "# A node that loses quorum is reset by its own watchdog. The others wait this long before they take over.\n"
+                    + "cluster.properties.fencing-watchdog-timeout = 20s\n";
+            case null:
+                draft.Steps.Add($"Choose a fence agent. The file assumes IPMI ({DefaultAgent}). Run 'ha agent list fence_' to see the others, and select one with --fence.");
+                break;
+        }
+
+        var agent = request.Fence ?? DefaultAgent;
+        if (request.FenceMetadata is null)
+        {
+            draft.Steps.Add($"Install {agent} on every node (usually in the package fence-agents). Then run 'ha agent describe {agent}' to see its parameters.");
+        }
+
+        var isBmc = RehearsalSubject.IsBmc(
+            new Primitive { Id = agent, Agent = new AgentName(AgentName.FencingClass, null, agent) });
+        var isPerNode = isBmc || request.FenceParameters.Any(one => one is { Node: not null, Name: not Plug });
+        var shared = Shared(request, agent, isBmc, isPerNode, draft);
+        return "# Fencing (STONITH): a failed node is powered off before its resources start elsewhere.\n"
+            + $"# Run 'ha agent describe {agent}' for all parameters, and 'ha fence test' after you apply this file.\n"
+            + (isPerNode ? PerNode(request, agent, isBmc, shared, draft) : OneDevice(request, agent, shared));
+    }
+
+    // Returns the parameters that all devices have in common: those given, and those that the agent needs.
+    private static string Shared(RecipeRequest request, string agent, bool isBmc, bool isPerNode, RecipeDraft draft)
+    {
+        var known = request.FenceMetadata?.Parameters ?? [];
+        List<string> needed = isBmc ? ["username"] : [.. AgentSnippet.Required(known, isFencing: true).Select(one => one.Name)];
+        var values = needed.Select(name => (Name: name, Value: (string?)null)).ToList();
+        if (needed.Contains("username") && (isBmc || known.Any(one => one.Name == "password"))
+            && !request.FenceParameters.Any(one => one.Name is "identity_file" or "password_script"))
+        {
+            values.Add(("password", "secret://fence"));
+        }
+
+        if (agent == DefaultAgent)
+        {
+            values.Add(("lanplus", "true"));
+        }
+
+        values.RemoveAll(value => request.FenceParameters.Any(one => one.Name == value.Name
+            && (one.Node is null || (isPerNode && value.Value is null))));
+        values.AddRange(request.FenceParameters.Where(one => one.Node is null)
+            .Select(one => (one.Name, (string?)one.Value)));
+        return string.Join(", ", values.Select(one =>
+            $"{HoconWriter.Key(one.Name)} = {draft.Value(one.Value, $"the fence device's {one.Name}", $"--fence-param {one.Name}=VALUE")}"));
+    }
+
+    private static string OneDevice(RecipeRequest request, string agent, string shared) => $$"""
+        fencing {
+          power {
+            agent = {{RecipeDraft.Quoted(agent)}}
+            params { {{shared}} }
+            # For each node, the name of its virtual machine or the number of its outlet on the device.
+            target-map { {{string.Join(", ", request.Nodes.Select(node => Target(request, node)))}} }
+          }
+        }
+
+        """;
+
+    private static string PerNode(RecipeRequest request, string agent, bool isBmc, string shared, RecipeDraft draft)
+    {
+        string Device(string node)
+        {
+            var own = request.FenceParameters.Where(one => one.Node == node && one.Name != Plug)
+                .Select(one => (one.Name, Value: (string?)one.Value)).ToList();
+            if (isBmc && !request.FenceParameters.Any(one => one.Name == "ip" && (one.Node ?? node) == node))
+            {
+                own.Insert(0, ("ip", null));
+            }
+
+            var parameters = own.Select(one =>
+                $"{HoconWriter.Key(one.Name)} = {draft.Value(one.Value, $"the address of the BMC of {node}", $"--fence-param {node}:ip=ADDRESS")}");
+            var target = request.FenceParameters.Any(one => one.Node == node && one.Name == Plug)
+                ? $"target-map {{ {Target(request, node)} }}" : $"targets = [{RecipeDraft.Quoted(node)}]";
+            return $"  {HoconWriter.Key($"fence-{node}")} = ${{_fence}} {{ {target}, params {{ {string.Join(", ", parameters)} }} }}\n";
+        }
+
+        return "# A name that starts with _ is a template. Each node has its own device, which extends this one.\n"
+            + $"_fence {{ agent = {RecipeDraft.Quoted(agent)}, params {{ {shared} }} }}\n\n"
+            + $"fencing {{\n{string.Concat(request.Nodes.Select(Device))}}}\n";
+    }
+
+    private static string Target(RecipeRequest request, string node) =>
+        $"{HoconWriter.Key(node)} = {RecipeDraft.Quoted(request.FenceParameters.LastOrDefault(one => one.Node == node && one.Name == Plug)?.Value ?? node)}";
+}

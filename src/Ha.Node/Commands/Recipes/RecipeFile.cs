@@ -1,0 +1,166 @@
+using Ha.Hocon;
+
+namespace Ha.Node.Commands.Recipes;
+
+/// <summary>Generates the commented cluster.conf of a recipe.</summary>
+internal static class RecipeFile
+{
+    /// <summary>Returns the file's text, and adds to <paramref name="draft"/> what it still needs.</summary>
+    public static string Of(RecipeRequest request, RecipeDraft draft)
+    {
+        var recipe = request.Recipe;
+        var unit = request.Unit ?? (recipe.Name == "haproxy" ? "haproxy" : null);
+        var resources = recipe.IsDatabase ? Database(request, draft)
+            : recipe.Name == "haproxy" ? Haproxy(request, unit, draft)
+            : Service(request, unit, draft);
+        var fencing = RecipeFencing.Of(request, draft);
+        draft.Steps.AddRange(recipe.Steps.Select(step => step.Replace("UNIT", unit ?? "UNIT", StringComparison.Ordinal)));
+        return $$"""
+            # {{recipe.Summary}}.
+            # Created by 'ha init {{recipe.Name}}'. Run 'ha check' to validate this file, and 'ha apply' to use it.
+            # All settings are described in 'man cluster.conf'.
+
+            cluster.name = {{RecipeDraft.Quoted(request.Cluster)}}
+
+            {{Nodes(request)}}
+
+            rsc-defaults {
+              resource-stickiness = 100   # Do not move back when a failed node returns.
+              migration-threshold = 3     # Move to another node after three failures.
+              failure-timeout = 10m       # Clear the fail count after this long without a failure.
+            }
+
+            {{fencing}}
+            {{resources}}
+
+            """;
+    }
+
+    private static string Nodes(RecipeRequest request) => request.ListedNodes.Count == 0
+        ? $"# The cluster already knows its nodes ({string.Join(", ", request.Nodes)}), so this file needs no nodes section."
+        : "# The nodes, with the same names as in corosync.conf.\nnodes {\n" + string.Concat(request.ListedNodes.Select(node =>
+            $"  {HoconWriter.Key(node.Name)} {{ {(node.Addresses.IsEmpty ? "" : $"addresses = [{string.Join(", ", node.Addresses.Select(RecipeDraft.Quoted))}] ")}"
+            + $"{(node.Votes == 1 ? "" : $"{(node.Addresses.IsEmpty ? "" : ", ")}votes = {node.Votes} ")}}}\n")) + "}";
+
+    private static string VirtualIp(RecipeRequest request, RecipeDraft draft)
+    {
+        var parts = request.Address?.Split('/');
+        var address = draft.Value(parts?[0], "the virtual IP, an unused address in the nodes' network", "--address IP");
+        return $$"""
+              # The address that clients connect to. It is added to the interface that is in the same network.
+              vip {
+                agent = "ha:vip"
+                params { ip = {{address}}{{(parts is [_, var length] ? $", cidr_netmask = {length}" : "")}} }
+                op.monitor { interval = 10s }
+              }
+            """;
+    }
+
+    private static string Unit(string id, string? unit, RecipeDraft draft) => $$"""
+          {{id}} {
+            agent = {{draft.Value(unit is null ? null : $"systemd:{unit}", "\"systemd:UNIT\" for the service's unit", "--unit UNIT")}}
+            op {
+              start { timeout = 100s }    # Longer than systemd's own default of 90s.
+              stop { timeout = 100s }     # If a stop fails or times out, the node is fenced.
+              monitor { interval = 10s }
+            }
+          }
+        """;
+
+    private static string Service(RecipeRequest request, string? unit, RecipeDraft draft) => $$"""
+        resources {
+        {{VirtualIp(request, draft)}}
+
+        {{Unit("app", unit, draft)}}
+        }
+
+        # The members of a group run on the same node. They start in this order and stop in reverse.
+        groups.service { members = [vip, app] }
+        """;
+
+    private static string Haproxy(RecipeRequest request, string? unit, RecipeDraft draft) => $$"""
+        resources {
+        {{VirtualIp(request, draft)}}
+
+        {{Unit("haproxy", unit, draft)}}
+        }
+
+        # HAProxy runs on every node, so a failover only has to move the address.
+        clones.haproxy-clone { of = haproxy }
+
+        constraints.colocation {
+          vip-with-haproxy { rsc = vip, with-rsc = haproxy-clone, score = INFINITY }
+        }
+        """;
+
+    private static string Database(RecipeRequest request, RecipeDraft draft) => $$"""
+        resources {
+        {{VirtualIp(request, draft)}}
+
+          # Run 'ha agent describe ha:{{request.Recipe.Name}}' for all parameters.
+          db {
+            agent = "ha:{{request.Recipe.Name}}"
+            params {
+        {{DatabaseParameters(request, draft)}}
+            }
+            op {
+              start { timeout = 60s }
+              stop { timeout = 60s }
+              promote { timeout = 60s }
+              demote { timeout = 60s }
+              monitor { interval = 1s, timeout = 10s, role = Unpromoted }
+              monitor-primary { name = monitor, interval = 500ms, timeout = 10s, role = Promoted }
+            }
+          }
+        }
+
+        # The database runs on every node. One instance is promoted to primary, and the others replicate from it.
+        clones.db-clone {
+          of = db
+          meta { promotable = true, promoted-max = 1, interleave = true }
+        }
+
+        constraints {
+          colocation {
+            vip-with-primary { rsc = vip, with-rsc = db-clone, with-rsc-role = Promoted, score = INFINITY }
+          }
+          # The address is added after the promotion. It is removed after the demotion, so that clients see their
+          # connections close.
+          order {
+            promote-then-vip {
+              first = db-clone, first-action = promote, then = vip, then-action = start, symmetrical = false
+            }
+            demote-then-vip {
+              first = db-clone, first-action = demote, then = vip, then-action = stop, symmetrical = false
+              kind = Optional
+            }
+          }
+        }
+        """;
+
+    private static string DatabaseParameters(RecipeRequest request, RecipeDraft draft)
+    {
+        List<(string Name, string? Value, string Comment)> values = request.Recipe.Name switch
+        {
+            "redis" =>
+            [
+                ("password", "secret://redis", "The same as requirepass in redis.conf."),
+                ("accept_loss", "true", "A failover can lose writes that the client did not confirm with WAIT."),
+            ],
+            "postgresql" => [("pgdata", null, ""), ("replication_password", "secret://replicator", "")],
+            _ => [("replication_password", "secret://replicator", "")],
+        };
+        values.Add(request.Nodes.Count > 2
+            ? ("when_alone", "wait", "Acknowledge no writes while no replica is connected.")
+            : ("when_alone", "go-on", "Keep accepting writes without a replica. They then exist on one node only."));
+        foreach (var given in request.Parameters)
+        {
+            values.RemoveAll(value => value.Name == given.Name);
+            values.Add((given.Name, given.Value, ""));
+        }
+
+        return string.Join('\n', values.Select(one =>
+            $"      {HoconWriter.Key(one.Name)} = {draft.Value(one.Value, "the data directory", $"--param {one.Name}=PATH")}"
+            + (one.Comment.Length > 0 ? $"   # {one.Comment}" : "")));
+    }
+}

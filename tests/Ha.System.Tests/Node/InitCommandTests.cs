@@ -1,0 +1,140 @@
+using System.Text.Json;
+using Ha.Api;
+using Ha.Node.Commands.Recipes;
+using Ha.Tests.Tidy;
+
+namespace Ha.Tests.Node;
+
+/// <summary>The files that <c>ha init</c> writes, and the snippets of <c>ha agent describe</c>.</summary>
+public sealed class InitCommandTests : IAsyncLifetime
+{
+    private TestNode _node = null!;
+
+    public static IEnumerable<object[]> Recipes => Recipe.All.Select(recipe => new object[] { recipe.Name });
+
+    private string Target => Path.Combine(_node.Folder, "cluster.conf");
+
+    public async Task InitializeAsync() => _node = await TestNode.Start();
+
+    public async Task DisposeAsync() => await _node.DisposeAsync();
+
+    [Theory]
+    [MemberData(nameof(Recipes))]
+    public async Task Each_recipe_passes_the_check_and_has_a_lab_test(string recipe)
+    {
+        var own = recipe switch { "service" => " --unit nginx", "postgresql" => " --param pgdata=/srv/pg", _ => "" };
+        var (code, output, _) = await Init(
+            $"{recipe}{own} --address 10.0.0.100/24 --fence-param username=ha --fence-param n1:ip=10.9.0.11 --fence-param n2:ip=10.9.0.12");
+        Assert.Equal(0, code);
+        Assert.DoesNotContain("FILL_IN", output, StringComparison.Ordinal);
+        Assert.Contains("for the nodes n1, n2", output, StringComparison.Ordinal);
+        var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
+        Assert.True(check.Code == 0, check.Error);
+        Assert.Contains(
+            $" ha init {recipe} ", File.ReadAllText(Path.Combine(SourceTree.Root, "tests/Ha.Lab.Tests/manual/recipes.txt")),
+            StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--fence none", "fencing-enabled = false")]
+    [InlineData("--fence fence_pdu --fence-param n1:plug=3 --fence-param note=a\"${b}", "target-map { n1 = 3, n2 = n2 }")]
+    public async Task Other_kinds_of_fencing_pass_the_check(string options, string expected)
+    {
+        await Init($"haproxy --address fd00::100 {options}");
+        Assert.Contains(expected, File.ReadAllText(Target), StringComparison.Ordinal);
+        var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
+        Assert.True(check.Code == 0, check.Error);
+    }
+
+    [Fact]
+    public async Task Missing_values_are_listed_and_block_the_file()
+    {
+        var (_, output, _) = await Init("service");
+        Assert.All(
+            ["--address IP", "--unit UNIT", "--fence-param n2:ip=ADDRESS", "'ha secret set fence'"],
+            step => Assert.Contains(step, output, StringComparison.Ordinal));
+        var (code, _, error) = await CommandLine.Run(_node, "apply", Target);
+        Assert.Equal(ExitCode.BadConfiguration, code);
+        Assert.Contains("FILL_IN", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task No_earlier_file_is_lost()
+    {
+        File.WriteAllText(Target, "first");
+        Assert.Contains("ha:redis", (await Init("redis --dry-run")).Out, StringComparison.Ordinal);
+        Assert.Equal("first", File.ReadAllText(Target));
+        await Init("redis");
+        await Init("redis");
+        await Init("mariadb");
+        Assert.Equal("first", File.ReadAllText(Target + ".old1"));
+        Assert.Contains("ha:redis", File.ReadAllText(Target + ".old2"), StringComparison.Ordinal);
+        Assert.False(File.Exists(Target + ".old3"));
+        Assert.Empty(_node.Proposed);
+    }
+
+    [Theory]
+    [InlineData("service --address 10.1")]
+    [InlineData("service --address 10.0.0.1/33")]
+    [InlineData("service --fence watchdog")]
+    [InlineData("service --fence ipmi")]
+    [InlineData("service --fence-param n7:ip=1")]
+    [InlineData("service --fence-param ip")]
+    [InlineData("redis --unit redis")]
+    [InlineData("oracle")]
+    public async Task A_bad_option_writes_nothing(string arguments)
+    {
+        Assert.Equal(ExitCode.Usage, (await Init(arguments)).Code);
+        Assert.False(File.Exists(Target));
+    }
+
+    [Theory]
+    [InlineData("ha:vip", "ha:vip")]
+    [InlineData("ha:redis", "ha:redis")]
+    [InlineData("mount", "ocf:acme:Mount")]
+    [InlineData("fence_acme", "fence_acme")]
+    public async Task An_installed_agent_is_listed_and_its_snippet_is_valid(string asked, string name)
+    {
+        var settings = InstallAgents();
+        Assert.Contains(name, (await CommandLine.Run(null, "agent", "list", "--config", settings)).Out, StringComparison.Ordinal);
+        using var reply = JsonDocument.Parse((await CommandLine.Run(null, "agent", "describe", asked, "--config", settings, "--json")).Out);
+        Assert.Equal(name, reply.RootElement.GetProperty("name").GetString());
+        var snippet = reply.RootElement.GetProperty("snippet").GetString()!;
+        File.WriteAllText(Target, $"{TestNode.Configuration}\n{snippet.Replace("[${FILL_IN}]", "[n1]").Replace("${FILL_IN}", "10.0.0.5")}");
+        var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
+        Assert.True(check.Code == 0, snippet + check.Error);
+    }
+
+    [Fact]
+    public async Task An_agents_parameters_are_described()
+    {
+        var (_, output, _) = await CommandLine.Run(null, "agent", "describe", "ocf:acme:Mount", "--config", InstallAgents());
+        Assert.Matches(@"device +The block device \(required\)", output);
+        Assert.Contains("start { timeout = 1m }", output, StringComparison.Ordinal);
+        var (code, _, error) = await CommandLine.Run(null, "help", "fence_nonesuch");
+        Assert.Equal(ExitCode.NoSuchObject, code);
+        Assert.Contains("ha agent list", error, StringComparison.Ordinal);
+        Assert.Contains("resources.my-vip {", (await CommandLine.Run(null, "help", "ha:vip")).Out, StringComparison.Ordinal);
+    }
+
+    private Task<(int Code, string Out, string Error)> Init(string arguments) =>
+        CommandLine.Run(_node, ["init", .. arguments.Split(' '), "--out", Target]);
+
+    private string InstallAgents()
+    {
+        Directory.CreateDirectory($"{_node.Folder}/resource.d/acme");
+        foreach (var path in (string[])[$"{_node.Folder}/resource.d/acme/Mount", $"{_node.Folder}/fence_acme"])
+        {
+            File.WriteAllText(path, """
+                #!/bin/sh
+                echo '<resource-agent name="acme"><parameters><parameter name="device" required="1">
+                <shortdesc>The block device</shortdesc><content type="string"/></parameter></parameters>
+                <actions><action name="start" timeout="60s"/><action name="monitor" timeout="40s" interval="20s"/></actions></resource-agent>'
+                """);
+            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        }
+
+        File.WriteAllText($"{_node.Folder}/node.conf", $"ocf-root = \"{_node.Folder}\", fence-folder = \"{_node.Folder}\"");
+        return $"{_node.Folder}/node.conf";
+    }
+}

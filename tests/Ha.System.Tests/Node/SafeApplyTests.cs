@@ -1,0 +1,159 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Ha.Api;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Tests.Node;
+
+/// <summary>What <c>ha apply</c>, <c>ha rollback</c> and <c>ha config show</c> print, ask and refuse.</summary>
+public sealed class SafeApplyTests : IAsyncLifetime
+{
+    private const string WithC = TestNode.Configuration + "\n# For the reports.\nresources.c { agent = \"ocf:lab:c\" }\n";
+
+    private TestNode _node = null!;
+
+    public async Task InitializeAsync() => _node = await TestNode.Start();
+
+    public async Task DisposeAsync() => await _node.DisposeAsync();
+
+    [Fact]
+    public async Task A_script_sees_the_difference_and_is_not_asked()
+    {
+        await Run("apply", Write("a.conf", WithC));
+        var (code, output, _) = await Run("apply", Write("a.conf", TestNode.Configuration + "\nresources.a.op.monitor.interval = 5s"));
+        Assert.Equal(0, code);
+        Assert.Matches("(?m)^- resources.c ", output);
+        Assert.EndsWith("\nApplied revision 3: 1 changed, 1 removed.\n", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_log_position_is_shown_only_on_request()
+    {
+        Assert.Equal("Node n1 is draining.\n", (await Run("node", "drain", "n1")).Out);
+        Assert.Equal("Node n1 can run resources again. (epoch 3, log index 7)\n", (await Run("node", "undrain", "n1", "--verbose")).Out);
+    }
+
+    [Fact]
+    public async Task An_unchanged_file_creates_no_revision()
+    {
+        var path = Write("a.conf", WithC);
+        Assert.Equal((true, 2), await Apply(path));
+        await Run("stop", "c");
+        await Run("node", "drain", "n2");
+        _node.Proposed.Clear();
+        Assert.Equal((false, 2), await Apply(path));
+        Assert.Equal("No changes. The configuration is still revision 2.\n", (await Run("apply", path)).Out);
+        Assert.Equal(ExitCode.RevisionMoved, (await Run("apply", path, "--expect-rev", "1")).Code);
+        Assert.Empty(_node.Proposed);
+
+        // A comment is stored too, and a drop-in changes the configuration without changing the file.
+        Assert.Equal((true, 3), await Apply(Write("a.conf", WithC + "# More.\n")));
+        Directory.CreateDirectory(Path.Combine(_node.Folder, "conf.d"));
+        Write("conf.d/d.conf", "resources.d.agent = \"ocf:lab:d\"");
+        Assert.Equal((true, 4), await Apply(path));
+        Assert.Contains("not the whole configuration", (await Run("config", "show")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_that_undoes_another_files_revision_is_reported()
+    {
+        const string outdated = "based on an older revision, because it undoes changes of revision 2";
+        var mine = Write("mine.conf", WithC);
+        await Run("apply", mine);
+        var edit = "\nrsc-defaults.resource-stickiness = 5";
+        Assert.Contains(outdated, (await Run("apply", Write("old.conf", TestNode.Configuration + edit), "--dry-run")).Error, StringComparison.Ordinal);
+
+        // A current copy is fine, and so is deleting what this same file added.
+        Assert.DoesNotContain("older", (await Run("apply", Write("copy.conf", WithC + edit), "--dry-run")).Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("older", (await Run("apply", Write("mine.conf", TestNode.Configuration), "--dry-run")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_file_comes_back_as_it_was_written()
+    {
+        var path = Write("a.conf", WithC);
+        await Run("apply", path);
+        Assert.Equal((0, WithC, ""), await Run("config", "show"));
+        Assert.Equal(TestNode.Configuration, (await Run("config", "show", "1")).Out);
+
+        var (_, output, error) = await Run("rollback", "1");
+        Assert.Matches("(?m)^- resources.c ", output);
+        Assert.Contains("out of date", error, StringComparison.Ordinal);
+        Assert.Contains("undoes changes of revision 3", (await Run("apply", path, "--dry-run")).Error, StringComparison.Ordinal);
+        await Run("config", "show", "--out", path);
+        Assert.Equal((TestNode.Configuration, WithC), (File.ReadAllText(path), File.ReadAllText(path + ".old1")));
+    }
+
+    [Theory]
+    [InlineData("no", "", ExitCode.Refused)]
+    [InlineData("yes", "", ExitCode.Ok)]
+    [InlineData("no", "--yes", ExitCode.Ok)]
+    public async Task A_terminal_is_asked_before_a_resource_is_stopped_or_deleted(
+        string answer, string flag, int expected)
+    {
+        var running = new HistoryEntry { Id = "a_last_0", Operation = "start", CallId = 1, TransitionKey = "0:1:0:x" };
+        _node.Become(CibChanges.Apply(
+            _node.View.Cib, new CibChange.RecordResult("n1", "a", new AgentName("ocf", "lab", "a"), running, null, 1)).Cib);
+        var path = Write("a.conf", string.Join('\n', TestNode.Configuration.Split('\n').Where(line => !line.Contains("lab:a"))));
+        var (code, output) = await AtTerminal($"apply {path} {flag}", answer);
+        Assert.True(code == expected, output);
+        Assert.Equal(flag.Length == 0, output.Contains("This change will stop a and delete a. Type 'yes'", StringComparison.Ordinal));
+        Assert.Equal(expected == ExitCode.Ok ? 1 : 0, _node.Proposed.Count);
+        if (answer == "yes")
+        {
+            Assert.Equal(1, Assert.IsType<CibChange.SetConfiguration>(_node.Proposed[0].Change).ExpectedRevision);
+        }
+    }
+
+    [Fact]
+    public async Task A_terminal_is_not_asked_about_an_addition()
+    {
+        var (code, output) = await AtTerminal($"apply {Write("a.conf", WithC)}", "no");
+        Assert.True(code == 0, output);
+        Assert.Contains("Applied revision 2: 1 added.", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_preview_of_a_restore_shows_differences_and_its_own_limits()
+    {
+        var path = Path.Combine(_node.Folder, "backup.tar");
+        File.WriteAllBytes(path, Ha.Node.Commands.BackupFile.Of(_node.View.Cib, "/nowhere", "/nowhere", DateTimeOffset.UnixEpoch));
+        await Run("apply", Write("a.conf", WithC));
+        _node.Become(_node.View.Cib, new Ha.Actors.Replication.EpochState.Inactive("forming", IsQuorate: true, TimeSpan.Zero));
+        var (_, output, error) = await Run("restore", path, "--dry-run");
+        Assert.Matches("(?m)^- resources.c ", output);
+        Assert.Contains("may start, stop or fence more than is shown", error, StringComparison.Ordinal);
+    }
+
+    private Task<(int Code, string Out, string Error)> Run(params string[] words) => CommandLine.Run(_node, words);
+
+    private async Task<(bool Changed, int Revision)> Apply(string path)
+    {
+        using var reply = JsonDocument.Parse((await Run("apply", path, "--json")).Out);
+        return (reply.RootElement.GetProperty("changed").GetBoolean(), reply.RootElement.GetProperty("revision").GetInt32());
+    }
+
+    private async Task<(int Code, string Output)> AtTerminal(string arguments, string answer)
+    {
+        var line = $"{Path.Combine(AppContext.BaseDirectory, "ha")} {arguments} --no-wait --no-agents --socket {_node.Socket}";
+        using var script = Process.Start(new ProcessStartInfo("script", ["-qec", line, "/dev/null"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            Environment = { ["TERM"] = "dumb" },
+        })!;
+        await script.StandardInput.WriteLineAsync(answer);
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        var output = await script.StandardOutput.ReadToEndAsync(limit.Token);
+        await script.WaitForExitAsync(limit.Token);
+        return (script.ExitCode, output);
+    }
+
+    private string Write(string name, string text)
+    {
+        var path = Path.Combine(_node.Folder, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+}
