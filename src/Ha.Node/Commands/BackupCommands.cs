@@ -1,10 +1,8 @@
 using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Cli;
 using Ha.Cli.Commands.Changes;
-using Ha.Cli.Text;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
@@ -154,20 +152,6 @@ internal static class BackupCommands
         var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"from the backup {Path.GetFileName(path)}";
         var change = new CibChange.SetConfiguration(restored, backup.Change.SourceText, cib.Revision, reason);
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
-        var preview = PreviewView.Of(cib, change, now);
-        var applied = InformationBase.Apply.CibChanges.Apply(cib, change).Cib;
-        var plan = preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, applied.Configuration)] };
-        if (parsed.GetValue(flags.DryRun) && preview.Refusal.Length == 0)
-        {
-            call.Print(plan, ReplyJson.Default.PlanReply, PreviewText.Of);
-            return ExitCode.Ok;
-        }
-
-        foreach (var line in call.Json ? [] : plan.Changes)
-        {
-            call.Note(line);
-        }
-
         return await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel);
     }
 

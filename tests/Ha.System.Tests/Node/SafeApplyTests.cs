@@ -115,14 +115,14 @@ public sealed class SafeApplyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_preview_of_a_restore_shows_differences_and_its_own_limits()
+    public async Task A_preview_shows_the_differences_and_its_own_limits()
     {
         var path = Path.Combine(_node.Folder, "backup.tar");
         File.WriteAllBytes(path, Ha.Node.Commands.BackupFile.Of(_node.View.Cib, "/nowhere", "/nowhere", DateTimeOffset.UnixEpoch));
         await Run("apply", Write("a.conf", WithC));
+        Assert.Matches("(?m)^- resources.c ", (await Run("restore", path, "--dry-run")).Out);
         _node.Become(_node.View.Cib, new Ha.Actors.Replication.EpochState.Inactive("forming", IsQuorate: true, TimeSpan.Zero));
-        var (_, output, error) = await Run("restore", path, "--dry-run");
-        Assert.Matches("(?m)^- resources.c ", output);
+        var (_, _, error) = await Run("rollback", "1", "--dry-run");
         Assert.Contains("may start, stop or fence more than is shown", error, StringComparison.Ordinal);
     }
 

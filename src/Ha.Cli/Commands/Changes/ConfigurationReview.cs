@@ -35,9 +35,9 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
             warnings.Add(outdated);
         }
 
-        if (!state.Active)
+        if (!state.Active || cib.Status.Nodes.Any(node => node is { IsMember: true, Join: "pending" }))
         {
-            warnings.Add("The cluster is still forming or waiting for fencing, so it may start, stop or fence more than is shown.");
+            warnings.Add("A node is still joining, or the cluster is waiting for quorum or fencing. It may start, stop or fence more than is shown.");
         }
 
         if (IsDryRun)

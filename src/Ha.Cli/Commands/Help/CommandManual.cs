@@ -64,7 +64,9 @@ internal static class CommandManual
             the ha daemon, and prints a join command for each of the other hosts.
             """,
             ("Create a cluster of two nodes", "ha cluster make n1=10.0.0.11 n2=10.0.0.12"),
-            ("Join it from the second host, with the printed token", "ha cluster join TOKEN")),
+            ("Join it from the second host, with the printed token", "ha cluster join TOKEN"),
+            ("Stop all resources and all nodes, as before a planned power outage", "ha cluster stop"),
+            ("Replace the cluster key", "ha cluster rotate-key")),
         new("init", Setup, """
             Writes a commented cluster.conf with this cluster's node names, and lists the steps that remain. It does not
             change the cluster. An existing file is saved as cluster.conf.old1, or with the next free number.
@@ -86,6 +88,8 @@ internal static class CommandManual
         new("secret", Setup, """
             Stores passwords outside the configuration. In cluster.conf, write "secret://NAME" in place of the password.
             The value is read from standard input, so that it does not appear in the shell history.
+
+            With the embedded engine, a secret is set once and reaches all nodes. With corosync, set it on each node.
             """,
             ("Store the password of the fence devices", "ha secret set fence"),
             ("List the names of the secrets", "ha secret list")),
@@ -118,7 +122,8 @@ internal static class CommandManual
             Collects the configuration, status, events and logs into an archive for a bug report or a support request.
             Known secrets are removed. Review the archive before you share it.
             """,
-            ("Create a support bundle", "ha report")),
+            ("Create a support bundle for all nodes", "ha report"),
+            ("Limit it to the last two hours", "ha report --from 2h")),
         new("version", Inspect, """
             Shows the version of this program and, if the ha daemon is running, the version on each node. Use it to
             follow a rolling upgrade.
@@ -175,6 +180,7 @@ internal static class CommandManual
             ("Let n1 run resources again", "ha node undrain n1"),
             ("Put n1 in maintenance mode", "ha node maintenance n1"),
             ("Add a node", "ha node add n3=10.0.0.13"),
+            ("Replace a failed host with a new one of the same name", "ha node replace n3"),
             ("Allow a failover after fencing failed and you powered n2 off yourself", "ha node confirm-off n2")),
         new("db", Resources, """
             Operates a database that uses the agent ha:postgresql, ha:mariadb or ha:redis. For a switchover, use 'ha
