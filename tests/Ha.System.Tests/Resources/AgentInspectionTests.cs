@@ -77,7 +77,7 @@ public sealed class AgentInspectionTests : IDisposable
     [InlineData("resources.r { agent = \"ocf:test:none\" }",
         "usable: warning HA2120 'r': its agent ocf:test:none is not installed on this host (install it on every node that may run the resource)")]
     [InlineData("resources.r { agent = \"ocf:test:mute\" }",
-        "usable: warning HA2127 'r': its parameters cannot be checked: the metadata action of PATH exited with status 1")]
+        "usable: warning HA2127 the parameters of 'r' cannot be checked: the metadata action of PATH exited with status 1")]
     [InlineData("nodes.n1 { id = 1 }, fencing.f { agent = fence_a, targets = [n1], params { ip = x } }", "usable")]
     public async Task The_agents_of_this_host_have_a_say(string text, string expected)
     {

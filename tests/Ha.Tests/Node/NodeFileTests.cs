@@ -48,41 +48,41 @@ public sealed class NodeFileTests
 
     [Theory]
     [InlineData("stat-folder = /x", "node.conf:1:1", "unknown key 'stat-folder'", "did you mean state-folder?")]
-    [InlineData("\nresources { a { agent = x } }", "node.conf:2:1", "'resources' is the whole cluster's, not one node's", "ha apply")]
+    [InlineData("\nresources { a { agent = x } }", "node.conf:2:1", "'resources' is a cluster-wide setting", "ha apply")]
     [InlineData("watchdog = yes", "node.conf:1:12", "'watchdog' is 'yes'", "write none, or a path such as /dev/watchdog")]
     [InlineData("leave-timeout = 90", "node.conf:1:17", "'leave-timeout' is '90'", "such as 90s or 2m")]
     [InlineData("leave-timeout = 0s", "node.conf:1:17", "'leave-timeout' is '0s'", "such as 90s or 2m")]
-    [InlineData("state-folder = ha", "node.conf:1:16", "'state-folder' is 'ha'", "a path from the root")]
+    [InlineData("state-folder = ha", "node.conf:1:16", "'state-folder' is 'ha'", "an absolute path")]
     [InlineData("history-events = all", "node.conf:1:18", "'history-events' is 'all'", "a whole number up to 10000000")]
     [InlineData("history-events = -1", "node.conf:1:18", "'history-events' is '-1'", "a whole number up to 10000000")]
     [InlineData("history-database = \"/var/db\"", "node.conf:1:20", "is not a database URL", "postgresql://USER@HOST/DATABASE")]
     [InlineData("history-database = \"mysql://ha@db/x\"", "node.conf:1:20", "is not a database URL", "mariadb://USER@HOST/DATABASE")]
     [InlineData("history-database = \"postgresql://ha:pw@db/x\"", "node.conf:1:20", "must not contain a password", "ha secret set NAME")]
     [InlineData("history-database = \"postgresql://ha@db/x?a=b\"", "node.conf:1:20", "has the unsupported query '?a=b'", "verify-full")]
-    [InlineData("history-password = hunter2", "node.conf:1:20", "names no secret", "secret://NAME")]
+    [InlineData("history-password = hunter2", "node.conf:1:20", "must be a reference to a secret", "secret://NAME")]
     [InlineData("engine = heartbeat", "node.conf:1:10", "'engine' is 'heartbeat'", "auto, embedded or corosync")]
     [InlineData("log-level = loud", "node.conf:1:13", "'log-level' is 'loud'", "info or debug")]
     [InlineData("allow-plaintext-ring = perhaps", "node.conf:1:24", "is 'perhaps'", "true or false")]
     [InlineData("name = [a]", "node.conf:1:8", "'name' is a list", "write a value")]
-    [InlineData("name = \"a b\"", "node.conf:1:8", "'name' is no name of a node", "corosync.conf")]
+    [InlineData("name = \"a b\"", "node.conf:1:8", "'name' is not a valid node name", "corosync.conf")]
     [InlineData("name = null", "node.conf:1:8", "'name' is null", "write a value")]
-    [InlineData("akka.loglevel = DEBUG", "node.conf:1:6", "'akka.loglevel' is not to be changed", "log-level = debug")]
-    [InlineData("akka {\n  actor { provider = cluster }\n}", "node.conf:2:11", "'akka.actor.provider' is not to be changed", "its own")]
-    [InlineData("akka {\n  actor.speed = 3\n}", "node.conf:2:9", "Akka has no setting 'akka.actor.speed'", "reference configuration")]
+    [InlineData("akka.loglevel = DEBUG", "node.conf:1:6", "'akka.loglevel' cannot be changed", "log-level = debug")]
+    [InlineData("akka {\n  actor { provider = cluster }\n}", "node.conf:2:11", "'akka.actor.provider' cannot be changed", "its own")]
+    [InlineData("akka {\n  actor.speed = 3\n}", "node.conf:2:9", "Akka has no setting 'akka.actor.speed'", "list of settings")]
     [InlineData("akka.actor.default-dispatcher.throughput = many", "node.conf:1:44", "throughput' is 'many'", "such as 30")]
     [InlineData("akka.log-dead-letters-during-shutdown = 3", "node.conf:1:41", "shutdown' is '3'", "a value such as o")]
     [InlineData("akka.actor.ask-timeout = soon", "node.conf:1:26", "ask-timeout' is 'soon'", "such as infinite")]
-    [InlineData("akka.actor = 3", "node.conf:1:14", "'akka.actor' is a number", "names and values in braces")]
-    [InlineData("akka = on", "node.conf:1:8", "'akka' is text", "names and values in braces")]
-    [InlineData("metrics = on", "node.conf:1:11", "'metrics' is text", "names and values in braces")]
+    [InlineData("akka.actor = 3", "node.conf:1:14", "'akka.actor' is a number", "keys and values in braces")]
+    [InlineData("akka = on", "node.conf:1:8", "'akka' is text", "keys and values in braces")]
+    [InlineData("metrics = on", "node.conf:1:11", "'metrics' is text", "keys and values in braces")]
     [InlineData("metrics {\n  lisen = x\n}", "node.conf:2:3", "unknown key 'metrics.lisen'", "did you mean metrics.listen?")]
     [InlineData("metrics.listen = 9664", "node.conf:1:18", "'metrics.listen' is '9664'", "such as 127.0.0.1:9664")]
     [InlineData("metrics.listen = \"127.0.0.1\"", "node.conf:1:18", "is '127.0.0.1'", "with a port")]
     [InlineData("metrics.listen = \"localhost:1\"", "node.conf:1:18", "is 'localhost:1'", "an address of this host")]
     [InlineData("metrics.otlp = \"ftp://x/\"", "node.conf:1:16", "is 'ftp://x/'", "such as http://127.0.0.1:4318/v1/metrics")]
-    [InlineData("metrics.otlp = \"http://a:b@x/\"", "node.conf:1:16", "'metrics.otlp' is", "the whole address")]
+    [InlineData("metrics.otlp = \"http://a:b@x/\"", "node.conf:1:16", "'metrics.otlp' is", "a full URL")]
     [InlineData("metrics.otlp-interval = 1ms", "node.conf:1:25", "is '1ms'", "1s or more")]
-    [InlineData("[1]", "node.conf:1:1", "a node file holds names and values", "")]
+    [InlineData("[1]", "node.conf:1:1", "must contain keys and values", "")]
     [InlineData("name = ${HOME}", "node.conf:1:8", "HOME", "")]
     [InlineData("name = \"a", "node.conf:1:8", "", "")]
     public void A_mistake_is_told_with_its_place_and_what_to_write(string text, string at, string message, string fix)
@@ -143,7 +143,7 @@ public sealed class NodeFileTests
             Assert.Equal(ExitCode.BadConfiguration, code);
             (code, _, error) = await CommandLine.Run(null, "run", "--config", path + ".missing");
             Assert.Equal(ExitCode.BadData, code);
-            Assert.Contains("cannot be read", error, StringComparison.Ordinal);
+            Assert.Contains("Cannot read", error, StringComparison.Ordinal);
         }
         finally
         {
