@@ -8,6 +8,7 @@ namespace Ha.Lab.Tests;
 [Requires(Need.Lab), Trait("Tier", "full/lab"), Collection("alone")]
 public sealed class MixedVersionTests : IDisposable
 {
+    private const string Spool = "/var/lib/ha/history.db.new";
     private const string ProgramVariable = "HA_PROGRAM";
 
     private static readonly int[] s_hosts = [1, 2, 3];
@@ -112,6 +113,7 @@ public sealed class MixedVersionTests : IDisposable
     private void FailOver(Lab lab, int from, int to, int coordinator)
     {
         var fenced = lab.PowerActs();
+        AwaitSpooledEvents(lab, from);
         lab.Command("kill", $"{from}");
         lab.Until(
             $"the failover from n{from} to n{to}", () => Agree(lab, [.. s_hosts.Except([from])], coordinator, to));
@@ -123,6 +125,12 @@ public sealed class MixedVersionTests : IDisposable
             $"{new FileInfo($"{_selector}/n{host}").LinkTarget}/ha run ",
             lab.On(host, "ps", "-eww", "-o", "args").Output));
     }
+
+    // The released build can spool a change before its events. If it is killed in between, it never fetches those
+    // events from its peers, and the comparison of the histories would fail.
+    private static void AwaitSpooledEvents(Lab lab, int host) => lab.Until($"the last event in the spool of n{host}", () =>
+        lab.Events(host).Split('\n')[^1].Split(' ')[0] is { Length: > 0 } number
+        && lab.On(host, "sh", "-c", $"test ! -e {Spool} || grep -qi '^events .*\"number\":{number}[,}}]' {Spool}").Code == 0);
 
     private static void Move(Lab lab, int to, int coordinator)
     {

@@ -25,7 +25,7 @@ internal sealed class OneShotComparison
         _graph = LiveGraph.Of(
             run, cib.Status, run.Nodes.Count == 0 ? [] : GraphSelection.Select(run),
             new LiveHolds(run, cib.Status, []));
-        _steps = [.. _graph.Actions.Where(action => action.Kind is ActionKind.Operation or ActionKind.Fence)];
+        _steps = [.. Reachable(_graph).Where(action => action.Kind is ActionKind.Operation or ActionKind.Fence)];
         var request = new SimulationRequest { Now = now, AppliesAllEffects = true };
         var after = PolicySimulation.Run(input, request).After;
         _isComplete = PolicySimulation.Run(after, request with { WithExecution = false }).Actions == 0;
@@ -105,8 +105,22 @@ internal sealed class OneShotComparison
     public string? ProblemWithAborts(int seed, int percent)
     {
         var cluster = new SteppedCluster(_cib, _now, seed, percent);
-        return !cluster.Run(Limit) && _isComplete && Settles(cluster.Cib)
-            ? "the cluster does not become idle" : UnsafeStep(cluster.Executed);
+        var isIdle = cluster.Run(Limit);
+        return UnsafeStep(cluster.Executed)
+            ?? (!isIdle && _isComplete && Settles(cluster.Cib) ? "the cluster does not become idle" : null);
+    }
+
+    // Generated ordering constraints can form a cycle. Neither Pacemaker nor we can execute the actions in or after it.
+    private static IEnumerable<GraphAction> Reachable(TransitionGraph graph)
+    {
+        var reached = new HashSet<int>();
+        for (var count = -1; count != reached.Count;)
+        {
+            count = reached.Count;
+            reached.UnionWith(graph.Actions.Where(action => action.Inputs.All(reached.Contains)).Select(one => one.Id));
+        }
+
+        return graph.Actions.Where(action => reached.Contains(action.Id));
     }
 
     private int Limit => 100 + (4 * _graph.Actions.Count);
