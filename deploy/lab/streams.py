@@ -82,9 +82,12 @@ def log_of(lab, host):
     with sqlite3.connect(f"file:{path}?mode=ro", uri=True) as disk:
         rows = disk.execute("SELECT idx, hash, change FROM log ORDER BY idx").fetchall()
         aside = disk.execute("SELECT count(*) FROM orphaned_ops").fetchone()[0]
-    found = {}
+    found, newest = {}, -1
     for index, digest, change in rows:
         mark = re.search(rb"mark-(\d+)\.", bytes(change))
+        # The daemon makes a change conditional on a revision, and retries after a conflict. A rejected attempt stays in the log.
+        if mark and (expected := re.search(rb'"ExpectedRevision":(\d+)', bytes(change))):
+            mark, newest = (mark, int(expected[1])) if int(expected[1]) > newest else (None, newest)
         found[index] = (digest, int(mark[1]) if mark else None)
     return found, aside
 

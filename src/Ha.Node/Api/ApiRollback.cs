@@ -31,7 +31,7 @@ internal sealed class ApiRollback(INodeGateway node, ApiChanges changes)
             {
                 Changes = lines,
                 Actions = [],
-                Summary = lines.Count switch { 0 => "No difference.", 1 => "1 difference.", var n => $"{n} differences." },
+                Summary = ChangeText.Summary(lines),
                 Revision = after.Revision,
             },
             ReplyJson.Default.PlanReply);

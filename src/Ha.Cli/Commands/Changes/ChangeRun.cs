@@ -132,7 +132,7 @@ internal static class ChangeRun
                 call.Print(dryRun.Plan, ReplyJson.Default.PlanReply, PreviewText.Of);
                 if (dryRun.WhyUnreachable is { } why && !call.Json)
                 {
-                    call.Note($"Without --yes, the command would be refused. {why}");
+                    call.Note($"Without --yes, the command would be refused. {why}.");
                 }
 
                 return ExitCode.Ok;

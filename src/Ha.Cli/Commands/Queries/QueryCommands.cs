@@ -142,7 +142,7 @@ internal static class QueryCommands
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
         var kind = new Option<string>("--kind") { Description = "Show only events of this kind: config, plan, op, fence, member, history" };
         var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };
-        var cause = new Option<bool>("--cause") { Description = "Show what caused each event" };
+        var cause = new Option<bool>("--cause") { Description = "Show the cause and the transition of each event" };
         var command = new Command("events", "Show the cluster's event log") { follow, since, node, resource, kind, transition, cause };
         command.SetAction(async (parsed, cancel) =>
         {

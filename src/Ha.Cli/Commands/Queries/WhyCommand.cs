@@ -65,9 +65,11 @@ internal static class WhyCommand
             return call.Fail(answer.Error!);
         }
 
-        call.Print(why, ReplyJson.Default.WhyReply, WhyText.Of);
+        call.Print(why, ReplyJson.Default.WhyReply, TextFor(call));
         return ExitCode.Ok;
     }
+
+    private static Func<WhyReply, string> TextFor(Invocation call) => call.Verbose ? WhyText.Verbose : WhyText.Of;
 
     private static DateTimeOffset Clock()
     {
@@ -103,7 +105,8 @@ internal static class WhyCommand
                 NameLookup.NotFoundMessage("resource or node", name, FileWhyView.Names(start.Cib, report)));
         }
 
-        call.Print(WhyView.WithNextRuleChange(why, start.Cib, start.Now), ReplyJson.Default.WhyReply, WhyText.Of);
+        call.Print(
+            WhyView.WithNextRuleChange(why, start.Cib, start.Now), ReplyJson.Default.WhyReply, TextFor(call));
         return ExitCode.Ok;
     }
 }
