@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Cli.Text;
 using Ha.History;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

@@ -136,7 +136,7 @@ public sealed class AlertReceiverTests : IDisposable
         var request = await server.GetContextAsync();
         request.Response.StatusCode = code;
         request.Response.Close();
-        Assert.Equal(new DeliveryResult($"127.0.0.1 answers {code}", isFinal), await telling);
+        Assert.Equal(new DeliveryResult($"127.0.0.1 returned HTTP status {code}", isFinal), await telling);
     }
 
     [Fact]
