@@ -40,9 +40,13 @@ public static partial class EmbeddedSecrets
 
     // Handles a value that holds further options, such as options="user=a,password=b".
     private static string Inner(string value) => Name().Matches(value)
-        .FirstOrDefault(name => IsSecretOption(name.Value[..^1], value[(name.Index + name.Length)..])) is { } secret
+        .FirstOrDefault(name => IsSecretOption(name.Value[..^1], StartOf(value, name.Index + name.Length)))
+        is { } secret
             ? value[..(secret.Index + secret.Length)] + Mask + (value[0] is '"' or '\'' ? value[..1] : "")
             : value;
+
+    // The first characters decide, and copying the whole rest for each name would take quadratic time.
+    private static string StartOf(string text, int at) => text.Substring(at, Math.Min(16, text.Length - at));
 
     // credentials=/etc/cifs and sslkey=/etc/key.pem name a file, and secret://NAME is a reference.
     private static bool IsSecretOption(string name, string value) =>

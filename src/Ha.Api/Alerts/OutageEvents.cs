@@ -51,6 +51,7 @@ internal static class OutageEvents
         PeerProblemKind.LeftOut => "left-out",
         PeerProblemKind.LogUnwritable => "log-unwritable",
         PeerProblemKind.PortClosed => "port-closed",
+        PeerProblemKind.AddressMissing => "address-missing",
         _ => "peer-problem",
     };
 

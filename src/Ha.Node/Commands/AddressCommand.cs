@@ -27,7 +27,7 @@ internal static class AddressCommand
             Arity = ArgumentArity.OneOrMore,
         };
         return MemberSession.Run(
-            new Command("set-address", "Change the address on which a node talks to the other nodes") { nodes },
+            new Command("set-address", "Change the address that a node uses for cluster communication") { nodes },
             async (session, parsed) =>
             {
                 var (changed, error) = NodeArgument.ParseAll(parsed.GetValue(nodes) ?? []);

@@ -48,7 +48,7 @@ internal static class AdminRelay
         using var error = new StringWriter(CultureInfo.InvariantCulture);
         var code = await CommandTree.RunInProcess(
             [.. request.Name.Split(' '), .. request.Words],
-                new RelayedInvocation(principal) { Output = output, Error = error });
+            new RelayedInvocation(principal) { Output = output, Error = error });
         return
         [
             new HostAnswer(node, HostAnswer.Ok)

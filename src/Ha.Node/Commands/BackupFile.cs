@@ -9,8 +9,7 @@ namespace Ha.Node.Commands;
 /// <summary>The format of <c>ha backup</c>: a tar archive with the running configuration, its source text and this
 /// host's local files.</summary>
 /// <remarks>The first entry is a manifest: the node's name, then the SHA-256 of every other entry. Older
-/// releases ignore
-/// it. Their archives have none, and are checked as far as their content allows.</remarks>
+/// releases ignore it. Their archives have none, and are checked as far as their content allows.</remarks>
 internal static class BackupFile
 {
     /// <summary>The maximum size of a file read from the archive.</summary>
@@ -145,7 +144,7 @@ internal static class BackupFile
 
         return CibCodec.TryDecode(
                 entries.Find(entry => entry.Name == ConfigurationEntry).Bytes ?? [], out CibChange? change,
-                    out var error)
+                out var error)
             && change is CibChange.SetConfiguration configuration
                 ? (new Backup(configuration, files, node), "")
                 : (null, $"has a configuration that cannot be read ({error})");

@@ -81,8 +81,10 @@ internal static class StopCommands
         }
 
         // A host that missed the dissolution would keep the cluster's key and log.
-        var ping = new HostRequest(
-            HostRequestKind.Ping) { Nodes = [.. session.NodeList.Nodes.Select(node => node.Name)] };
+        var ping = new HostRequest(HostRequestKind.Ping)
+        {
+            Nodes = [.. session.NodeList.Nodes.Select(node => node.Name)],
+        };
         return !isDissolving ? ""
             : ping.Nodes.FirstOrDefault(node => !session.Present.Contains(node)) is { } absent
             ? $"{absent} is offline. Start ha there, or run 'ha node remove {absent}' first."

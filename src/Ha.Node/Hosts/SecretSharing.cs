@@ -83,8 +83,11 @@ internal sealed class SecretSharing(NodeSettings settings, Func<IEnumerable<stri
         if (request.IsLocal || !settings.IsEmbedded || (_file.IsLocal(name) && !request.ReplacesLocal))
         {
             var others = nodes.Where(node => node != settings.Name && !settings.IsEmbedded && !request.IsLocal);
-            return [SetLocal(_file, settings.Name, request),
-                .. others.Select(node => new HostAnswer(node, HostAnswer.Unsupported))];
+            return
+            [
+                SetLocal(_file, settings.Name, request),
+                .. others.Select(node => new HostAnswer(node, HostAnswer.Unsupported)),
+            ];
         }
 
         // Fetch first, so that the new version is above every reachable one, whatever the clocks say.

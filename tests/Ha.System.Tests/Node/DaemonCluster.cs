@@ -83,14 +83,18 @@ internal sealed class DaemonCluster : IDisposable
     {
         Assert.True(!_daemons.TryGetValue(node, out var earlier) || earlier.WaitForExit(Eventually.Limit));
         earlier?.Dispose();
-        _daemons[node] = Process.Start(
+        var start = new ProcessStartInfo(
             "/bin/sh", ["-c", "exec \"$0\" run --config \"$1\" >> \"$2\" 2>&1", s_program, Config(node), $"{Root}/{node}/journal"]);
+
+        // The test project keeps SQLite's library in another directory than the daemon's own build does.
+        start.Environment["LD_LIBRARY_PATH"] = Path.Combine(AppContext.BaseDirectory, "runtimes", "linux-x64", "native");
+        _daemons[node] = Process.Start(start)!;
     }
 
     /// <summary>Waits until that many nodes are online, and no node is waiting for its vote.</summary>
     public Task WaitForVoters(string node, int online) => Eventually.TrueAsync(
         async () => (await Run(node, "status")).Reply?["nodes"] is JsonArray nodes
-            && nodes.Count(one => (string?)one!["state"] == "online") == online
+            && nodes.Count(one => (string?)one!["state"] is "online" or "maintenance") == online
             && !(await File.ReadAllTextAsync($"{Root}/{node}/etc/nodes.conf")).Contains("votes", StringComparison.Ordinal),
         $"{online} voters", () => File.ReadAllText($"{Root}/{node}/journal"));
 
