@@ -36,7 +36,8 @@ public sealed class PeerRequestTests
     {
         PeerProblem? problem = null;
         using var link = new EmbeddedLink("n1", new MemoryFiles(ListOf("203.0.113.9"), ClusterKey.Generate()));
-        link.Start(happened => problem ??= (happened as LinkEvent.ProblemsChanged)?.Problems.FirstOrDefault());
+        link.Start(happened =>
+            problem = happened is LinkEvent.ProblemsChanged { Problems: [var first, ..] } ? first : problem);
         Eventually.True(() => Volatile.Read(ref problem) is not null);
         Assert.Equal(("n1", PeerProblemKind.AddressMissing), (problem!.Node, problem.Kind));
     }
