@@ -76,7 +76,7 @@ public sealed class RehearseCommandTests : IDisposable
         Assert.Equal(0, code);
         Assert.StartsWith("seed 8: ", text, StringComparison.Ordinal);
         Assert.Contains("loses power", text, StringComparison.Ordinal);
-        Assert.Contains("database: down for", text, StringComparison.Ordinal);
+        Assert.Contains("database: no downtime", text, StringComparison.Ordinal);
         (code, text, _) = await CommandLine.Run(null, "rehearse", "--seed", "3", "--json");
         Assert.Equal(0, code);
         using var json = JsonDocument.Parse(text);
