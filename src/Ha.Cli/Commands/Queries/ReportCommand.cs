@@ -56,8 +56,8 @@ internal static partial class ReportCommand
             Description = "The archive to write (default: ha-report-HOST.tar.gz)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var from = new Option<string>("--from") { Description = "Include events and journal entries from this time, such as 2h, 03:12 or 2026-02-28T03:12 (UTC)" };
-        var to = new Option<string>("--to") { Description = "Include events and journal entries up to this time (default: now)" };
+        var from = new Option<string>("--from") { HelpName = "TIME", Description = "Include events and journal entries from this time, such as 2h, 03:12 or 2026-02-28T03:12 (UTC)" };
+        var to = new Option<string>("--to") { HelpName = "TIME", Description = "Include events and journal entries up to this time (default: now)" };
         var local = new Option<bool>("--local") { Description = "Collect from this node only" };
         var command = new Command("report", "Create a support bundle for all nodes, with secrets removed") { file, from, to, local };
         command.SetAction(async (parsed, cancel) =>
