@@ -8,6 +8,9 @@ namespace Ha.Cli;
 /// <summary>Options and arguments shared by several commands, and their parsers.</summary>
 internal static class Arguments
 {
+    /// <summary>The longest duration that any option accepts.</summary>
+    public const int MaxDays = 36_500;
+
     /// <summary>Creates --reason, whose text is recorded in the event log.</summary>
     public static Option<string> Reason() => new("--reason") { Description = "Record this reason in the event log" };
 
@@ -22,7 +25,8 @@ internal static class Arguments
     }
 
     /// <summary>Creates an option whose value is a duration.</summary>
-    public static Option<string> DurationOption(string name, string description)
+    /// <param name="maxDays">The limit. The default is about the longest time that a .NET timer accepts.</param>
+    public static Option<string> DurationOption(string name, string description, int maxDays = 24)
     {
         var option = new Option<string>(name) { Description = description, HelpName = "DURATION" };
         option.Validators.Add(result =>
@@ -31,6 +35,10 @@ internal static class Arguments
             {
                 result.AddError(
                     $"{name} '{UserText.Printable(result.Tokens[0].Value)}' is not a duration. Use a number with a unit, such as 500ms, 30s, 5m or 2h.");
+            }
+            else if (result.Tokens.Count > 0 && Duration(result.Tokens[0].Value) > TimeSpan.FromDays(maxDays))
+            {
+                result.AddError($"{name} '{result.Tokens[0].Value}' is too long. The limit is {maxDays}d.");
             }
         });
         return option;
@@ -84,7 +92,8 @@ internal static class Arguments
         return argument;
     }
 
-    /// <summary>Parses a duration such as 500ms, 10s, 5m or 1h. Returns null if it is invalid.</summary>
+    /// <summary>Parses a duration such as 500ms, 10s, 5m or 1h. Returns null if it is invalid or over 100
+    /// years.</summary>
     public static TimeSpan? Duration(string? text)
     {
         if (string.IsNullOrEmpty(text))
@@ -102,15 +111,17 @@ internal static class Arguments
             return null;
         }
 
-        return unit switch
+        var milliseconds = number * unit switch
         {
-            "ms" => TimeSpan.FromMilliseconds(number),
-            "s" => TimeSpan.FromSeconds(number),
-            "m" or "min" => TimeSpan.FromMinutes(number),
-            "h" => TimeSpan.FromHours(number),
-            "d" => TimeSpan.FromDays(number),
-            _ => null,
+            "ms" => 1,
+            "s" => TimeSpan.MillisecondsPerSecond,
+            "m" or "min" => TimeSpan.MillisecondsPerMinute,
+            "h" => TimeSpan.MillisecondsPerHour,
+            "d" => TimeSpan.MillisecondsPerDay,
+            _ => (long?)null,
         };
+        return milliseconds <= MaxDays * TimeSpan.MillisecondsPerDay
+            ? TimeSpan.FromMilliseconds(milliseconds.Value) : null;
     }
 
     private static string InvalidNameMessage(string text) =>

@@ -164,6 +164,15 @@ internal static class StatusView
                 $"{name} cannot be fenced. It has no fence device and has not reported a working watchdog.", $"ha check  (on {name})");
         }
 
+        if (cib.Configuration is { IsFencingEnabled: true, Nodes.Count: > 1, Resources.IsEmpty: false }
+            && cib.Configuration.Nodes.Select(node => node.Name)
+                .Where(name => FencingDevices.Attempts(cib.Configuration, name).IsEmpty).ToList() is [_, ..] uncovered)
+        {
+            yield return new AttentionReply(
+                $"No fence device covers {string.Join(", ", uncovered)}. If such a node fails, no resource fails over until you confirm that it is powered off.",
+                "ha fence targets");
+        }
+
         foreach (var resource in RestartRequests.Of(cib.Configuration))
         {
             yield return new AttentionReply($"{resource.Id} is being restarted", "ha events -f");

@@ -24,6 +24,8 @@ public sealed class MistakeTests
     [InlineData("why a --on /", "--on: '/' is not a valid name")]
     [InlineData("status n1 n/2", "'n/2' is not a valid name")]
     [InlineData("status --timeout 5", "--timeout '5' is not a duration. Use a number with a unit, such as 500ms, 30s, 5m or 2h")]
+    [InlineData("events --since 999999999d", "--since '999999999d' is not a duration")]
+    [InlineData("status --timeout 100d", "--timeout '100d' is too long. The limit is 24d")]
     [InlineData("pause --wait soon", "--wait 'soon' is not a duration")]
     [InlineData("events --since yesterday", "--since 'yesterday' is not a duration")]
     [InlineData("apply --expect-rev many", "'many'")]

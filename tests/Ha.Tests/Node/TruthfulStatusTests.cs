@@ -91,6 +91,15 @@ public sealed class TruthfulStatusTests : IDisposable
     }
 
     [Fact]
+    public void A_node_that_no_fence_device_covers_degrades_the_cluster()
+    {
+        Begin("fencing.power.targets = [n2]");
+        var status = StatusOf(Active());
+        Assert.Equal("DEGRADED", status.State);
+        Assert.StartsWith("No fence device covers n1.", Assert.Single(status.Attention).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_unreachable_node_shows_since_when_it_is_unreachable()
     {
         Begin();

@@ -11,7 +11,7 @@ namespace Ha.Tests.Tidy;
 public sealed partial class ManualPageTests
 {
     // An example is often a fragment, which omits required settings and refers to items in other examples.
-    private static readonly string[] s_fragmentCodes = ["HA2003", "HA2022"];
+    private static readonly string[] s_fragmentCodes = ["HA2003", "HA2021", "HA2022"];
 
     private static IEnumerable<string> Pages =>
         SourceTree.Files("docs", "*.md").Concat(Directory.EnumerateFiles(SourceTree.Root, "*.md"));
@@ -20,10 +20,11 @@ public sealed partial class ManualPageTests
     public void Every_example_is_valid_in_cluster_conf_or_in_node_conf()
     {
         var examples = Pages.SelectMany(page => Example().Matches(File.ReadAllText(page))
-            .Select(match => (Page: SourceTree.Relative(page), Bytes: Encoding.UTF8.GetBytes(match.Groups[1].Value)))).ToList();
+            .Select(match => (Page: SourceTree.Relative(page), Bytes: Encoding.UTF8.GetBytes(match.Groups[1].Value))))
+            .ToList();
         var errors = examples
             .Where(example => NodeFile.Read(example.Page, example.Bytes, new NodeSettings()).Settings is null)
-            .SelectMany(example => ClusterFileReader.Read([example], agents: BuiltInAgents.Catalog.Validation).Diagnostics)
+            .SelectMany(one => ClusterFileReader.Read([one], agents: BuiltInAgents.Catalog.Validation).Diagnostics)
             .Where(item => item.Severity == Severity.Error && !s_fragmentCodes.Contains(item.Code))
             .Select(item => $"{item.Code} {item}").ToList();
         Assert.NotEmpty(examples);

@@ -52,7 +52,7 @@ public sealed class ConfigCommandsTests : IDisposable
     [Theory]
     [InlineData("<cib><nodes>", ExitCode.BadData, "error")]
     [InlineData("<cluster/>", ExitCode.BadData, "cibadmin --query")]
-    [InlineData(null, ExitCode.BadData, "cannot be read")]
+    [InlineData(null, ExitCode.BadData, "Cannot read")]
     public async Task What_is_no_cib_leaves_nothing_behind(string? text, int expected, string message)
     {
         var target = Path.Combine(_folder, "cluster.conf");

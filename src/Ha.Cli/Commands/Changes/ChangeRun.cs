@@ -6,6 +6,7 @@ using Ha.Api.Views;
 using Ha.Cli.Commands.Config;
 using Ha.Cli.Text;
 using Ha.Hocon;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
@@ -104,7 +105,7 @@ internal static class ChangeRun
                 reply.Outcome == "unknown" ? ExitCode.TimedOut
                 : change is CibChange.ConfirmOff ? ExitCode.Refused
                 : !state.Active ? state.Quorate ? ExitCode.NoCoordinator : ExitCode.NoQuorum
-                : reply.Text.Contains("revision", StringComparison.Ordinal) ? ExitCode.RevisionMoved
+                : reply.Text.Contains(CibChanges.RevisionMoved, StringComparison.Ordinal) ? ExitCode.RevisionMoved
                 : ExitCode.Failed,
                 reply.Text);
         }
