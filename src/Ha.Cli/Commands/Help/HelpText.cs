@@ -12,12 +12,10 @@ internal static class HelpText
     private const int Columns = 100;
     private const int MaxTermColumns = 30;
 
-    /// <summary>Makes --help print this text, and removes its Windows-style aliases, which could be paths.</summary>
+    /// <summary>Makes --help print this text. The aliases -?, /h and /? work, but are not shown.</summary>
     public static void Install(RootCommand root)
     {
         var help = root.Options.OfType<HelpOption>().Single();
-        help.Aliases.Remove("/h");
-        help.Aliases.Remove("/?");
         help.Description = "Show help for the command";
         help.Action = new PrintAction();
         root.Options.OfType<VersionOption>().Single().Description = "Show the version of this program";
@@ -57,7 +55,7 @@ internal static class HelpText
     public static List<(string Term, string Meaning)> Options(IEnumerable<Option> options) =>
     [
         .. options.Where(option => !option.Hidden).Select(option => (
-            string.Join(", ", option.Aliases.Where(alias => alias != "-?").Order(StringComparer.Ordinal).Append(option.Name)) + ValueOf(option),
+            string.Join(", ", option.Aliases.Where(alias => alias is not ("-?" or "/h" or "/?")).Order(StringComparer.Ordinal).Append(option.Name)) + ValueOf(option),
             option.Description + DefaultOf(option))),
     ];
 
