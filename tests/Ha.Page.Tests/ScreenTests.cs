@@ -171,7 +171,7 @@ public sealed class ScreenTests(Browser browser)
         await Expect(page.Locator(".file .tried")).ToContainTextAsync("start db on");
         await Browser.Picture(page, "1000-7-file");
         await Browser.AssertOpenToAll(page);
-        await page.GetByRole(AriaRole.Button, new() { Name = "Apply" }).PressAsync("Enter");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Apply", Exact = true }).PressAsync("Enter");
         await Expect(page.Locator(".file .tried")).ToContainTextAsync("The change was accepted.");
         Assert.NotNull(await PlaceOf(cluster, "db"));
     }

@@ -10,14 +10,14 @@ internal static class ConfigurationChecks
     // Limits the recursion depth of the cycle search. Longer chains of order constraints are not followed.
     private const int MaxChain = 1000;
 
-    public static void Check(Configuration configuration, ReadContext context)
+    public static void Check(Configuration configuration, ReadContext context, MemberList? members)
     {
         var diagnostics = context.Diagnostics;
         var ids = Ids(configuration).ToList();
         var constraints = configuration.Constraints.Select(constraint => (constraint.Id, constraint.Origin));
         CheckUnique(ids.Concat(configuration.Tags.Select(tag => (tag.Id, tag.Origin))), diagnostics);
         CheckUnique(constraints, diagnostics);
-        CheckReferences(configuration, ids.Select(item => item.Id), context);
+        CheckReferences(configuration, ids.Select(item => item.Id), members, context);
         CheckNodes(configuration, diagnostics);
         CheckOrders(configuration, diagnostics);
         CheckFencing(configuration, diagnostics);
@@ -41,13 +41,17 @@ internal static class ConfigurationChecks
         }
     }
 
-    private static void CheckReferences(Configuration configuration, IEnumerable<string> ids, ReadContext context)
+    private static void CheckReferences(
+        Configuration configuration, IEnumerable<string> ids, MemberList? members, ReadContext context)
     {
+        // A learner enters the configuration when it joins, but its fence device must be configured before that.
+        var nodes = configuration.Nodes.Select(node => node.Name)
+            .Concat((members?.Members ?? []).Where(member => member.IsLearner).Select(member => member.Name));
         var devices = configuration.Resources.OfType<Primitive>().Where(primitive => primitive.IsFencingDevice)
             .Select(primitive => primitive.Id);
         var known = new Dictionary<NameKind, (string Word, HashSet<string> Names)>
         {
-            [NameKind.Node] = ("node", NamesOf(configuration.Nodes.Select(node => node.Name))),
+            [NameKind.Node] = ("node", NamesOf(nodes)),
             [NameKind.Resource] = ("resource", NamesOf(ids.Concat(configuration.Tags.Select(tag => tag.Id)))),
             [NameKind.Device] = ("fence device", NamesOf(devices)),
             [NameKind.Template] = ("template", NamesOf(configuration.Templates.Select(template => template.Id))),

@@ -86,6 +86,19 @@ public sealed class MembershipTests : IDisposable
     }
 
     [Fact]
+    public void A_fence_device_can_name_a_node_that_was_added_but_has_not_joined()
+    {
+        Start("n1", "n2", "n3");
+        var text = $"{Resources}\nfencing.new {{ agent = fence_lab, targets = [n4] }}";
+        Assert.Null(Read(text).Configuration);
+        Commit(Add("n4"));
+        Commit(Set(Read(text).Configuration!));
+        Epoch("n1", "n2", "n3", "n4");
+        Assert.Contains(
+            Ha.Resources.Fencing.FencingDevices.Attempts(_cib.Configuration, "n4"), devices => devices[0].Id == "new");
+    }
+
+    [Fact]
     public void A_node_that_has_never_joined_is_not_fenced()
     {
         Start("n1", "n2");
