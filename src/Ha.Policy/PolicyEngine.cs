@@ -13,6 +13,9 @@ namespace Ha.Policy;
 /// any time, while operations are still in progress.</summary>
 public static class PolicyEngine
 {
+    /// <summary>How long a member may be without its daemon before it counts as failed.</summary>
+    public const int DaemonGraceSeconds = LiveInput.DaemonGraceSeconds;
+
     /// <summary>Computes a plan.</summary>
     /// <param name="cib">The configuration and status.</param>
     /// <param name="now">Unix time in seconds, used for example to expire failures.</param>

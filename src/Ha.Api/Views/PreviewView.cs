@@ -28,7 +28,8 @@ internal static class PreviewView
         var plan = PolicyEngine.Plan(
             change is CibChange.Cleanup ? WithProbeResults(cib, applied.Cib) : applied.Cib, now);
         var members = TopLevelParents(cib.Configuration);
-        var actions = new List<string>();
+        var fenced = FencedOnResume(cib, change, now);
+        var actions = fenced.Select(node => $"fence {node}     {WhyFenced(cib, node)}").ToList();
         var touched = new List<string>();
         foreach (var action in InOrder(plan.Graph).Where(action =>
             action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
@@ -49,12 +50,34 @@ internal static class PreviewView
             {
                 Changes = [],
                 Actions = actions,
-                Summary = actions.Count == 0 ? "Nothing would be started, stopped or moved." : SummaryOf(plan.Graph),
+                Summary = fenced.Count > 0 ? $"{string.Join(", ", fenced)} would be fenced."
+                    : actions.Count == 0 ? "Nothing would be started, stopped or moved." : SummaryOf(plan.Graph),
                 Revision = applied.Cib.Revision,
             },
             applied.Refusal,
             WithoutNamedParent(touched, change, cib));
     }
+
+    /// <summary>Returns the nodes that would be fenced because the change ends maintenance mode. This includes a node
+    /// whose daemon stopped just now, which the scheduler still gives time to restart.</summary>
+    public static List<string> FencedOnResume(Cib cib, CibChange change, long now)
+    {
+        IEnumerable<string> Fenced(Cib state) =>
+            PolicyEngine.Plan(state, now + PolicyEngine.DaemonGraceSeconds, withReasons: false).Graph.Actions
+                .Where(action => action.Kind == ActionKind.Fence).Select(action => action.Node);
+
+        return change is CibChange.SetProperty { Name: "maintenance-mode" } or CibChange.SetMeta { Name: "maintenance" }
+            or CibChange.SetAttribute { Name: "maintenance" }
+            ? [.. Fenced(CibChanges.Apply(cib, change).Cib).Except(Fenced(cib))] : [];
+    }
+
+    /// <summary>Returns the reason for one of the nodes of <see cref="FencedOnResume"/>.</summary>
+    public static string WhyFenced(Cib cib, string node) => cib.Status.Find(node) switch
+    {
+        { IsMember: true, IsProcessUp: true } => "an operation failed there",
+        { IsMember: true } => "ha is not running there; to avoid the fencing, first run 'systemctl start ha' on that host",
+        _ => "it is unreachable",
+    };
 
     // Prefers the explanation of 'ha why' to the graph's reason, which is a short label such as "node availability".
     private static string ReasonOf(Plan plan, GraphAction action)

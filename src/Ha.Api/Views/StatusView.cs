@@ -153,6 +153,11 @@ internal static class StatusView
         {
             yield return node.Code == Cause.OnFailStandby
                 ? new AttentionReply($"{node.Name} is in standby: {node.Reason}", FeasibilityView.CleanupCommand(cib, node.Name))
+                : node.IsMaintenance && cib.Status.Find(node.Name) is { IsProcessUp: not true } state
+                ? new AttentionReply(
+                    $"{(state.IsMember == true ? $"ha is not running on {node.Name}" : $"{node.Name} is offline")}."
+                        + (state.Expected == "member" ? " It will be fenced when maintenance mode ends." : ""),
+                    $"Run 'systemctl start ha' on {node.Name}.")
                 : new AttentionReply(
                     $"{node.Name} is {(node.IsMaintenance ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}", SuggestedCommand(node));
         }

@@ -205,8 +205,10 @@ internal static class ConfigurationChecks
         var covered = lists.SelectMany(targets => targets).ToHashSet(StringComparer.Ordinal);
         foreach (var node in configuration.Nodes.Where(node => !covered.Contains(node.Name)))
         {
+            // A node that comes from the cluster has no place in the file.
             diagnostics.Warning(
-                "HA2108", PlaceOf(node.Origin), $"no fence device can fence node '{node.Name}', so its resources cannot fail over automatically",
+                "HA2108", PlaceOf(node.Origin.File is null or "" ? devices[0].Origin : node.Origin),
+                $"no fence device can fence node '{node.Name}', so its resources cannot fail over automatically",
                 "add the node to the targets of a fence device");
         }
     }

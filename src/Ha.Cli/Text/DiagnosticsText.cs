@@ -41,7 +41,7 @@ internal static class DiagnosticsText
         {
             call.Error.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{path}: {reply.Errors} errors, {reply.Warnings} warnings.{(reply.Errors == 0 && next.Length > 0 ? $" {next}" : "")}"));
+                $"{path}: {reply.Errors} error{(reply.Errors == 1 ? "" : "s")}, {reply.Warnings} warning{(reply.Warnings == 1 ? "" : "s")}.{(reply.Errors == 0 && next.Length > 0 ? $" {next}" : "")}"));
         }
     }
 

@@ -37,9 +37,10 @@ internal static class AgentSnippet
 
     private static IEnumerable<string> Operations(AgentMetadata metadata, bool isPromotable)
     {
+        // An agent suggests a minimum. The default is kept if it is longer, because a stop timeout fences the node.
         string Timeout(string name) => metadata.Actions.Where(action => action.Name == name)
             .Max(action => action.Timeout)
-            is { Ticks: > 0 } timeout ? $"timeout = {HoconUnits.Show(timeout)}" : "";
+            is { TotalSeconds: >= 20 } timeout ? $"timeout = {HoconUnits.Show(timeout)}" : "";
         foreach (var name in ((string[])["start", "stop", "promote", "demote"]).Where(name => Timeout(name).Length > 0))
         {
             yield return $"{name} {{ {Timeout(name)} }}";

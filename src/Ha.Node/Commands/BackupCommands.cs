@@ -84,6 +84,11 @@ internal static class BackupCommands
 
             var name = cib.Configuration.ClusterName is { Length: > 0 } cluster ? cluster : "cluster";
             var path = parsed.GetValue(file) ?? $"ha-{name}.tar";
+            if (IsOtherFile(path))
+            {
+                return call.Fail(ExitCode.Refused, $"{path} exists and is not an archive. Choose another name, or move the file.");
+            }
+
             var archive = BackupFile.Of(
                 cib, DirectoryOf(parsed.GetValue(config)), settings.StateDirectory, TimeProvider.System.GetUtcNow(),
                 state.Node);
@@ -99,6 +104,27 @@ internal static class BackupCommands
             return ExitCode.Ok;
         });
         return command;
+    }
+
+    // A backup replaces only an earlier archive or an empty file. A tar header has its magic at offset 257.
+    private static bool IsOtherFile(string path)
+    {
+        if (new FileInfo(path) is not { Exists: true, Length: > 0 })
+        {
+            return false;
+        }
+
+        try
+        {
+            using var stream = File.OpenRead(path);
+            var header = new byte[512];
+            stream.ReadAtLeast(header, header.Length, throwOnEndOfStream: false);
+            return !header.AsSpan(257).StartsWith("ustar"u8);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return true;
+        }
     }
 
     private static Command Restore()
@@ -118,10 +144,27 @@ internal static class BackupCommands
             return Open(call, path) is not { } backup ? ExitCode.BadData
                 : parsed.GetValue(host)
                 ? RestoreHostFiles(
-                    call, backup, parsed.GetValue(config), parsed.GetValue(flags.Yes), parsed.GetValue(flags.DryRun))
+                    call, await WithoutMembership(call, backup, cancel), parsed.GetValue(config),
+                    parsed.GetValue(flags.Yes), parsed.GetValue(flags.DryRun))
                 : await RestoreConfiguration(parsed, flags, backup, path, cancel);
         });
         return command;
+    }
+
+    // A node with quorum has the current key and node list. With older ones it could not rejoin after its next restart.
+    private static async Task<Backup> WithoutMembership(Invocation call, Backup backup, CancellationToken cancel)
+    {
+        using var client = call.Connect();
+        var kept = backup.Files
+            .Where(file => file is not { Place: BackupLocation.Host, Name: "cluster.key" or "nodes.conf" }).ToList();
+        if (kept.Count == backup.Files.Count || !File.Exists(call.Socket)
+            || (await client.ReadCib(cancel)).State is not { Active: true })
+        {
+            return backup;
+        }
+
+        call.Note("This node has quorum, so cluster.key and nodes.conf are not restored. To restore them too, stop ha first.");
+        return backup with { Files = kept };
     }
 
     private static async Task<int> RestoreConfiguration(

@@ -43,8 +43,8 @@ internal static class ClusterCommands
         if (!settings.IsEmbedded)
         {
             return allowsCorosync ? (ExitCode.Ok, settings, new NodeList()) : (call.Fail(
-                ExitCode.Refused, "This command needs the embedded engine, but the cluster uses corosync. "
-                    + "Change corosync.conf or corosync's key on all hosts, then run 'corosync-cfgtool -R'."),
+                ExitCode.Refused, "This host is not in a cluster with the embedded engine. To create one, run 'ha cluster make'. "
+                    + "If the cluster uses corosync, change corosync.conf or corosync's key on all hosts instead, then run 'corosync-cfgtool -R'."),
                 null, null);
         }
 

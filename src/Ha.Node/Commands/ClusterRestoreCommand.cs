@@ -135,6 +135,12 @@ internal static class ClusterRestoreCommand
         }
 
         call.Note($"Restored the cluster in maintenance mode. This host is {self}. {await SetupSteps.StartDaemon(call, config, cancel)}");
+        if (files.Exists(file => file is { Place: BackupLocation.Host, Name: "cluster.conf" }
+            && System.Text.Encoding.UTF8.GetString(file.Bytes) != backup.Change.SourceText))
+        {
+            call.Note("The backup's cluster.conf differs from the restored configuration. Before you edit it, run 'ha config show --out /etc/ha/cluster.conf'.");
+        }
+
         call.Note("Join the other hosts, and restore your data. On those hosts, repeat any settings of node.conf and any secrets that were set per node. "
             + "Then run 'ha resume' to start the resources.");
         return ClusterCommands.Invite(

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli;
+using Ha.InformationBase.Model;
 using Ha.Node.Hosts;
 using Ha.Node.Settings;
 
@@ -41,6 +42,12 @@ internal static class SecretCommands
         var all = new Option<bool>("--all-nodes") { Description = "Also override the values that were set on single nodes" };
         command.Add(name);
         Array.ForEach<Option>([local, all, state, dryRun], command.Add);
+        var yes = new Option<bool>("--yes", "-y") { Description = "Remove the secret even if the configuration uses it" };
+        if (isRemoval)
+        {
+            command.Add(yes);
+        }
+
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -53,11 +60,24 @@ internal static class SecretCommands
             };
             return request is { IsLocal: true, ReplacesLocal: true }
                 ? call.Fail(ExitCode.Usage, "--all-nodes cannot be combined with --local or --state.")
+                : isRemoval && !request.IsLocal && !parsed.GetValue(yes)
+                    && await UsersOf(call, request.Name, cancel) is [_, ..] users
+                ? call.Fail(
+                    ExitCode.Refused,
+                    $"The secret {request.Name} is used by {string.Join(", ", users)}, which would fail without it. Change the configuration first, or add --yes.")
                 : !isRemoval && (request.Value = ReadSecret(call)) is null
                 ? call.Fail(ExitCode.Failed, "Standard input contains no secret. Run 'ha secret set NAME < FILE'.")
                 : await Send(call, request, parsed.GetValue(state), cancel);
         });
         return command;
+    }
+
+    // Returns the resources, templates and alerts that refer to a secret; none if no daemon answers.
+    private static async Task<List<string>> UsersOf(Invocation call, string name, CancellationToken cancel)
+    {
+        using var client = call.Connect();
+        return File.Exists(call.Socket) && (await client.ReadCib(cancel)).Cib is { } cib
+            ? SecretUses.Of(cib.Configuration, name) : [];
     }
 
     private static async Task<int> Send(Invocation call, HostRequest request, string? state, CancellationToken cancel)

@@ -132,7 +132,7 @@ internal static class StopCommands
         }
         finally
         {
-            if (code != ExitCode.Ok)
+            if (code is not (ExitCode.Ok or ExitCode.NotPermitted))
             {
                 session.BeginCleanup();
                 var isUndone = (!isMarked || await Mark(session, nodes, null, reason) == ExitCode.Ok)

@@ -81,6 +81,11 @@ internal static class ChangeRun
             return refused;
         }
 
+        if (!request.IsForced && !IsFencingAccepted(call, cib, change, now))
+        {
+            return call.Fail(ExitCode.Refused, "Canceled. Nothing was changed.");
+        }
+
         if (change is CibChange.SetConfiguration set)
         {
             var review = new ConfigurationReview(call, request.IsDryRun, request.IsForced, file);
@@ -120,6 +125,19 @@ internal static class ChangeRun
         return await Report(
             call, reply, shouldWait ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null,
             idle => OutcomeView.Failures(change, cib, idle, now), cancel);
+    }
+
+    // Asks at a terminal if leaving maintenance mode would fence a node. A script only gets the warning.
+    private static bool IsFencingAccepted(Invocation call, Cib cib, CibChange change, long now)
+    {
+        var warning = string.Concat(PreviewView.FencedOnResume(cib, change, now)
+            .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
+        if (warning.Length > 0 && !call.Interactive)
+        {
+            call.Note($"Warning: {warning.TrimEnd()}");
+        }
+
+        return warning.Length == 0 || !call.Interactive || call.Confirm(warning);
     }
 
     // Returns the exit code if the command ends here, with a refusal or a dry run; otherwise null.

@@ -142,7 +142,7 @@ function show(wanted, reply) {
   const sure = h('input', { type: 'checkbox', id: 'sure' });
   const button = h('button', { type: 'button', class: 'main', 'data-key': 'do' }, 'Run this command');
   const risk = wanted[0] === 'node' ? riskOf(wanted[1], wanted[2]) : null;
-  const needsWord = others.length > 0 || reply.doubt || risk;
+  const needsWord = others.length > 0 || reply.doubt || risk || reply.actions.some(action => action.startsWith('fence '));
   button.disabled = Boolean(needsWord);
   sure.addEventListener('change', () => { button.disabled = !sure.checked; });
   button.addEventListener('click', () => carryOut(needsWord ? [...wanted, '--yes'] : wanted, button));
