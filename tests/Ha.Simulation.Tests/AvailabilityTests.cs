@@ -24,6 +24,7 @@ public sealed class AvailabilityTests
     [Theory]
     [InlineData(53)] // The watchdog reset a node before the executor had to stop its resources.
     [InlineData(190)] // The executors of a fence loop took turns.
+    [InlineData(497)] // Half of the votes fenced the other half after each boot.
     [InlineData(1500)] // A daemon that restarted alone in maintenance mode kept a withdrawn watchdog promise.
     public void A_seed_that_once_found_a_bug_has_no_problem(int seed) => Assert.Equal("", Run(seed, lines: 0));
 

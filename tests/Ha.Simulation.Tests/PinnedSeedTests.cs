@@ -38,6 +38,8 @@ public sealed class PinnedSeedTests
     [InlineData(7971)]
     [InlineData(12087)]
     [InlineData(12305)]
+    [InlineData(17744)]
+    [InlineData(10761947)]
     [InlineData(16645)]
     [InlineData(17124)]
     public void What_was_found_once_is_gone(int seed)

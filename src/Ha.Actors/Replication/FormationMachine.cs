@@ -424,8 +424,9 @@ internal static class FormationMachine
         ValueList<string> basis)
     {
         // A node that is in the view but is silent or cannot write, or whose host is up without a daemon, may be
-        // restarting. Give it time before fencing it.
-        var waited = step.Now - state.InactiveSince;
+        // restarting. Give it time before fencing it. That time begins again when a host boots, or a slow fence device
+        // would reset the host after each boot.
+        var waited = step.Now - TimeSpan.FromTicks(Math.Max(state.InactiveSince.Ticks, state.HostAppearedAt.Ticks));
         bool MayBeRestarting(string name) =>
             (waited < step.Config.SilentMemberTimeout
                 && gathering.View.Members.Any(member => state.NameOf(member.NodeId) == name))

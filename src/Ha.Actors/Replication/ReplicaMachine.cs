@@ -121,7 +121,11 @@ public static class ReplicaMachine
         LinkEvent.MembersChanged changed => UpdateView(
             step, state with { Members = changed.Members.Order().ToValueList() }),
         LinkEvent.RingChanged changed => UpdateView(step, state with { Ring = changed.Ring }),
-        LinkEvent.QuorumChanged changed => UpdateView(step, state with { Quorum = changed }),
+        LinkEvent.QuorumChanged changed => UpdateView(step, state with
+        {
+            Quorum = changed,
+            HostAppearedAt = changed.Nodes.Except(state.Quorum?.Nodes ?? []).Any() ? step.Now : state.HostAppearedAt,
+        }),
         LinkEvent.Lost lost => OnLost(step, state, lost),
         _ => state,
     };

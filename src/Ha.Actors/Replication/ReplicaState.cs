@@ -275,6 +275,9 @@ public sealed record ReplicaState
     /// <summary>The time when this node last left an active epoch, or when the replica started.</summary>
     public TimeSpan InactiveSince { get; init; }
 
+    /// <summary>The time when the engine last reported a host that it had not reported just before.</summary>
+    public TimeSpan HostAppearedAt { get; init; }
+
     /// <summary>The offset that converts this node's monotonic clock to the cluster clock (Unix time). Null until the
     /// node learns it from an epoch or a peer.</summary>
     public TimeSpan? Clock { get; init; }

@@ -32,9 +32,20 @@ public static class ResumeProbes
                 && resumed.TryGetValue((action.ResourceId, action.Node), out var history)
                 && ExpectedExitCode(history, action) is { } expected)
             {
+                var first = probes.Count;
+                foreach (var monitor in OutdatedMonitors(history, expected))
+                {
+                    probes.Add(new GraphAction
+                    {
+                        Id = probes.Count, Kind = ActionKind.Event, Task = "cancel", Key = monitor.OperationKey,
+                        Node = action.Node, ResourceId = action.ResourceId, TopLevelId = action.TopLevelId,
+                    });
+                }
+
                 probes.Add(action with
                 {
-                    Id = probes.Count, Inputs = [], Hold = "", HoldCode = Cause.None, HoldEndsAfter = null,
+                    Inputs = Enumerable.Range(first, probes.Count - first).ToValueList(),
+                    Id = probes.Count, Hold = "", HoldCode = Cause.None, HoldEndsAfter = null,
                     TargetExitCode = expected, Meta = action.Meta.SetItem("op_target_rc", $"{expected}"),
                     Reason = "maintenance mode has ended",
                 });
@@ -43,6 +54,13 @@ public static class ResumeProbes
 
         return probes.Count == 0 ? null : graph with { Actions = probes.ToValueList() };
     }
+
+    // A probe replaces the record of a demotion. If the monitor from before the demotion stayed in the history, the
+    // scheduler would conclude that the instance is still promoted, and would promote no other.
+    private static IEnumerable<HistoryEntry> OutdatedMonitors(ResourceHistory history, int expected) =>
+        history.Entries.Where(entry => expected != OcfExit.RunningPromoted
+            && entry is { Interval.Ticks: > 0, ExpectedExitCode: OcfExit.RunningPromoted }
+            && entry.Id == entry.OperationKey);
 
     // Returns null if a probe would overwrite what a pending recovery or restart depends on.
     private static int? ExpectedExitCode(ResourceHistory history, GraphAction probe) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -14,9 +15,12 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
     private readonly Dictionary<string, int> _cutBoots = new(StringComparer.Ordinal);
     private readonly HashSet<long> _wasSeen = [];
 
-    // For each host and resource, the allowed number of instances (clone-max) when the start's intent was committed.
-    // The configured limit may have been lowered since.
+    // For each host and resource, the allowed number of instances (clone-max) when the start was planned or
+    // committed. The configured limit may have been lowered since.
     private readonly Dictionary<(string Host, string Resource), int> _limits = [];
+
+    // The committed configurations, by log index.
+    private readonly SortedDictionary<long, Configuration> _configurations = [];
 
     public override void ResourceStarted(SimulatedHost host, string resource)
     {
@@ -96,8 +100,12 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
                     operation => operation.Entry.Operation == OperationName.Start))
                 {
                     _limits[(start.Node, start.ResourceId)] = Math.Max(
-                        LimitOf(before?.Cib, start.ResourceId), LimitOf(moved.View.Cib, start.ResourceId));
+                        LimitWhenPlanned(start), LimitOf(moved.View.Cib, start.ResourceId));
                 }
+            }
+            else if (committed is { Change: CibChange.SetConfiguration set, Refusal: "" })
+            {
+                _configurations[committed.Index] = set.Configuration;
             }
             else if (committed is { Change: CibChange.ConfirmOff confirm, Refusal: "" } && !Cluster[confirm.Node].Truth.IsPowered)
             {
@@ -157,6 +165,14 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
 
     private int LimitOf(SimulatedHost host, string resource) => Math.Max(
         LimitOf(host.View?.Cib, resource), _limits.GetValueOrDefault((host.Name, resource)));
+
+    // The second field of a transition key is the commit index that the coordinator planned from.
+    private int LimitWhenPlanned(OperationIntent start)
+    {
+        var index = long.Parse(start.Entry.TransitionKey.Split(':')[1], CultureInfo.InvariantCulture);
+        return _configurations.LastOrDefault(pair => pair.Key <= index).Value is { } configuration
+            ? LimitOf(Cib.Empty with { Configuration = configuration }, start.ResourceId) : 1;
+    }
 
     private static int LimitOf(Cib? cib, string resource) =>
         CloneOf(cib, resource) is { } clone ? Number(clone, "clone-max", int.MaxValue) : 1;
