@@ -90,13 +90,18 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
         var (overrides, pending) = _settings.Poll(QuerySettings);
         var isReplicating = status.IsStreaming && !_follower.NeedsRepoint;
+        var timeline = server.DataDirectory.LatestTimeline();
         return new ServerView(ServerPhase.Up)
         {
             IsWritable = status.IsPrimary,
             Identity = status.SystemId,
-            Position = new WalPosition(server.DataDirectory.LatestTimeline(), status.Lsn),
+            Position = new WalPosition(timeline, status.Lsn),
             MayFindMoreLog = !status.IsPrimary,
             IsReplicating = isReplicating,
+
+            // A diverged standby also streams for a moment, but never reaches the primary's timeline. The receiver
+            // fetches that timeline's history file before its first message.
+            MayStillDiverge = status.ReceivedTimeline != timeline,
             IsAcknowledging = true,
             Progress = status.IsPrimary ? default : status.Progress,
             Divergence = status.IsStreaming ? null : _follower.Divergence,

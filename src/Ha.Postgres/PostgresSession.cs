@@ -19,6 +19,9 @@ internal sealed record PostgresStatus(
 {
     /// <summary>For a standby, the end of the primary's WAL as far as it is known, and the replayed position.</summary>
     public (ulong Received, ulong Applied) Progress { get; init; }
+
+    /// <summary>The timeline that the WAL receiver is on; 0 until its connection has delivered a message.</summary>
+    public long ReceivedTimeline { get; init; }
 }
 
 /// <summary>An SQL connection to the local PostgreSQL server. It runs one statement at a time.</summary>
@@ -32,7 +35,10 @@ internal sealed class PostgresSession : IDisposable
         + "coalesce((select string_agg(application_name || '=' || state || '=' || coalesce(flush_lsn, '0/0')::text, ' ') "
         + "from pg_stat_replication where application_name !~ '[= ]'), ''), current_setting('synchronous_commit'), "
         + "coalesce(greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)), '0/0')::text, "
-        + "coalesce(pg_last_wal_replay_lsn(), '0/0')::text";
+        + "coalesce(pg_last_wal_replay_lsn(), '0/0')::text, "
+        // A new WAL receiver sets both times to its start time. They differ once the primary has sent a message.
+        + "coalesce((select received_tli from pg_stat_wal_receiver where latest_end_lsn is not null "
+        + "and last_msg_send_time <> last_msg_receipt_time), 0)::bigint";
 
     private readonly NpgsqlConnection _connection;
     private readonly SemaphoreSlim _mutex = new(1, 1);
@@ -76,6 +82,7 @@ internal sealed class PostgresSession : IDisposable
             standbys, reader.GetString(6))
         {
             Progress = (LsnOf(reader.GetString(7)), LsnOf(reader.GetString(8))),
+            ReceivedTimeline = reader.GetInt64(9),
         };
     }
 

@@ -174,7 +174,8 @@ public static class DatabaseMachine
         if (cluster.UncheckedAfter is { } promotedAt)
         {
             var isKnown = server is { Phase: ServerPhase.Up, MayFindMoreLog: false, Position: not null };
-            if (server.IsReplicating || (isKnown && !server.Position!.Value.MayExceed(promotedAt)))
+            if (server is { IsReplicating: true, MayStillDiverge: false }
+                || (isKnown && !server.Position!.Value.MayExceed(promotedAt)))
             {
                 return new DatabaseDecision(DatabaseAction.MarkChecked, "the server is joining as a replica");
             }

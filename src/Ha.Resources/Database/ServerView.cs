@@ -64,6 +64,10 @@ public sealed record ServerView(ServerPhase Phase)
     /// <summary>True if the server receives the log of the current primary.</summary>
     public bool IsReplicating { get; init; }
 
+    /// <summary>True if <see cref="IsReplicating"/> does not yet prove that the primary has all of this server's
+    /// data.</summary>
+    public bool MayStillDiverge { get; init; }
+
     /// <summary>True if the server acknowledges what it receives.</summary>
     public bool IsAcknowledging { get; init; }
 

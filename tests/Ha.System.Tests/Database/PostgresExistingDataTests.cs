@@ -68,6 +68,26 @@ public sealed class PostgresExistingDataTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_that_was_absent_at_a_forced_promotion_is_checked_once_it_follows()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2", "n3"]);
+        await farm.Done("n3", "start");
+        await StartAll(farm);
+        await farm.Healthy("n1", "n2", "n3");
+        await farm.Done("n3", "stop");
+        await farm.Ask("n1", "create table t as select 1 as i; select 1");
+        await farm.Done("n1", "stop");
+
+        farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n2");
+        await farm.Done("n2", "promote");
+        bool IsUnchecked() => farm.Cluster.Option("postgresql-unchecked-db")?.Contains("n3", StringComparison.Ordinal) == true;
+        Assert.True(IsUnchecked());
+        await farm.Done("n3", "start");
+        await farm.Until("the check of n3", () => Task.FromResult(!IsUnchecked()));
+        await farm.Until("the row on n3", async () => await farm.Ask("n3", "select count(*) from t") == "1");
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_standby_is_built_by_the_clone_command_and_a_marked_node_is_neither_synchronous_nor_promoted()
     {
         using var farm = await ServerFarm.Make(["n1", "n2", "n3"]);
@@ -78,7 +98,7 @@ public sealed class PostgresExistingDataTests
         await farm.Healthy("n1", "n2", "n3");
         Assert.Equal(["n2"], farm.Record!.SyncStandbys);
         Assert.Null(farm.Cluster.Attribute("n3", "master-db"));
-        Assert.Equal("1", farm.Cluster.Attribute("n3", "readable-db"));
+        await farm.Until("reads on n3", () => Task.FromResult(farm.Cluster.Attribute("n3", "readable-db") == "1"));
         Assert.Contains("restoring a backup with clone_command", farm.Log, StringComparison.Ordinal);
     }
 

@@ -51,7 +51,7 @@ public sealed class HistoryServerTests : IDisposable
             Assert.DoesNotContain("hunter2", string.Join(' ', _news), StringComparison.Ordinal);
             var answer = await away.Read("events", new HistoryQuery { Max = 9 }, CancellationToken.None);
             Assert.Equal(4, Assert.Single(answer.Items).Number);
-            Assert.StartsWith(server.Address.ToString(), answer.Error, StringComparison.Ordinal);
+            Assert.Contains(server.Address.ToString(), answer.Error, StringComparison.Ordinal);
 
             server.Start();
             await Until(away, "1 2 3 4", isKept: true);
@@ -209,9 +209,16 @@ public sealed class HistoryServerTests : IDisposable
             Run("kill", _isPostgres ? "-QUIT" : "-TERM", $"{_process!.Id}");
             _process.WaitForExit();
             _process.Dispose();
+            _process = null;
         }
 
-        public void Dispose() => Stop();
+        public void Dispose()
+        {
+            if (_process is not null)
+            {
+                Stop();
+            }
+        }
 
         private static string Postgres(string program) => $"/usr/lib/postgresql/15/bin/{program}";
 

@@ -25,6 +25,15 @@ public sealed class DatabaseMachineTests
     }
 
     [Fact]
+    public void A_replica_that_the_promotion_did_not_check_is_not_cleared_by_a_moment_of_streaming()
+    {
+        var cluster = s_cluster with { UncheckedAfter = new WalPosition(2, 100) };
+        var streaming = s_replica with { IsReplicating = true, MayFindMoreLog = true };
+        Assert.Equal(DatabaseAction.MarkChecked, Step(streaming, cluster).Action);
+        Assert.NotEqual(DatabaseAction.MarkChecked, Step(streaming with { MayStillDiverge = true }, cluster).Action);
+    }
+
+    [Fact]
     public void Data_is_replaced_only_with_a_primary_room_and_permission()
     {
         var diverged = s_replica with { Divergence = new Divergence("error 1062") };
