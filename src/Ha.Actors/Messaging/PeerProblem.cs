@@ -31,4 +31,8 @@ public enum PeerProblemKind
 
     /// <summary>This host does not have an address that the node list gives it. The problem names this node.</summary>
     AddressMissing,
+
+    /// <summary>The peer's daemon is running with a different cluster key. Either node may have the wrong
+    /// one.</summary>
+    KeyMismatch,
 }

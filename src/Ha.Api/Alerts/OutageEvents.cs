@@ -52,6 +52,7 @@ internal static class OutageEvents
         PeerProblemKind.LogUnwritable => "log-unwritable",
         PeerProblemKind.PortClosed => "port-closed",
         PeerProblemKind.AddressMissing => "address-missing",
+        PeerProblemKind.KeyMismatch => "key-mismatch",
         _ => "peer-problem",
     };
 

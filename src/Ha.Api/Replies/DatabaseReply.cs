@@ -2,7 +2,7 @@ namespace Ha.Api.Replies;
 
 /// <summary>The server of a built-in database agent on one node.</summary>
 /// <param name="Role">One of "primary", "replica", "stopped" and "unknown".</param>
-/// <param name="Synchronous">True if the replica's acknowledgments count for commits.</param>
+/// <param name="Synchronous">True if the replica is replicating and its acknowledgments count for commits.</param>
 /// <param name="Readable">True if clients may read from the replica.</param>
 /// <param name="LagSeconds">How long the oldest received change has waited to be applied, rounded down in coarse steps.
 /// Null if the server does not replicate.</param>

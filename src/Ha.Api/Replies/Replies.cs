@@ -39,7 +39,8 @@ internal sealed record StatusReply
     /// <summary>The servers of the built-in database agents; null if there are none.</summary>
     public IReadOnlyList<DatabaseReply>? Databases { get; init; }
 
-    /// <summary>The number of online nodes, including those that are drained or in maintenance mode.</summary>
+    /// <summary>The number of online nodes, including those that are drained or in maintenance mode. A responding
+    /// node without quorum counts itself.</summary>
     public int NodesOnline { get; init; }
 
     /// <summary>The total number of nodes.</summary>
@@ -89,8 +90,8 @@ internal sealed record ResourceReply
     /// demoting, partial or unknown.</summary>
     public required string State { get; init; }
 
-    /// <summary>True if the state cannot be confirmed at present. <see cref="On"/> is then the last known
-    /// location.</summary>
+    /// <summary>True if the state cannot be confirmed at present, or is not monitored because of maintenance mode.
+    /// <see cref="On"/> is then the last known location.</summary>
     public bool Stale { get; init; }
 
     /// <summary>True if the resource should be running and is not serving clients.</summary>

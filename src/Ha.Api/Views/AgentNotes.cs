@@ -36,6 +36,13 @@ internal sealed record AgentNotes(string ResourceId, string Node, string Text)
         {
             Answer = string.Join(' ', reports.Prepend(reply.Answer)),
             Causes = [.. reply.Causes, .. notes.Select(one => new CauseReply("degraded", one.Node, one.Text, ""))],
+
+            // Moving an instance does not repair what its agent reports.
+            Next =
+            [
+                .. reply.Next.Where(next => !next.StartsWith("ha move ", StringComparison.Ordinal)),
+                $"journalctl -u ha     run on {CauseText.Join(notes.Select(one => one.Node).Distinct())} to see the agent's messages",
+            ],
         };
     }
 

@@ -50,18 +50,22 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     {
         var role = ActivityOn(node) switch
         {
+            // Without its daemon, a node's last published state may be out of date.
+            not Activity.Stopped when Cib.Status.Find(node) is { IsProcessUp: false } => "unknown",
             Activity.Promoted => "primary",
             Activity.Started => "replica",
             Activity.Stopped => "stopped",
             _ => "unknown",
         };
         var isReplica = role == "replica";
+        int? lag = isReplica
+            && int.TryParse(Published(node, DatabaseNames.Lag), CultureInfo.InvariantCulture, out var seconds)
+            ? seconds : null;
         return new DatabaseReply(
             Id, node, role,
-            Synchronous: isReplica && Record is { Needed: > 0 } record && record.SyncStandbys.Contains(node),
+            Synchronous: lag is not null && Record is { Needed: > 0 } record && record.SyncStandbys.Contains(node),
             Readable: isReplica && IsReadable(node),
-            isReplica && int.TryParse(Published(node, DatabaseNames.Lag), CultureInfo.InvariantCulture, out var lag)
-                ? lag : null,
+            lag,
             Published(node, DatabaseNames.RestartPending) ?? "", Published(node, DatabaseNames.Kept)?.Split(", ") ?? []);
     }
 

@@ -12,6 +12,17 @@ internal static class HealthRules
     public static bool IsQuorate(ReplicaView view) => view.IsActive
         || (view.Epoch is EpochState.Inactive { HasVotes: true } && !UnloggedFailures(view).Any());
 
+    /// <summary>True if the daemon has started with exactly half of the votes. It does not fence the other half, so it
+    /// has no quorum until another node starts.</summary>
+    public static bool IsWaitingForOtherHalf(ReplicaView view, LocalFacts local) => !view.IsActive && !local.WasActive
+        && !view.Cib.Configuration.Nodes.IsEmpty && NodeExplanations.SpareVotes(view) <= 0;
+
+    /// <summary>True if maintenance mode has suspended a monitor of the resource, so that its state may have changed
+    /// unnoticed.</summary>
+    public static bool IsUnmonitored(Cib cib, Plan plan, ResourcePlan resource) => StatusView.IsInMaintenance(cib)
+        || resource.Code == Cause.MaintenanceResource
+        || plan.Nodes.Any(node => node.IsMaintenance && resource.ActiveOn.Contains(node.Name));
+
     /// <summary>Returns the fencing records of the CIB, followed by those that could not be committed.</summary>
     public static IEnumerable<FencingRecord> FencingOf(ReplicaView view) => view.Cib.Status.Fencing
         .Where(logged => logged.State != FencingState.Pending || view.UnloggedFencing.All(one => one.Id != logged.Id))

@@ -1,3 +1,4 @@
+using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Views;
@@ -21,6 +22,9 @@ internal sealed record LocalFacts
     /// <summary>Returns when a resource (first argument) last changed its state on a node, in Unix seconds. Unlike the
     /// CIB, this is not reset by the probes after a daemon restart. Null if unknown.</summary>
     public Func<string, string, long?> ChangedAt { get; init; } = static (_, _) => null;
+
+    /// <summary>Returns the recent events, oldest first.</summary>
+    public Func<IReadOnlyList<EventReply>> Events { get; init; } = static () => [];
 
     /// <summary>Returns the last local result of a primitive or one of its instances, or null.</summary>
     public CibChange.RecordResult? ResultOf(string resource) =>

@@ -21,6 +21,8 @@ internal sealed record Preview(PlanReply Reply, string Refusal, IReadOnlyList<st
 /// the cluster uses.</summary>
 internal static class PreviewView
 {
+    private const string ProbeWarning = " This assumes that no resource changed its state during maintenance. The cluster probes the resources first, and may act on what it finds.";
+
     public static Preview Of(Cib cib, CibChange change, long now)
     {
         var applied = CibChanges.Apply(cib, change);
@@ -50,13 +52,22 @@ internal static class PreviewView
             {
                 Changes = [],
                 Actions = actions,
-                Summary = fenced.Count > 0 ? $"{string.Join(", ", fenced)} would be fenced."
-                    : actions.Count == 0 ? "Nothing would be started, stopped or moved." : SummaryOf(plan.Graph),
+                Summary = (fenced.Count > 0 ? $"{string.Join(", ", fenced)} would be fenced."
+                    : actions.Count == 0 ? "Nothing would be started, stopped or moved." : SummaryOf(plan.Graph))
+                    + (EndsMaintenance(change) ? ProbeWarning : ""),
                 Revision = applied.Cib.Revision,
             },
             applied.Refusal,
             WithoutNamedParent(touched, change, cib));
     }
+
+    private static bool EndsMaintenance(CibChange change) => change switch
+    {
+        CibChange.SetProperty { Name: "maintenance-mode" } set => !BooleanText.IsTrue(set.Value),
+        CibChange.SetMeta { Name: "maintenance" } set => !BooleanText.IsTrue(set.Value),
+        CibChange.SetAttribute { Name: "maintenance" } set => !BooleanText.IsTrue(set.Value),
+        _ => false,
+    };
 
     /// <summary>Returns the nodes that would be fenced because the change ends maintenance mode. This includes a node
     /// whose daemon stopped just now, which the scheduler still gives time to restart.</summary>

@@ -19,6 +19,7 @@ internal static class StatusView
     private static StatusReply OfPlan(ReplicaView view, Plan plan, long now, LocalFacts? local)
     {
         local ??= LocalFacts.None;
+        plan = NodeExplanations.AddTo(view, plan, local.Events);
         var cib = view.Cib;
         var coordinator = view.Epoch is EpochState.Active active ? active.Coordinator : "";
         var resources = cib.Configuration.Resources
@@ -30,14 +31,14 @@ internal static class StatusView
             Cluster = cib.Configuration.ClusterName,
             State = StateOf(view, resources, attention.Count > 0),
             Node = view.Self,
-            Quorate = HealthRules.IsQuorate(view),
+            Quorate = HealthRules.IsQuorate(view) && !HealthRules.IsWaitingForOtherHalf(view, local),
             Coordinator = coordinator,
             FencingEnabled = cib.Configuration.IsFencingEnabled,
             Revision = cib.Revision,
             Epoch = view.Epoch is EpochState.Active one ? one.Number : 0,
             Attention = attention,
             Nodes = nodes,
-            NodesOnline = nodes.Count(node => node.State is "online" or "drained" or "maintenance"),
+            NodesOnline = CountOnline(view, nodes),
             NodesTotal = nodes.Count,
             Resources = resources,
             Databases = view.IsActive && DatabaseView.All(cib).SelectMany(
@@ -50,6 +51,14 @@ internal static class StatusView
         };
     }
 
+    // The responding node counts itself even if the committed state predates the start of its daemon.
+    private static int CountOnline(ReplicaView view, List<NodeReply> nodes)
+    {
+        var online = nodes.Where(node => node.State is "online" or "drained" or "maintenance").ToList();
+        var countsItself = !view.IsActive || online.Count == 0;
+        return nodes.Count(node => online.Contains(node) || (countsItself && node.Name == view.Self));
+    }
+
     /// <summary>Returns a long-poll token that changes whenever the status may have changed.</summary>
     public static string TokenOf(ReplicaView view, LocalFacts? local = null) => view.Epoch switch
     {
@@ -59,7 +68,7 @@ internal static class StatusView
     }
         + string.Concat(view.PeerProblems.Select(problem => $"-{problem.Node}{problem.Kind}{problem.Address}"))
         + (view.UnloggedFencing is [.., var last] ? $"-{last.Id}{last.State}" : "")
-        + (view.IsActive ? "" : $"-{view.LinkMembers.Count}-{local?.Results.Sum(one => one.At) ?? 0}-{local?.LostAt.Count ?? 0}");
+        + (view.IsActive ? "" : $"-{view.LinkMembers.Count}-{view.Hosts.Count}-{local?.Results.Sum(one => one.At) ?? 0}-{local?.LostAt.Count ?? 0}");
 
     /// <summary>Filters a status to the named nodes and resources. An empty list keeps everything.</summary>
     public static StatusReply Filter(StatusReply status, IReadOnlyList<string> names) => names.Count == 0
@@ -118,7 +127,7 @@ internal static class StatusView
         {
             yield return new AttentionReply(
                 $"Fencing of {failed.Target} failed: {failed.Error}",
-                $"Power off {failed.Target}, verify that it is off, then run 'ha node confirm-off {failed.Target}'.");
+                NodeExplanations.IsInMinority(view) ? "" : $"Power off {failed.Target}, verify that it is off, then run 'ha node confirm-off {failed.Target}'.");
         }
 
         // A problem with a peer comes first, because it is usually the cause of the lost quorum.
@@ -159,7 +168,8 @@ internal static class StatusView
                         + (state.Expected == "member" ? " It will be fenced when maintenance mode ends." : ""),
                     $"Run 'systemctl start ha' on {node.Name}.")
                 : new AttentionReply(
-                    $"{node.Name} is {(node.IsMaintenance ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}", SuggestedCommand(node));
+                    $"{node.Name} is {(node.IsMaintenance ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}",
+                    SuggestedCommand(view, node));
         }
 
         foreach (var name in plan.Nodes.Where(node => node is { IsOnline: true, IsUnclean: false })
@@ -208,8 +218,9 @@ internal static class StatusView
             ? ""
             : $": {node.Reason}";
 
-    private static string SuggestedCommand(NodePlan node) =>
-        node.IsStandby ? $"ha node undrain {node.Name}"
+    private static string SuggestedCommand(ReplicaView view, NodePlan node) =>
+        NodeExplanations.NeedsStart(view, node) ? $"Power on {node.Name} if it is off, and run 'systemctl start ha' there."
+        : node.IsStandby ? $"ha node undrain {node.Name}"
         : node.IsMaintenance ? $"ha node maintenance {node.Name} --off"
         : node.IsUnclean ? $"ha why {node.Name}"
         : "";
@@ -237,11 +248,14 @@ internal static class StatusView
             .. plan.Nodes.Select(node => WithVersion(NodeOf(node, plan, coordinator), view)).Select(node =>
                 view.IsActive || view.LinkMembers.Contains(node.Name)
                     ? node
-                    : node with { State = "unseen", Note = $"unreachable from {view.Self}{LostSince(node.Name, local)}" })
+                    : node with { State = "unseen", Note = UnseenNote(view, node.Name, local) })
                 .Select(node => view.PeerProblems.FirstOrDefault(problem =>
                     problem.Node == node.Name && problem.Kind != PeerProblemKind.LinkDown) is { } problem
                     ? node with { Note = problem.Text } : node),
         ];
+
+    private static string UnseenNote(ReplicaView view, string node, LocalFacts local) => view.Hosts.Contains(node)
+        ? NodeExplanations.DaemonDown : $"unreachable from {view.Self}{LostSince(node, local)}";
 
     private static string LostSince(string node, LocalFacts local) => local.LostAt.TryGetValue(node, out var at)
         ? DateTimeOffset.FromUnixTimeSeconds(at).ToString("' since 'yyyy-MM-dd HH:mm:ss' UTC'", CultureInfo.InvariantCulture)
@@ -318,7 +332,8 @@ internal static class StatusView
             Agent = primitive.Agent?.ToString() ?? $"template {primitive.TemplateId}",
             State = isUnconfirmed && state is not ("failed" or "blocked") && (isDown || !view.IsActive)
                 ? "unknown" : state,
-            Stale = isUnconfirmed || (!view.IsActive && !local.HasStopped(primitive.Id)),
+            Stale = isUnconfirmed || (!view.IsActive && !local.HasStopped(primitive.Id))
+                || (known is not null && HealthRules.IsUnmonitored(cib, plan, known)),
             Down = isDown,
             On = [.. known?.PromotedOn ?? [], .. (known?.ActiveOn ?? []).Except(known?.PromotedOn ?? [])],
             PromotedOn = [.. known?.PromotedOn ?? []],
@@ -359,13 +374,21 @@ internal static class StatusView
         return last == 0 ? null : Math.Max(0, now - last);
     }
 
+    // Lists each node once. A fail count of INFINITY, which a failed start or stop sets, is shown as "failed".
     private static string Failures(Cib cib, string id)
     {
-        var failures = cib.Status.Nodes
-            .SelectMany(state => state.Attributes.SelectMany(set => set.Values)
+        var failures = (
+            from state in cib.Status.Nodes
+            let counts = state.Attributes.SelectMany(set => set.Values)
                 .Where(pair => pair.Name.StartsWith($"fail-count-{id}#", StringComparison.Ordinal))
-                .Select(pair => $"{(pair.Value == "INFINITY" ? "failed" : pair.Value)} on {state.Name}"))
-            .ToList();
-        return failures.Count == 0 ? "-" : string.Join(", ", failures);
+                .Select(pair => pair.Value).ToList()
+            where counts.Count > 0
+            group state.Name by FailCountText(counts) into nodes
+            select $"{nodes.Key} on {string.Join(", ", nodes)}").ToList();
+        return failures.Count == 0 ? "-" : string.Join("; ", failures);
     }
+
+    private static string FailCountText(List<string?> counts) => counts.Contains("INFINITY") ? "failed"
+        : counts.Sum(text => int.TryParse(text, CultureInfo.InvariantCulture, out var count) ? count : 0L)
+            .ToString(CultureInfo.InvariantCulture);
 }

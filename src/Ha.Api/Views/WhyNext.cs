@@ -19,8 +19,9 @@ internal static class WhyNext
     {
         if (!view.IsActive)
         {
-            return view is { Epoch: EpochState.Inactive { HasVotes: true }, UnloggedFencing.IsEmpty: true }
-                ? [] : OfNoQuorum(view);
+            return view is { Epoch: EpochState.Inactive { HasVotes: true }, UnloggedFencing.IsEmpty: true } ? []
+                : NodeExplanations.IsInMinority(view) ? OfMinority(view)
+                : OfNoQuorum(view);
         }
 
         var fixes = resource.Code == Cause.None && on is not null ? OfBansOn(resource, on) : [];
@@ -30,6 +31,16 @@ internal static class WhyNext
     /// <summary>Returns the suggestion to confirm manually that a node is off.</summary>
     public static string ConfirmOff(string node) =>
         $"ha node confirm-off {node}     only after you have verified that {node} is powered off and will stay off";
+
+    /// <summary>Returns the suggestions for a node with less than half of the votes.</summary>
+    public static IEnumerable<string> OfMinority(ReplicaView view)
+    {
+        var missing = view.Cib.Configuration.Nodes
+            .Where(node => node.Kind == NodeKind.Member && !NodeExplanations.IsConnected(view, node.Name))
+            .Select(node => node.Name);
+        var port = MemberList.Of(view.Cib.Configuration) is null ? "" : " for the TCP port in nodes.conf (default 5490)";
+        return [$"ha status     run on {CauseText.Join(missing)}; if ha is running there, check the network and the firewalls{port}"];
+    }
 
     // The resource runs elsewhere, and a move to this node would be refused until these bans are lifted.
     private static List<string> OfBansOn(ResourcePlan resource, string node) =>
@@ -89,8 +100,8 @@ internal static class WhyNext
         };
     }
 
-    // This node has no quorum. Suggest confirm-off for each unreachable node, with a warning that the node must really
-    // be powered off.
+    // This node has no quorum, but at least half of the votes are connected. Suggest confirm-off for each unreachable
+    // node, with a warning that the node must really be powered off.
     private static IEnumerable<string> OfNoQuorum(ReplicaView view) => view.Cib.Configuration.Nodes
         .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name)
             && !view.Hosts.Contains(node.Name))

@@ -17,6 +17,7 @@ internal static class WhyView
     public static WhyReply? Of(
         ReplicaView view, Plan plan, string name, string? on, IReadOnlyList<EventReply> events)
     {
+        plan = NodeExplanations.AddTo(view, plan, () => events);
         var all = InstancesOf(plan);
         if (all.FirstOrDefault(resource => resource.Id == name) is { } exact)
         {
@@ -162,7 +163,9 @@ internal static class WhyView
         if (!view.IsActive && node.Name != view.Self && !view.LinkMembers.Contains(node.Name) && node.IsOnline)
         {
             node = view.Hosts.Contains(node.Name)
-                ? WithState(node, Cause.NodePending, "pending", "its host is up but its ha daemon is not responding")
+                ? WithState(node, Cause.NodePending, "unseen", NodeExplanations.OfReachableHost(view, node.Name))
+                : NodeExplanations.IsInMinority(view)
+                ? WithState(node, Cause.NodeUnclean, "unseen", $"it is unreachable from {view.Self}, which has no quorum")
                 : WithState(node with { IsUnclean = true }, Cause.NodeUnclean, "unclean", $"it is unreachable from {view.Self}");
         }
 
@@ -192,7 +195,10 @@ internal static class WhyView
             Causes = causes,
             Scores = [],
             History = HistoryOf(events, item => item.Node == node.Name),
-            Next = node.IsUnclean ? [WhyNext.ConfirmOff(node.Name)]
+            Next = NodeExplanations.IsInMinority(view) ? [.. WhyNext.OfMinority(view)]
+                : node.IsUnclean ? [WhyNext.ConfirmOff(node.Name)]
+                : NodeExplanations.NeedsStart(view, node) ? [$"systemctl start ha     run on {node.Name}, after powering it on if it is off"]
+                : node.Reason == NodeExplanations.DaemonDown ? [$"systemctl status ha     run on {node.Name}"]
                 : node.Code == Cause.OnFailStandby ? [FeasibilityView.CleanupCommand(view.Cib, node.Name)]
                 : node.IsStandby ? [$"ha node undrain {node.Name}"]
                 : [],

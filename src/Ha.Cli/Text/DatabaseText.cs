@@ -16,6 +16,7 @@ internal static class DatabaseText
 
     private static string NoteOf(DatabaseReply server) => PlainText.Line(string.Join("; ", new[]
     {
+        server is { Role: "replica", LagSeconds: null } ? "not replicating" : "",
         server is { Role: "replica", Readable: false } ? "not serving reads" : "",
         server.RestartPending.Length > 0 ? $"restart pending ({server.RestartPending})" : "",
         server.Kept.Count > 0 ? $"replaced data is kept in {string.Join(", ", server.Kept)}" : "",

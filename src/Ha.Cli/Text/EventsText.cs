@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Ha.Api.Replies;
 using Ha.Hocon;
+using Ha.Resources.Database;
 
 namespace Ha.Cli.Text;
 
@@ -18,7 +19,7 @@ internal static class EventsText
     {
         var text = new StringBuilder();
         var date = today.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-        foreach (var item in MembershipText.Visible(events.Events))
+        foreach (var item in MembershipText.Visible(events.Events).Where(item => !IsDatabaseRecord(item)))
         {
             var time = item.At.Length < 23 ? item.At
                 : item.At.StartsWith(date, StringComparison.Ordinal) ? item.At.Substring(DateLength + 1, 12)
@@ -32,4 +33,10 @@ internal static class EventsText
 
         return text.ToString();
     }
+
+    // True for an update of a database agent's internal record. The JSON output still has these events.
+    private static bool IsDatabaseRecord(EventReply item) => item.Kind == "config"
+        && item.Text.Split(' ', 4) is [_, "set", var name, _] && name.Split('-', 3) is [var type, var word, _]
+        && DatabaseNames.AgentTypes.Contains(type)
+        && word is DatabaseNames.Record or DatabaseNames.Stopped or DatabaseNames.Unchecked;
 }

@@ -12,12 +12,19 @@ internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint
 {
     /// <summary>True if the peer is in this node's view, which it can be through a third node.</summary>
     public bool IsInView { get; init; }
+
+    /// <summary>True if the last attempt to connect failed because the peer has a different cluster key.</summary>
+    public bool HasOtherKey { get; init; }
 }
 
-/// <summary>Finds broken redundant links and blocked ports. A peer that has no connection and is not in the view is
-/// offline, which the membership shows.</summary>
+/// <summary>Finds broken redundant links, blocked ports and key mismatches. Any other peer that has no connection and
+/// is not in the view is offline, which the membership shows.</summary>
 internal sealed class LinkProblems
 {
+    /// <summary>The advice for a key mismatch. It is the same on both sides, because a node cannot know from a failed
+    /// handshake which key is the right one.</summary>
+    public const string KeyAdvice = "Copy /etc/ha/cluster.key from a node that has quorum to the node that does not, and restart ha there.";
+
     /// <summary>How long a problem must last before it is reported. A restarted peer needs up to one reconnect interval
     /// and one handshake to open all its connections.</summary>
     private static readonly TimeSpan s_minDuration = TimeSpan.FromSeconds(4);
@@ -40,6 +47,8 @@ internal sealed class LinkProblems
 
     private static IEnumerable<PeerProblem> Of(string node, PeerLinks links, int port) => links switch
     {
+        { Outbound: 0, HasOtherKey: true } => [new PeerProblem(
+            node, PeerProblemKind.KeyMismatch, $"{node} and this node have different cluster keys. {KeyAdvice}")],
         { Outbound: 0, Inbound: 0, IsInView: true } => [new PeerProblem(
             node, PeerProblemKind.LinkDown,
             $"This node cannot reach {node} directly, and another node relays the messages. Repair the network between them.")],

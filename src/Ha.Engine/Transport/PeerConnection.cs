@@ -25,6 +25,7 @@ internal sealed class PeerConnection(
     private readonly List<SendQueue> _open = [];
     private readonly SemaphoreSlim _wake = new(0, 1);
     private readonly SortedDictionary<RetainedKind, byte[]> _retained = [];
+    private readonly HashSet<IPEndPoint> _otherKeyAt = [];
     private long _number = firstNumber;
     private string _lastWarning = "";
 
@@ -48,7 +49,10 @@ internal sealed class PeerConnection(
         {
             return new PeerLinks(
                 _open.Count, Math.Max(0, all - _open.Count),
-                peer.Addresses.Where(address => !_open.Exists(path => path.Address.Equals(address))).ToValueList());
+                peer.Addresses.Where(address => !_open.Exists(path => path.Address.Equals(address))).ToValueList())
+            {
+                HasOtherKey = _otherKeyAt.Count > 0,
+            };
         }
     }
 
@@ -155,6 +159,7 @@ internal sealed class PeerConnection(
             catch (Exception e) when (e is SocketException or IOException or AuthenticationException
                 or InvalidDataException or OperationCanceledException or ObjectDisposedException)
             {
+                SetOtherKey(address, e is AuthenticationException);
                 Explain(address, e);
                 if (Handshake.IsClosedByPeer(e))
                 {
@@ -187,6 +192,7 @@ internal sealed class PeerConnection(
         await using var stream = new SslStream(new NetworkStream(socket));
         var daemon = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token);
         _lastWarning = "";
+        SetOtherKey(address, false);
         connectedPeers.Open(daemon);
         var (isClosedByPeer, isOrderly) = (false, false);
         using var path = new SendQueue(address, CancellationTokenSource.CreateLinkedTokenSource(cancel));
@@ -226,11 +232,19 @@ internal sealed class PeerConnection(
     private Task Listen(SslStream stream, LinkMember daemon, CancellationToken cancel) =>
         Frames.Read(stream, (_, message) => events.OnMessage(daemon, message), cancel);
 
+    private void SetOtherKey(IPEndPoint address, bool hasOtherKey)
+    {
+        lock (_gate)
+        {
+            _ = hasOtherKey ? _otherKeyAt.Add(address) : _otherKeyAt.Remove(address);
+        }
+    }
+
     private void Explain(IPEndPoint address, Exception fault)
     {
         var why = fault switch
         {
-            AuthenticationException => $"The node at {address} has a different cluster key. /etc/ha/cluster.key must be the same on all nodes.",
+            AuthenticationException => $"The node at {address} has a different cluster key. {LinkProblems.KeyAdvice}",
             InvalidDataException => $"Cannot connect to {address}: {fault.Message}.",
             _ => "",
         };

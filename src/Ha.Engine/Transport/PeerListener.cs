@@ -234,7 +234,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
             if (_reported.Count < MaxReported && _reported.Add(from))
             {
                 events.OnWarning(fault is InvalidDataException ? $"Refused a connection from {from}: {fault.Message}."
-                    : $"Refused a connection from {from}, which does not have the cluster key. If it is a cluster node, copy /etc/ha/cluster.key to it.");
+                    : $"Refused a connection from {from}, which does not have this node's cluster key. If it is a cluster node, one of the two has the wrong key. Run 'ha status' on both.");
             }
         }
     }

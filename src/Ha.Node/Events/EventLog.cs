@@ -192,8 +192,8 @@ internal sealed class EventLog
         CibChange.RequestFencing request =>
             [New("fence", $"fencing of {request.Record.Target} requested: {request.Record.Reason}") with { Node = request.Record.Target }],
         CibChange.RecordFencing { State: FencingState.Succeeded } done =>
-            [New("fence", $"fencing of {fenced} succeeded using {done.Device}")],
-        CibChange.RecordFencing done => [New("fence", $"fencing of {fenced} failed: {done.Error}")],
+            [New("fence", $"fencing of {fenced} succeeded using {done.Device}") with { Node = fenced }],
+        CibChange.RecordFencing done => [New("fence", $"fencing of {fenced} failed: {done.Error}") with { Node = fenced }],
         CibChange.ConfirmOff confirm =>
             [New("fence", AlertChecks.TextOf(confirm)) with { Node = confirm.Node }],
         _ => OfOperations(committed.Change),

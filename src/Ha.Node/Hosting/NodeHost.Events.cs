@@ -16,7 +16,8 @@ internal sealed partial class NodeHost
     private readonly StateTimes _stateTimes;
 
     /// <inheritdoc/>
-    public LocalFacts Local => _localEvents.Facts with { ChangedAt = _stateTimes.ChangedAt };
+    public LocalFacts Local =>
+        _localEvents.Facts with { ChangedAt = _stateTimes.ChangedAt, Events = () => EventsAfter(0) };
 
     /// <inheritdoc/>
     public IReadOnlyList<EventReply> EventsAfter(long after) => _localEvents.After(after) is { Count: > 0 } local

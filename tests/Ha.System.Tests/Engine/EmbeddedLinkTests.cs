@@ -127,6 +127,20 @@ public sealed class EmbeddedLinkTests : IDisposable
     }
 
     [Fact]
+    public void A_key_mismatch_is_reported_on_both_sides_until_the_key_is_corrected()
+    {
+        _nodes.Start(1);
+        _nodes.Start(3, ClusterKey.Generate());
+        _nodes.Wait(
+            () => _nodes.KeyMismatchesOf(1).SequenceEqual(["n3"]) && _nodes.KeyMismatchesOf(3).SequenceEqual(["n1"]),
+            "both nodes report the mismatch");
+        _nodes.Stop(3);
+        _nodes.Start(3);
+        _nodes.Wait(() => _nodes.AreTogether(1, 3) && !_nodes.KeyMismatchesOf(1).Any(), "the mismatch is resolved");
+        Assert.Empty(_nodes.Read(() => _nodes.KeyMismatchesOf(3).ToList()));
+    }
+
+    [Fact]
     public void Another_key_stays_outside_and_changes_nothing()
     {
         _nodes.Start(1);

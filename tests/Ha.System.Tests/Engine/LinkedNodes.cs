@@ -72,6 +72,10 @@ internal sealed class LinkedNodes : IDisposable
 
     public ValueList<uint> HostsOf(uint node) => _told[node].OfType<LinkEvent.QuorumChanged>().Last().Nodes;
 
+    public IEnumerable<string> KeyMismatchesOf(uint node) =>
+        (_told[node].OfType<LinkEvent.ProblemsChanged>().LastOrDefault()?.Problems ?? [])
+            .Where(problem => problem.Kind == PeerProblemKind.KeyMismatch).Select(problem => problem.Node);
+
     public int ViewsOf(uint node) => Read(() => _told[node].OfType<LinkEvent.RingChanged>().Count());
 
     public List<byte[]> Delivered(uint node) =>

@@ -23,6 +23,17 @@ public sealed class LinkProblemTests
     }
 
     [Fact]
+    public void A_key_mismatch_is_reported_with_advice_that_is_right_on_both_sides()
+    {
+        var problems = new LinkProblems();
+        var links = new PeerLinks(0, 0, []) { HasOtherKey = true };
+        problems.Update([("n2", links)], 5490, TimeSpan.Zero);
+        problems.Update([("n2", links)], 5490, TimeSpan.FromSeconds(4));
+        Assert.Equal(PeerProblemKind.KeyMismatch, Assert.Single(problems.Current).Kind);
+        Assert.Contains("from a node that has quorum", problems.Current[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_member_that_is_reached_only_through_a_third_node_is_reported()
     {
         var problems = new LinkProblems();

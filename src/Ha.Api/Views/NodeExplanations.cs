@@ -1,0 +1,112 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+
+namespace Ha.Api.Views;
+
+/// <summary>Explains why a node is not online, with facts that the scheduler does not have. <c>ha status</c> and
+/// <c>ha why</c> both use it, so that they agree.</summary>
+internal static class NodeExplanations
+{
+    /// <summary>The state of a node whose kernel responds while its daemon does not.</summary>
+    public const string DaemonDown = "its host is up but its ha daemon is not responding";
+
+    /// <summary>Returns the plan with more precise reasons for its pending and offline nodes.</summary>
+    /// <param name="view">This node's view of the cluster.</param>
+    /// <param name="plan">The scheduler's plan.</param>
+    /// <param name="events">Returns the recent events, oldest first. It is called only for an offline node.</param>
+    public static Plan AddTo(ReplicaView view, Plan plan, Func<IReadOnlyList<EventReply>> events)
+    {
+        foreach (var node in plan.Nodes)
+        {
+            if (ReasonOf(view, node, events) is not { } reason)
+            {
+                continue;
+            }
+
+            var state = node.IsPending ? "pending" : "offline";
+            var explained = node with { Reason = reason, Text = $"{node.Name} is {state} because {reason}" };
+            plan = plan with
+            {
+                Nodes = plan.Nodes.Select(other => other.Name == node.Name ? explained : other).ToValueList(),
+                Resources = node.IsPending ? Reworded(plan.Resources, node, explained) : plan.Resources,
+            };
+        }
+
+        return plan;
+    }
+
+    /// <summary>True if the node is offline and its daemon has to be started.</summary>
+    public static bool NeedsStart(ReplicaView view, NodePlan node) => view.IsActive && HasLeft(view, node)
+        && view.PeerProblems.All(problem => problem.Node != node.Name);
+
+    /// <summary>True if the connected nodes have less than half of the votes. Confirming that the others are powered
+    /// off cannot restore quorum then, and they may well be running the resources.</summary>
+    public static bool IsInMinority(ReplicaView view) => !view.IsActive && SpareVotes(view) < 0;
+
+    /// <summary>Returns the votes of the connected nodes minus those of all other nodes.</summary>
+    public static int SpareVotes(ReplicaView view) => view.Cib.Configuration.Nodes
+        .Where(node => node.Kind == NodeKind.Member)
+        .Sum(node => IsConnected(view, node.Name) ? node.Votes : -node.Votes);
+
+    /// <summary>True if the node is this one, or its daemon is connected to this one.</summary>
+    public static bool IsConnected(ReplicaView view, string node) =>
+        node == view.Self || view.LinkMembers.Contains(node);
+
+    /// <summary>Explains why a node whose host responds is not connected.</summary>
+    public static string OfReachableHost(ReplicaView view, string node) =>
+        Has(view, node, PeerProblemKind.KeyMismatch) ? $"its cluster key differs from that of {view.Self}" : DaemonDown;
+
+    private static bool Has(ReplicaView view, string node, PeerProblemKind kind) =>
+        view.PeerProblems.Any(problem => problem.Node == node && problem.Kind == kind);
+
+    private static string? ReasonOf(ReplicaView view, NodePlan node, Func<IReadOnlyList<EventReply>> events)
+    {
+        if (node.Code != Cause.NodePending)
+        {
+            return HasLeft(view, node) ? Departure(node.Name, events()) : null;
+        }
+
+        return Has(view, node.Name, PeerProblemKind.LogUnwritable) ? "it cannot write its log"
+            : node.Name == view.Self && view.Epoch is EpochState.Inactive { HasVotes: false } ? "it has no quorum"
+            : !IsConnected(view, node.Name) && view.Hosts.Contains(node.Name) ? OfReachableHost(view, node.Name)
+            : null;
+    }
+
+    private static bool HasLeft(ReplicaView view, NodePlan node) => node.Code == Cause.NodeOffline
+        && !IsConnected(view, node.Name) && view.Cib.Status.Find(node.Name) is { Expected: "down", IsRemote: false };
+
+    // The CIB has the same state for a fenced node as for one that shut down, so only the events can distinguish them.
+    private static string Departure(string node, IReadOnlyList<EventReply> events)
+    {
+        foreach (var item in events.Reverse().TakeWhile(item => item.Text != $"{node} joined"))
+        {
+            var what = item.Kind switch
+            {
+                "member" when item.Text == $"{node} left cleanly" => "it shut down cleanly",
+                "fence" when item.Text.StartsWith($"fencing of {node} succeeded", StringComparison.Ordinal) => "it was fenced",
+                "fence" when item.Text.Contains($"confirmed that {node} is powered off", StringComparison.Ordinal) =>
+                    "it was manually confirmed as powered off",
+                _ => null,
+            };
+            if (what is not null)
+            {
+                return item.At.Length < 19 ? what : $"{what} at {item.At[..10]} {item.At[11..19]} UTC";
+            }
+        }
+
+        return "it was shut down or fenced";
+    }
+
+    private static ValueList<ResourcePlan> Reworded(ValueList<ResourcePlan> resources, NodePlan from, NodePlan to) =>
+        resources.Select(resource => resource with
+        {
+            Text = resource.Text.Replace(from.Text, to.Text, StringComparison.Ordinal),
+            Reasons = resource.Reasons.Select(reason => reason.Node == from.Name && reason.Code == Cause.NodePending
+                ? reason with { Text = reason.Text.Replace(from.Reason, to.Reason, StringComparison.Ordinal) }
+                : reason).ToValueList(),
+            Instances = Reworded(resource.Instances, from, to),
+        }).ToValueList();
+}

@@ -1,0 +1,183 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli.Text;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Node.Events;
+using Ha.Policy;
+using Ha.Tests.Policy;
+
+namespace Ha.Tests.Node;
+
+/// <summary>During an outage, <c>ha status</c> and <c>ha why</c> agree, and their advice works.</summary>
+public sealed class OutageAdviceTests
+{
+    private const string Base = """
+        cluster { name = t }
+        nodes { n1 { id = 1 }, n2 { id = 2 }, n3 { id = 3 } }
+        fencing { power { agent = fence_lab, targets = [n1, n2, n3] } }
+        resources { web { agent = "ocf:lab:web" }, db { agent = "ha:redis" } }
+        clones.db-clone { of = db, meta.promotable = true }
+        constraints.location.there { rsc = web, node = n1, score = 50 }
+
+        """;
+
+    private readonly PolicyWorld _world = new(0);
+    private readonly EventLog _events = new();
+
+    public OutageAdviceTests()
+    {
+        Assert.Equal("ok", _world.Do("cluster", Base));
+        Do("join n1 n2 n3", "settle");
+    }
+
+    [Theory]
+    [InlineData("n2")]
+    [InlineData("web")]
+    public void A_minority_is_advised_to_check_the_other_nodes_and_not_to_confirm_them_off(string name)
+    {
+        var failed = new FencingRecord { Id = "f", Target = "n2", Action = "reboot", State = FencingState.Failed };
+        var view = Alone() with { UnloggedFencing = [failed] };
+        Assert.StartsWith("ha status     run on n2 and n3;", Assert.Single(Why(view, name).Next), StringComparison.Ordinal);
+        Assert.DoesNotContain("confirm-off", StatusText.Of(Status(view)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("property maintenance-mode true")]
+    [InlineData("meta web maintenance true")]
+    [InlineData("attribute n1 maintenance true")]
+    public void A_resource_in_maintenance_mode_keeps_its_state_but_is_stale(string command)
+    {
+        Assert.False(Web().Stale);
+        Do(command, "settle");
+        Assert.Equal(("started", true), (Web().State, Web().Stale));
+        Assert.Contains("? web", StatusText.Of(Status(Active())), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("true", false)]
+    public void The_preview_of_a_resume_mentions_the_probes(string? value, bool isMentioned)
+    {
+        Do("property maintenance-mode true", "settle");
+        var preview = PreviewView.Of(_world.Cib, new CibChange.SetProperty("maintenance-mode", value, ""), _world.Now);
+        Assert.Equal(isMentioned, preview.Reply.Summary.Contains("probes the resources first", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("leave", "it shut down cleanly at 1970-01-01 00:01:40 UTC")]
+    [InlineData("fence", "it was fenced at 1970-01-01 00:01:40 UTC")]
+    [InlineData("confirm", "it was manually confirmed as powered off at 1970-01-01 00:01:40 UTC")]
+    [InlineData("", "it was shut down or fenced")]
+    public void An_offline_node_has_a_cause_a_time_and_a_next_step(string how, string reason)
+    {
+        Do("leave n3", "settle");
+        var request = new FencingRecord { Id = "f", Target = "n3", Action = "reboot", RequestedAt = 100 };
+        Record(how switch
+        {
+            "leave" => [new CibChange.ConfirmOff("n3", "ana", "", 100), new CibChange.LeaveNode("n3", 100)],
+            "fence" => [new CibChange.RequestFencing(request), new CibChange.RecordFencing("f", FencingState.Succeeded, "power", "", 100)],
+            "confirm" => [new CibChange.ConfirmOff("n3", "ana", "", 100)],
+            _ => [new CibChange.LeaveNode("n2", 100)],
+        });
+        var view = Active() with { LinkMembers = ["n1", "n2"] };
+        var item = Assert.Single(Status(view).Attention, one => one.Text == $"n3 is offline: {reason}");
+        Assert.Contains("systemctl start ha", item.Next, StringComparison.Ordinal);
+        Assert.Equal($"n3 is offline because {reason}.", Why(view, "n3").Answer);
+        Assert.StartsWith("systemctl start ha", Assert.Single(Why(view, "n3").Next), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Status_and_why_agree_about_a_host_without_a_daemon()
+    {
+        var view = Alone() with { Hosts = ["n1", "n2"] };
+        var node = Status(view).Nodes.Single(one => one.Name == "n2");
+        Assert.Equal(NodeExplanations.DaemonDown, node.Note);
+        Assert.Equal($"n2 is {node.State} because {node.Note}.", Why(view, "n2").Answer);
+    }
+
+    [Fact]
+    public void A_node_that_cannot_write_its_log_is_not_described_as_joining()
+    {
+        var view = WithPending(Active(), "n3") with
+        {
+            PeerProblems = [new PeerProblem("n3", PeerProblemKind.LogUnwritable, "Check the disk.")],
+        };
+        Assert.Equal("n3 is pending because it cannot write its log.", Why(view, "n3").Answer);
+        Assert.DoesNotContain("not joined", StatusText.Of(Status(view)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_lone_start_counts_itself_and_has_no_quorum()
+    {
+        Assert.Equal("ok", _world.Do("cluster", Base + "nodes.n3.votes = 0"));
+        var view = WithPending(Alone(hasVotes: true), "n1");
+        Assert.Equal((1, false), (Status(view).NodesOnline, Status(view).Quorate));
+    }
+
+    [Fact]
+    public void A_replica_is_synchronous_only_while_it_replicates_and_its_daemon_is_up()
+    {
+        Do("transient n2 redis-lag-db 0");
+        var record = new CibChange.SetProperty("redis-record-db", "5 7 n1 1 2:0/0 n2,n3", "");
+        var view = Active() with { Cib = CibChanges.Apply(_world.Cib, record).Cib };
+        Assert.Equal(["n2"], Status(view).Databases!.Where(one => one.Synchronous).Select(one => one.Node));
+        var lost = Status(WithPending(view, "n2")).Databases!.Single(one => one.Node == "n2");
+        Assert.Equal(("unknown", false, null), (lost.Role, lost.Synchronous, lost.LagSeconds));
+    }
+
+    [Fact]
+    public void A_move_is_not_suggested_for_the_note_of_an_agent()
+    {
+        Do("transient n2 redis-note-db connecting to n1");
+        var why = AgentNotes.AppendTo(Why(Active(), "db") with { Next = ["ha move db:0 --to NODE"] }, _world.Cib, "db", null);
+        Assert.StartsWith("journalctl -u ha     run on n2", Assert.Single(why.Next), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_failures_column_names_each_node_once()
+    {
+        Do(
+            "transient n1 fail-count-web#start_0 INFINITY", "transient n2 fail-count-web#monitor_60000 1",
+            "transient n2 fail-count-web#start_0 INFINITY", "transient n3 fail-count-web#monitor_60000 2");
+        Assert.Equal("failed on n1, n2; 2 on n3", Web().Failures);
+    }
+
+    [Fact]
+    public void The_text_of_the_events_omits_the_records_of_a_database()
+    {
+        Record([new CibChange.SetProperty("redis-record-db", "5 7 n1 1 2:0/0 n2", ""), new CibChange.SetProperty("redis-accept-loss-db", "1", "")]);
+        var reply = new EventsReply { Events = _events.After(0), Last = 0 };
+        var text = EventsText.Of(reply, false, DateTimeOffset.UnixEpoch);
+        Assert.Contains("accept-loss", Assert.Single(text.TrimEnd().Split('\n')), StringComparison.Ordinal);
+    }
+
+    private static ReplicaView WithPending(ReplicaView view, string name)
+    {
+        var nodes = view.Cib.Status.Nodes.Select(state => state.Name == name
+            ? state with { IsProcessUp = false, Join = "pending", Expected = "down" } : state);
+        return view with { Cib = view.Cib with { Status = view.Cib.Status with { Nodes = nodes.ToValueList() } } };
+    }
+
+    private void Do(params string[] commands) => Array.ForEach(commands, command => _world.Do(command, ""));
+
+    private void Record(CibChange[] changes) => _events.Add(
+        changes.Select((change, index) => new CommittedChange(1, index + 1, "", "n1", change, "")).ToValueList(),
+        DateTimeOffset.FromUnixTimeSeconds(100));
+
+    private ReplicaView Active() =>
+        new("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2", "n3"], "n1"), 9, ["n1", "n2", "n3"]);
+
+    private ReplicaView Alone(bool hasVotes = false) => new(
+        "n1", _world.Cib, new EpochState.Inactive("No quorum.", hasVotes, TimeSpan.Zero) { HasVotes = hasVotes }, 9, ["n1"]);
+
+    private StatusReply Status(ReplicaView view) => StatusView.Of(
+        view, PolicyEngine.Plan(view.Cib, _world.Now), _world.Now, new LocalFacts { Events = () => _events.After(0) });
+
+    private ResourceReply Web() => Status(Active()).Resources.Single(resource => resource.Id == "web");
+
+    private WhyReply Why(ReplicaView view, string name) =>
+        WhyView.Of(view, PolicyEngine.Plan(view.Cib, _world.Now), name, null, _events.After(0))!;
+}
