@@ -44,12 +44,14 @@ public sealed class IncidentTests(Browser browser)
         await page.Keyboard.PressAsync("1");
         await page.Locator(".node", new() { HasText = "beta" }).First.ClickAsync();
         await Expect(page.Locator(".details").First).ToContainTextAsync("Fence devicespower");
+        await Expect(page.Locator(".story li", new() { HasText = "start vip on beta" })).ToHaveCountAsync(1);
         await Browser.Picture(page, $"{width}-incident-3-node", isWhole: false);
         await page.GetByRole(AriaRole.Link, new() { Name = "Confirm powered off" }).ClickAsync();
         var run = page.GetByRole(AriaRole.Button, new() { Name = "Run this command" });
         await Expect(run).ToBeDisabledAsync();
         await Expect(page.Locator("section > .tried")).ToContainTextAsync("start vip on alpha");
         await Browser.Picture(page, $"{width}-incident-4-confirm");
+        await Browser.AssertFits(page);
         await page.GetByLabel("I have verified that beta is powered off").CheckAsync();
         await run.ClickAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "Show the status" }).ClickAsync();

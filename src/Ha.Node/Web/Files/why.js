@@ -68,8 +68,14 @@ function answer(reply, buttons, facts) {
     facts,
     scores(reply.scores),
     reply.history.length > 0 && [h('h3', {}, 'Recent events'), h('ol', { class: 'story' },
-      [...new Set(reply.history)].map(line => h('li', {}, line)))],
+      withoutRepeats(reply.history).map(line => h('li', {}, line)))],
   ].flat();
+}
+
+// Each line starts with a time. A planned operation is left out if its result follows.
+function withoutRepeats(lines) {
+  const texts = lines.map(line => line.slice(line.indexOf(' ') + 1));
+  return [...new Set(lines.filter((_, at) => !texts.slice(at + 1).some(later => later.startsWith(`${texts[at]} `))))];
 }
 
 function steps(all) {
