@@ -99,7 +99,7 @@ public static class RedisHostInspection
         var config = account.Impersonate(() => RedisConfig.Read(settings.ConfigFile, RedisConfig.LinesOf));
         var files = new RedisDataDirectory(settings.Data, account);
         return files.Marker is not null ? "" : files.DataFiles(config) is [_, ..] names
-            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)}, which count as data if they contain keys")
+            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (a file without keys does not count as data)")
             : DataPlans.Empty(settings.Data);
     }
 

@@ -180,14 +180,14 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"the server on {own.Node} has restarted, and may have lost transactions that it had acknowledged",
-                $"Start {record.Primary}. {orAccept}");
+                $"{HowToRecoverPrimary(view, record)}. {orAccept}");
         }
 
         if (!record.SyncStandbys.Contains(cluster.Self))
         {
             return new PromotionAnswer.No(
                 $"{own.Node} is not one of the synchronous standbys ({Names(record.SyncStandbys)})",
-                $"Start {record.Primary} or one of them. {orAccept}");
+                $"{HowToRecoverPrimary(view, record)}, or start one of them. {orAccept}");
         }
 
         var complete = peers.Where(report => report is { Trust: DataTrust.Complete, IsAtRest: true }).ToList();
@@ -210,7 +210,7 @@ public static class PromotionChecks
 
         return Best(voters) is { } best && best.Position > own.Position
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
-            : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the data yet", $"Start {record.Primary}. {orAccept}")
+            : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the data yet", $"{HowToRecoverPrimary(view, record)}. {orAccept}")
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
             : new PromotionAnswer.Yes($"it is the most up-to-date of the {voters.Count} synchronous standbys that responded");
     }
@@ -222,7 +222,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"commits did not wait for a standby, so only {record.Primary} is known to have all of them",
-                $"Start {record.Primary}. {orAccept}");
+                $"{HowToRecoverPrimary(view, record)}. {orAccept}");
         }
 
         var behind = own.Timeline < record.Reached.Timeline ? ulong.MaxValue
@@ -233,8 +233,14 @@ public static class PromotionChecks
                 + $"{(own > record.Reached ? own : record.Reached)} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
                 $"{view.Own.Node} lacks at least {behind} bytes that {record.Primary} had, which exceeds max_loss ({bound})",
-                $"Start {record.Primary}. {orAccept}");
+                $"{HowToRecoverPrimary(view, record)}. {orAccept}");
     }
+
+    // Starting the last primary does not help if it has come back with an empty or a different data directory.
+    private static string HowToRecoverPrimary(PromotionView view, SyncRecord record) =>
+        view.Cluster.Reports.Any(report => report.Node == record.Primary && report.SystemId != record.SystemId)
+            ? $"Restore the missing data of {record.Primary}, for example by mounting its disk"
+            : $"Start {record.Primary}";
 
     // Even after a loss was accepted, the candidate takes what the other members have, to lose as little as possible.
     private static PromotionAnswer DecideAccepted(PromotionView view, List<DataReport> peers)
