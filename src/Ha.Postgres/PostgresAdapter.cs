@@ -244,9 +244,12 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         }
     }
 
+    // PostgreSQL also sets pending_restart where the command line overrides the configuration file, as it does with
+    // Debian's cluster_name. A restart would not change such a setting.
     private async Task<(string Overrides, string Pending)> QuerySettings() =>
         await server.Session(CancellationToken.None) is not { } session ? ("", "") : (
             await session.QueryText(CommitChecks.OverridesSql, CancellationToken.None),
             await session.QueryText(
-                "select string_agg(name, ', ' order by name) from pg_settings where pending_restart", CancellationToken.None));
+                "select string_agg(name, ', ' order by name) from pg_settings where pending_restart and source <> 'command line'",
+                CancellationToken.None));
 }

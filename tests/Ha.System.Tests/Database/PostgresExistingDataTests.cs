@@ -36,6 +36,20 @@ public sealed class PostgresExistingDataTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_setting_that_the_command_line_overrides_needs_no_restart()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Ask("n1", "alter system set cluster_name = '15/main'");
+        await farm.Ask("n1", "alter system set max_files_per_process = 500");
+        await farm.Ask("n1", "select pg_reload_conf()");
+
+        string? Pending() => farm.Cluster.Attribute("n1", "postgresql-restart-db");
+        await farm.Until("a pending restart", () => Task.FromResult(Pending() is not null));
+        Assert.Equal("changed settings: max_files_per_process", Pending());
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_rolled_back_primary_is_promoted_only_as_a_restored_backup_and_the_newer_data_is_kept()
     {
         using var farm = await ServerFarm.Make(["n1", "n2"]);
