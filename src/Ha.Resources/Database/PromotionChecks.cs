@@ -236,11 +236,10 @@ public static class PromotionChecks
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
     }
 
-    // Starting the last primary does not help if it has come back with an empty or a different data directory.
+    // The last primary's node can be online with an empty data directory, and then publishes no position.
     private static string HowToRecoverPrimary(PromotionView view, SyncRecord record) =>
-        view.Cluster.Reports.Any(report => report.Node == record.Primary && report.SystemId != record.SystemId)
-            ? $"Restore the missing data of {record.Primary}, for example by mounting its disk"
-            : $"Start {record.Primary}";
+        view.Cluster.Members.Contains(record.Primary)
+            ? $"Make sure that the server on {record.Primary} runs and still has its data" : $"Start {record.Primary}";
 
     // Even after a loss was accepted, the candidate takes what the other members have, to lose as little as possible.
     private static PromotionAnswer DecideAccepted(PromotionView view, List<DataReport> peers)

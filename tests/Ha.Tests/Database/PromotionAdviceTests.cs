@@ -6,15 +6,14 @@ namespace Ha.Tests.Database;
 public sealed class PromotionAdviceTests
 {
     [Theory]
-    [InlineData(null, "Start n1. ")]
-    [InlineData("0 0:0/0 partial-0", "Restore the missing data of n1")]
-    [InlineData("8 1:0/100 rest", "Restore the missing data of n1")]
-    public void A_last_primary_that_runs_without_its_data_needs_its_disk_and_not_a_start(string? report, string advice)
+    [InlineData(false, "Start n1. ")]
+    [InlineData(true, "Make sure that the server on n1 runs and still has its data. ")]
+    public void The_advice_is_to_start_the_last_primary_only_if_its_node_is_offline(bool isOnline, string advice)
     {
         Assert.True(SyncRecord.TryParse("7 9 n1 1 1:0/100 n2,n3", out var record));
         var cluster = new ClusterView("db", "n2", record, ["n1", "n2", "n3"], ["n1", "n2", "n3"])
         {
-            Reports = report is null ? [] : [DataReport.Parse("n1", report)!],
+            Members = isOnline ? ["n1", "n2", "n3"] : ["n2", "n3"],
         };
         var own = DataReport.Parse("n2", "0 1:0/100 partial-9")!;
 
