@@ -101,10 +101,15 @@ internal static class DatabaseCommands
                 (reason, _) => new CibChange.SetProperty(
                     database.NameOf(DatabaseNames.AcceptLoss), accepted.Text, reason),
                 isDryRun ? call : call with { Out = TextWriter.Null, Interactive = false });
-            return isDryRun || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.NotAchieved) ? code
-                : await ChangeRun.Submit(
-                    parsed, flags, cancel, named: null, _ => null,
-                    (reason, _) => new CibChange.Cleanup(database.Id, null, reason));
+            if (isDryRun || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.NotAchieved))
+            {
+                return code;
+            }
+
+            call.Note($"{database.Id} may now be promoted on {node ?? "the node with the most advanced data"}, even if acknowledged transactions are missing there.");
+            return await ChangeRun.Submit(
+                parsed, flags, cancel, named: null, _ => null,
+                (reason, _) => new CibChange.Cleanup(database.Id, null, reason));
         });
         return command;
     }
