@@ -19,16 +19,38 @@ internal sealed partial class DatabaseInstance
     private TimeSpan? _listedAt;
     private (TimeSpan At, bool HasRoom)? _room;
     private (long Serial, ulong SystemId, DataTrust Trust, bool IsRunning)? _volunteered;
+    private long _withoutQuorumAt;
     private string _logged = "";
     private string _restored = "";
 
     private bool IsUrgent => _state.Role == ServerRole.Standby && _last.Action == DatabaseAction.Follow
         && Adapter.IsUrgent;
 
+    // Returns whether this node has quorum, and records the last time when it did not.
+    private bool CheckQuorum()
+    {
+        var isActive = _facts.Cluster.IsActive;
+        if (!isActive)
+        {
+            Volatile.Write(ref _withoutQuorumAt, _server.Time.GetTimestamp());
+        }
+
+        return isActive;
+    }
+
+    // The loop does not query the server without quorum, so that time is not silence. Otherwise the survivor of two
+    // nodes would restart its healthy server after a slow fencing.
+    private TimeSpan ObservedSilence()
+    {
+        CheckQuorum();
+        var (silence, at) = (_server.Silence, Volatile.Read(ref _withoutQuorumAt));
+        return at != 0 && _server.Time.GetElapsedTime(at) is var since && since < silence ? since : silence;
+    }
+
     private async Task Reconcile(CancellationToken cancel)
     {
         var role = _state.Role;
-        if (!_facts.Cluster.IsActive
+        if (!CheckQuorum()
             || (_promotedAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.ClientGracePeriod))
         {
             return;

@@ -197,7 +197,7 @@ internal sealed partial class DatabaseInstance : IDisposable
                 await Attach(cancel);
             }
 
-            var silence = _server.Silence;
+            var silence = ObservedSilence();
             _busyAt = silence > TimeSpan.FromSeconds(1) && Adapter.IsBusy ? _server.Time.GetTimestamp() : _busyAt;
             return MonitorRules.OfRunning(
                 Adapter.Policy, _state.Role, _failure.Length > 0 ? _last with { Failure = _failure } : _last, silence,

@@ -34,6 +34,20 @@ public sealed class RedisAgentTests
     }
 
     [Fact, Requires(Need.Redis)]
+    public async Task A_healthy_server_does_not_fail_its_monitor_while_the_node_has_no_quorum()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        farm.Cluster.Leave("n1");
+
+        // The result must stay the same for longer than silence_timeout.
+        for (var watch = System.Diagnostics.Stopwatch.StartNew(); watch.Elapsed < TimeSpan.FromSeconds(6);)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(250));
+            Assert.Equal((8, ""), await farm.Order("n1", "monitor"));
+        }
+    }
+
+    [Fact, Requires(Need.Redis)]
     public async Task An_empty_server_in_the_place_of_the_primary_empties_nobody()
     {
         using var farm = await RedisFarm.Make("n1", "n2", "n3");
