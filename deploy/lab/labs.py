@@ -193,13 +193,13 @@ class Lab:
 
     def together(self, host):
         """How many members there are, as a host's embedded engine said last."""
-        lines = re.findall(r": (n\d(?:, n\d)*) (?:is alone|are together)", read(os.path.join(self.folder, host, "log/ha.log")))
+        lines = re.findall(r"n\d: (?:Membership: )?(n\d(?:, n\d)*)(?: only\.|\.| is alone| are together)", read(os.path.join(self.folder, host, "log/ha.log")))
         return len(lines[-1].split(",")) if lines else 0
 
     def views_after(self, host, at):
         """When a host's embedded engine said who is together, after a time of the last day."""
         midnight = at - at % 86400
-        for hours, minutes, seconds in re.findall(r"(?m)^<6>(\d\d):(\d\d):(\d\d\.\d+) n\d: n\d.* (?:is alone|are together)",
+        for hours, minutes, seconds in re.findall(r"(?m)^<6>(\d\d):(\d\d):(\d\d\.\d+) n\d: (?:Membership: |n\d.* (?:is alone|are together))",
                                                   read(os.path.join(self.folder, host, "log/ha.log"))):
             when = midnight + int(hours) * 3600 + int(minutes) * 60 + float(seconds)
             if when >= at:
