@@ -19,16 +19,16 @@ public sealed class EmbeddedLinkTests : IDisposable
     public void Programs_come_together_and_get_all_messages_in_one_order()
     {
         StartTogether();
-        var large = new byte[MessageParts.MaxPartBytes];
-        for (var number = 0; number < 300; number++)
+
+        // The engine promises delivery only within one view, and it may install another view just after the start.
+        byte round = 0;
+        while (!IsDeliveredInOneView(round))
         {
-            large[0] = (byte)number;
-            _nodes.Say((uint)(1 + (number % 3)), number % 10 == 0 ? [.. large] : BitConverter.GetBytes(number));
+            Assert.True(++round < 3, "the view changed during every burst");
         }
 
-        _nodes.Wait(() => Enumerable.Range(1, 3).All(node => _nodes.Delivered((uint)node).Count == 300), "all is delivered");
-        Assert.Equal(_nodes.Delivered(1), _nodes.Delivered(2));
-        Assert.Equal(_nodes.Delivered(1), _nodes.Delivered(3));
+        Assert.Equal(_nodes.Read(() => BurstOn(1, round)), _nodes.Read(() => BurstOn(2, round)));
+        Assert.Equal(_nodes.Read(() => BurstOn(1, round)), _nodes.Read(() => BurstOn(3, round)));
     }
 
     [Fact]
@@ -233,6 +233,28 @@ public sealed class EmbeddedLinkTests : IDisposable
             // It was shown out already.
         }
     }
+
+    // Sends 300 messages, and waits until all nodes have them all or the view has changed.
+    private bool IsDeliveredInOneView(byte round)
+    {
+        uint[] all = [1, 2, 3];
+        var views = 0L;
+        _nodes.Wait(() => _nodes.AreTogether(all) && (views = all.Sum(_nodes.ViewsOf)) > 0, "all are together");
+        for (var number = 0; number < 300; number++)
+        {
+            var message = new byte[number % 10 == 0 ? MessageParts.MaxPartBytes : 5];
+            message[0] = round;
+            BitConverter.GetBytes(number).CopyTo(message, 1);
+            _nodes.Say(all[number % 3], message);
+        }
+
+        bool IsComplete() => all.All(node => BurstOn(node, round).Count == 300);
+        _nodes.Wait(() => IsComplete() || all.Sum(_nodes.ViewsOf) != views, "all is delivered");
+        return _nodes.Read(IsComplete);
+    }
+
+    private List<byte[]> BurstOn(uint node, byte round) =>
+        _nodes.Delivered(node).FindAll(message => message[0] == round);
 
     private void StartTogether()
     {
