@@ -58,8 +58,13 @@ internal sealed class MetricsPush : IAsyncDisposable
             while (true)
             {
                 var snapshot = await source.Collect(_end.Token);
-                var isSent = _export.ProviderFor(snapshot, source.ClusterName).ForceFlush(
-                    (int)s_timeout.TotalMilliseconds);
+                var provider = _export.ProviderFor(snapshot, source.ClusterName);
+
+                // ForceFlush blocks until the collector responds. On its own thread it does not hold up the timer
+                // that resumed this loop, nor a thread of the pool.
+                var isSent = await Task.Factory.StartNew(
+                    () => provider.ForceFlush((int)s_timeout.TotalMilliseconds), _end.Token,
+                    TaskCreationOptions.LongRunning, TaskScheduler.Default);
                 if (isSent == hasFailed)
                 {
                     hasFailed = !isSent;

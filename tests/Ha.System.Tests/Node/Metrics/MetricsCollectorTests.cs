@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -216,7 +217,7 @@ public sealed class MetricsCollectorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_collector_gets_them_and_one_that_is_dead_is_told_of_once()
+    public async Task Metrics_reach_a_collector_and_its_outage_is_logged_once()
     {
         var place = FreePlace();
         var log = new List<string>();
@@ -228,29 +229,40 @@ public sealed class MetricsCollectorTests : IAsyncLifetime
         Assert.Equal($"True Cannot send metrics to http://{place}/v1/metrics. Retrying every 9 s.", log[0]);
         using var server = new HttpListener { Prefixes = { $"http://{place}/" } };
         server.Start();
-        var (type, text) = ("", "");
-        var arrived = server.GetContextAsync();
+        var requests = new ConcurrentQueue<(string? Type, string Text)>();
+        var serving = Task.Run(() => Serve(server, requests));
 
-        // On a busy machine the sender may have given up before it is answered: it tries again at the next interval.
-        for (var tries = 0; Count(log) < 2 && tries < 300; tries++)
+        // The sender may not have set its timer yet, so one step of the clock is not always enough.
+        Eventually.True(() =>
         {
             _time.Advance(TimeSpan.FromSeconds(9));
-            await Task.WhenAny(arrived, Task.Delay(100));
-            if (arrived.IsCompleted)
-            {
-                var context = await arrived;
-                using var body = new MemoryStream();
-                await context.Request.InputStream.CopyToAsync(body);
-                context.Response.Close();
-                (type, text) = (context.Request.ContentType ?? "", Encoding.Latin1.GetString(body.ToArray()));
-                arrived = server.GetContextAsync();
-            }
-        }
-
+            return Count(log) >= 2;
+        });
+        var (type, text) = requests.First();
         Assert.Equal("application/x-protobuf", type);
         Assert.Contains("ha.resource.state", text, StringComparison.Ordinal);
         Assert.Contains("ha.cluster", text, StringComparison.Ordinal);
         Assert.Equal($"False Sending metrics to http://{place}/v1/metrics works again.", log[1]);
+        Assert.False(serving.IsFaulted);
+    }
+
+    private static async Task Serve(HttpListener server, ConcurrentQueue<(string? Type, string Text)> requests)
+    {
+        try
+        {
+            while (true)
+            {
+                var context = await server.GetContextAsync();
+                using var body = new MemoryStream();
+                await context.Request.InputStream.CopyToAsync(body);
+                requests.Enqueue((context.Request.ContentType, Encoding.Latin1.GetString(body.ToArray())));
+                context.Response.Close();
+            }
+        }
+        catch (Exception error) when (error is HttpListenerException or ObjectDisposedException && !server.IsListening)
+        {
+            // The test has ended.
+        }
     }
 
     private static IPEndPoint FreePlace() => new(IPAddress.Loopback, TestPorts.Next());
