@@ -67,7 +67,7 @@ public sealed class RealSystemdTests
         Assert.Equal("0 7 0 0 0", await Run(agent, "web", "validate-all monitor start start monitor"));
 
         // The cluster's addition holds: killed, it is not started behind our back though the unit says Restart=always.
-        Assert.Contains("ha.service", await Ask("show", "-P", "Before", "web"), StringComparison.Ordinal);
+        Assert.Contains("ha-resources.target", await Ask("show", "-P", "Before", "web"), StringComparison.Ordinal);
         var process = await Ask("show", "-P", "MainPID", "web");
         await Ask("kill", "-s", "KILL", "web");
         await Eventually.TrueAsync(async () => await Ask("show", "-P", "MainPID", "web") != process);
@@ -96,6 +96,7 @@ public sealed class RealSystemdTests
         Assert.Equal("0", await Run(agent, "stubborn", "stop"));
 
         await SystemdExecutesItselfAnew(agent);
+        await OurOwnUnitStartsWhileAnotherIsStopping(agent);
         await OurOwnUnitStops(agent);
     }
 
@@ -112,12 +113,23 @@ public sealed class RealSystemdTests
         Assert.Equal("0 0", await Run(agent, "slow", "monitor stop"));
     }
 
-    // With Before=ha.service an ordinary stop waits for the end of ha.service, and ha.service waits for the stop.
+    private static async Task OurOwnUnitStartsWhileAnotherIsStopping(SystemdAgent agent)
+    {
+        await Ask("start", "ha-resources.target");
+        Assert.Equal(0, (await Call(agent, "stubborn", "start", s_long)).ExitCode);
+        await Ask("stop", "--no-block", "stubborn");
+        await Ask("start", "ha");
+        Assert.StartsWith("deactivating", await Ask("is-active", "stubborn"), StringComparison.Ordinal);
+        await Ask("kill", "-s", "KILL", "stubborn");
+        Assert.Equal("0", await Run(agent, "stubborn", "stop"));
+    }
+
+    // At shutdown, an ordinary stop waits for the end of ha.service, and ha.service waits for the stop.
     private static async Task OurOwnUnitStops(SystemdAgent agent)
     {
         Assert.Equal("0", await Run(agent, "web", "start"));
         await Ask("start", "ha");
-        await Ask("stop", "--no-block", "ha");
+        await Ask("stop", "--no-block", "ha", "ha-resources.target");
         await Ask("stop", "--no-block", "web");
         Assert.Contains("waiting", await Ask("list-jobs", "--no-legend"), StringComparison.Ordinal);
         Assert.StartsWith("active", await Ask("is-active", "web"), StringComparison.Ordinal);

@@ -59,7 +59,7 @@ public sealed class SystemdAgentTests
         var file = Path.Combine(systemd.Folder, "systemd/system/nginx.service.d/50-ha-cluster.conf");
         Assert.Equal("Done 0", await Run(agent, "start"));
         var text = await File.ReadAllTextAsync(file);
-        Assert.Contains("Before=ha.service\n", text, StringComparison.Ordinal);
+        Assert.Contains("Before=ha-resources.target\n", text, StringComparison.Ordinal);
         Assert.Contains("Restart=no\n", text, StringComparison.Ordinal);
         var calls = systemd.Calls.ToList();
         Assert.InRange(calls.IndexOf("Reload"), 0, calls.FindIndex(call => call == $"StartUnit {Web} replace") - 1);

@@ -106,7 +106,7 @@ internal sealed class SystemdScopes(string runDirectory) : IDisposable
         // Without this property, the scope would get systemd's DefaultTasksMax.
         Property("TasksMax", new DbusValue.Number('t', (ulong?)limits.Tasks ?? ulong.MaxValue)),
         Property("CollectMode", DbusValue.Of("inactive-or-failed")),
-        Property("Before", new DbusValue.Array("s", [DbusValue.Of(UnitDropIn.OwnUnit)])),
+        Property("Before", new DbusValue.Array("s", [DbusValue.Of(UnitDropIn.ResourcesTarget)])),
         Property("After", new DbusValue.Array(
             "s",
             [

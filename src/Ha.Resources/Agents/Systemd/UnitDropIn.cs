@@ -8,6 +8,9 @@ internal static class UnitDropIn
     /// <summary>The name of the daemon's own unit.</summary>
     public const string OwnUnit = "ha.service";
 
+    /// <summary>The target through which the cluster's units are ordered before <see cref="OwnUnit"/>.</summary>
+    public const string ResourcesTarget = "ha-resources.target";
+
     private const string FileName = "50-ha-cluster.conf";
 
     /// <summary>Returns the path of a unit's drop-in file.</summary>
@@ -16,7 +19,7 @@ internal static class UnitDropIn
 
     /// <summary>Returns the contents of a unit's drop-in file.</summary>
     public static string TextOf(string unit) =>
-        $"# Written by ha while the cluster runs this unit; it goes by itself.\n[Unit]\nBefore={OwnUnit}\n"
+        $"# ha writes this file while the cluster runs this unit, and removes it afterward.\n[Unit]\nBefore={ResourcesTarget}\n"
         + (unit.EndsWith(".service", StringComparison.Ordinal) ? "[Service]\nRestart=no\n" : "");
 
     /// <summary>Writes the drop-in unless it already exists with the right contents.</summary>
