@@ -101,6 +101,15 @@ public sealed class RunningClusterTests
     }
 
     [Fact]
+    public void A_renamed_resource_is_probed_only_after_its_old_name_has_stopped()
+    {
+        Begin(App);
+        Configure("resources.aaa { agent = \"ocf:lab:app\" }");
+        var log = Do("answer monitor aaa on n1 rc 0", "settle").Split('\n').ToList();
+        Assert.InRange(log.IndexOf("stop app n1"), 0, log.FindIndex(line => line.StartsWith("probe aaa n1", StringComparison.Ordinal)) - 1);
+    }
+
+    [Fact]
     public void A_resource_that_keeps_failing_is_delayed_and_then_moves()
     {
         Begin(App);
