@@ -60,7 +60,8 @@ public sealed class NodeActor : UntypedActor
         var (actorPorts, incarnation) = (ports, ports.Config.Incarnation);
         var replica = Context.ActorOf(Props.Create(() => new ReplicaActor(actorPorts)), "replica");
         replica.Tell(new ReplicaMessage.Subscribe(), ports.Watcher);
-        Context.ActorOf(Props.Create(() => new CoordinatorActor(replica, incarnation)), "coordinator");
+        var usesMemberList = ports.Members is not null;
+        Context.ActorOf(Props.Create(() => new CoordinatorActor(replica, incarnation, usesMemberList)), "coordinator");
         var executor = Context.ActorOf(Props.Create(() => new ExecutorActor(replica, actorPorts)), "executor");
         Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, actorPorts)), "fencer");
         if (ports.Watchdog is { } watchdog)

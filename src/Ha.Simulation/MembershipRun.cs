@@ -69,8 +69,7 @@ public sealed class MembershipRun : IDisposable
     /// <summary>Runs the whole simulation.</summary>
     public MembershipRun Run()
     {
-        var founders = new MemberList(1, (uint)_members.Count, _members
-            .Select(name => new ClusterMember(Cluster[name].Number, name, 1, [$"address-{name}"])).ToValueList());
+        var founders = ListOf(_members);
         _members.ForEach(name => Join(name, founders));
         Expect("no member list is committed", () => _members.All(name => Members(Cluster[name].View) is not null));
         Request(view => ApplyFile(view));
@@ -84,12 +83,31 @@ public sealed class MembershipRun : IDisposable
         return this;
     }
 
+    /// <summary>Runs a cluster of three whose last founder never joins. The first configuration is submitted before
+    /// there is quorum, so it is committed before the member list.</summary>
+    public MembershipRun RunWithAbsentFounder()
+    {
+        var founders = ListOf(Scenario.Hosts(3));
+        var file = new ClusterNodes(Cib.Empty.Configuration, founders, IsCommitted: false).Complete(_file);
+        Join("n1", founders);
+        Expect("the first daemon does not start", () => Cluster["n1"].View is not null);
+        Join("n2", founders);
+        Expect("the second daemon does not start", () => Cluster["n2"].View is not null);
+        Cluster.Propose("n1", "first", new CibChange.SetConfiguration(file, "", null, ""));
+        Expect("the resources do not start", IsServed);
+        return this;
+    }
+
     /// <summary>Returns the violation and the last lines of the timeline.</summary>
     public string Explain(int lines = 80) =>
         $"{Problem}\n{Cluster.Timeline.Render([.. Cluster.Hosts.Select(host => host.Name)], lines)}";
 
     /// <inheritdoc/>
     public void Dispose() => Cluster.Dispose();
+
+    private MemberList ListOf(IReadOnlyCollection<string> names) => new(
+        1, (uint)names.Count,
+        names.Select(name => new ClusterMember(Cluster[name].Number, name, 1, [$"address-{name}"])).ToValueList());
 
     private void Act()
     {

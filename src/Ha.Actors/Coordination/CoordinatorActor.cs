@@ -27,7 +27,8 @@ namespace Ha.Actors.Coordination;
 /// <para>A change that fails or has an unknown outcome triggers a new plan, and a timer covers decisions that depend on
 /// time. Otherwise the cluster could stay idle with work left to do.</para>
 /// </remarks>
-public sealed class CoordinatorActor(IActorRef replica, string incarnation) : UntypedActor, IWithTimers
+public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool usesMemberList)
+    : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(10);
 
@@ -280,7 +281,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation) : Un
         var plan = _planned is { } known && CoordinatorRules.IsStillValid(known.Plan, known.At, now)
             && PolicyEngine.YieldsSamePlan(known.Cib, cib)
                 ? known.Plan
-                : PolicyEngine.Plan(cib, now, withReasons: false);
+                : PolicyEngine.Plan(MemberList.WithStartupFencingDefault(cib, usesMemberList), now, withReasons: false);
         _planned = (cib, now, plan);
         return plan;
     }

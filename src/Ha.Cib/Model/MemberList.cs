@@ -64,8 +64,12 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
 
     /// <summary>Returns the CIB with startup-fencing off, if it has a member list and does not set that option. A
     /// member that has never joined was never given a resource, so there is nothing to fence.</summary>
-    public static Cib WithStartupFencingDefault(Cib cib) =>
-        TextOf(cib.Configuration).Length == 0 || cib.Configuration.Property("startup-fencing") is not null
+    /// <param name="cib">The CIB.</param>
+    /// <param name="isListExpected">True if the engine uses a member list. The first configuration can be committed
+    /// just before the first list.</param>
+    public static Cib WithStartupFencingDefault(Cib cib, bool isListExpected = false) =>
+        (!isListExpected && TextOf(cib.Configuration).Length == 0)
+        || cib.Configuration.Property("startup-fencing") is not null
             ? cib
             : cib with
             {
