@@ -158,6 +158,10 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         {
             ReportOutage(ViewOf(_state));
         }
+        else if (!_reported.Open.IsEmpty && _state is not null)
+        {
+            ReportPeerProblems(ViewOf(_state));
+        }
 
         TickAfter(_config.EchoInterval);
         TickSoon();

@@ -11,6 +11,7 @@ public sealed partial class ReplicaActor
     private ValueList<FencingRecord> _unloggedFencing = [];
     private ValueList<PeerProblem> _linkProblems = [];
     private ValueList<PeerProblem> _peerProblems = [];
+    private PeerProblemReports _reported = new([]);
 
     /// <summary>The IDs of the reachable peers whose last status said that they cannot write their log.</summary>
     private ValueList<uint> _unwritable = [];
@@ -65,21 +66,31 @@ public sealed partial class ReplicaActor
         }
 
         Publish([]);
-        foreach (var problem in before.Except(_peerProblems))
-        {
-            Report(new LocalEvent.PeerProblemChanged(problem, IsOver: true));
-        }
-
         foreach (var problem in _peerProblems.Except(before))
         {
             _log.Log(Akka.Event.LogLevel.WarningLevel, null, problem.Text);
-            Report(new LocalEvent.PeerProblemChanged(problem, IsOver: false));
         }
     }
 
     private void ReportOutage(ReplicaView view)
     {
         (_outage, var events) = OutageMachine.Step(_outage, view, _config.AbsentDaemonTimeout, Context.Now);
+        foreach (var happened in events)
+        {
+            Report(happened);
+        }
+
+        ReportPeerProblems(view);
+    }
+
+    private void ReportPeerProblems(ReplicaView view)
+    {
+        if (_reported.Open.IsEmpty && view.PeerProblems.IsEmpty)
+        {
+            return;
+        }
+
+        (_reported, var events) = _reported.Step(view, Context.Now);
         foreach (var happened in events)
         {
             Report(happened);
