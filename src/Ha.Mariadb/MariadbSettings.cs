@@ -29,20 +29,20 @@ public sealed record MariadbSettings
             },
             new AgentParameter
             {
-                Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "none"],
+                Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "none"],
                 ShortDescription = "Whether diverged data is replaced by a copy automatically",
             },
             new AgentParameter
             {
-                Name = "silence_timeout", Type = "second", Default = "5s",
+                Name = "silence_timeout", IsReloadable = true, Type = "second", Default = "5s",
                 ShortDescription = "The time after which an unresponsive server counts as failed",
             },
             new AgentParameter
             {
-                Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
+                Name = "when_alone", IsReloadable = true, Type = "select", Default = "wait", Words = ["wait", "go-on"],
                 ShortDescription = "Whether commits block (wait) or continue (go-on) when no replica is connected",
             },
-            new AgentParameter { Name = "max_lag", Type = "second", ShortDescription = "The lag above which a replica serves no reads" },
+            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The lag above which a replica serves no reads" },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
         ],
         Actions =
@@ -52,6 +52,7 @@ public sealed record MariadbSettings
             new AgentAction { Name = "promote", Timeout = TimeSpan.FromSeconds(60) },
             new AgentAction { Name = "demote", Timeout = TimeSpan.FromSeconds(60) },
             new AgentAction { Name = "notify", Timeout = TimeSpan.FromSeconds(5) },
+            new AgentAction { Name = "reload-agent", Timeout = TimeSpan.FromSeconds(20) },
             new AgentAction
             {
                 Name = "monitor", Timeout = TimeSpan.FromSeconds(10), Interval = TimeSpan.FromMilliseconds(500), Role = "Promoted",

@@ -215,7 +215,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             Identity = state == DataState.Empty ? 0 : control?.SystemId ?? 0,
             CanStart = state != DataState.Empty,
             NeedsFirstCopy = state == DataState.Empty,
-            Divergence = _follower.Divergence ?? divergence,
+            Divergence = _follower.Divergence ?? _follower.FailedRestore ?? divergence,
             WaitReason = wait,
             Problem = files.ReadLastError(),
         };

@@ -11,6 +11,9 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     internal const string PasswordFile = "ha.pgpass";
     private const string ReservedTimeline = "# reserved by ha\n";
 
+    private static readonly string[] s_recoveryTargets =
+        ["recovery_target", "recovery_target_name", "recovery_target_time", "recovery_target_xid", "recovery_target_lsn"];
+
     private Fork? _fork;
 
     private sealed record Fork(int Timeline, ulong At);
@@ -129,17 +132,39 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     /// <summary>The file that receives the server's output until its own logging has started.</summary>
     public string StartLog => PathOf("ha-start.log");
 
-    /// <summary>Returns the last fatal errors in the start log, or a pointer to that log if there are none.</summary>
-    public string ReadLastError()
+    /// <summary>Returns the last fatal errors of the server's latest run, or the path of its log if there are
+    /// none.</summary>
+    public string ReadLastError() =>
+        ErrorsIn(StartLog) is { Length: > 0 } early ? early
+        : CollectorLog() is not { } log ? $"see {StartLog}"
+        : ErrorsIn(log) is { Length: > 0 } later ? later : $"see {log}";
+
+    // With logging_collector, the server names its log in current_logfiles, which it removes at each start.
+    private string? CollectorLog()
+    {
+        try
+        {
+            return ReadText("current_logfiles").Split('\n').Select(line => line.Split(' ', 2))
+                .FirstOrDefault(words => words is ["stderr", _]) is [_, var path] ? PathOf(path) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private string ErrorsIn(string log)
     {
         var messages = new List<string>();
         try
         {
-            foreach (var line in account.Impersonate(() => LogFile.LastLines(StartLog)))
+            foreach (var line in account.Impersonate(() => LogFile.LastLines(log)))
             {
                 var at = new[] { "FATAL: ", "PANIC: ", "DETAIL: " }
                     .Select(word => line.IndexOf(word, StringComparison.Ordinal)).Max();
-                if (at >= 0)
+
+                // Connections that arrive during startup are refused with FATAL too.
+                if (at >= 0 && !line.Contains("the database system is", StringComparison.Ordinal))
                 {
                     messages.Add(line[at..]);
                 }
@@ -150,7 +175,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
             // The server failed before it created its log.
         }
 
-        return messages.Count == 0 ? $"see {StartLog}" : string.Join(' ', messages.TakeLast(2));
+        return string.Join(' ', messages.TakeLast(2));
     }
 
     /// <summary>Writes settings to <c>postgresql.auto.conf</c>.</summary>
@@ -176,6 +201,25 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         {
             Write("standby.signal", "");
         }
+    }
+
+    /// <summary>Removes the target of a finished point-in-time recovery. Backup tools leave it in the configuration,
+    /// where a primary ignores it but a standby would wait for it and then fail.</summary>
+    /// <returns>An error message if such a recovery has not finished; otherwise empty.</returns>
+    public string ClearRecoveryTarget()
+    {
+        var main = ReadText(settings.ConfigFile ?? "postgresql.conf");
+        var both = $"{main}\n{Settings}";
+        if (s_recoveryTargets.Any(name => ServerConfiguration.ValueOf(both, name).Length > 0)
+            && account.Impersonate(() => File.Exists(PathOf("recovery.signal"))))
+        {
+            return $"the point-in-time recovery in {settings.Data} has not finished. Run the server by hand until it accepts writes, then stop it";
+        }
+
+        // An empty value is written only where needed. It is copied into backups, and would override a later target.
+        Set([.. s_recoveryTargets.Select(
+            name => (name, ServerConfiguration.ValueOf(main, name).Length > 0 ? "" : null))]);
+        return "";
     }
 
     /// <summary>Makes the next promotion choose a timeline above <paramref name="last"/>. PostgreSQL takes the first

@@ -25,6 +25,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     private (string Promotion, Divergence Cause)? _diverged;
     private Divergence? _damaged;
     private bool _wasRestored;
+    private bool _wasLaunched;
     private string? _configuredPrimary = "";
     private int _detachCount;
     private Task<ReplicationAnswer>? _probe;
@@ -38,10 +39,15 @@ internal sealed class PostgresFollower(PostgresServer server)
         _damaged
             ?? (_diverged is { } found && found.Promotion == server.Facts.Record?.PromotionId ? found.Cause : null);
 
+    /// <summary>Set if a backup from <c>clone_command</c> was started and has never streamed. If the server is not
+    /// running, the backup is unusable, for example because it is from an abandoned timeline.</summary>
+    public Divergence? FailedRestore => _wasRestored && _wasLaunched
+        ? new Divergence($"the backup from clone_command does not start ({server.DataDirectory.ReadLastError()})") : null;
+
     /// <summary>Resets the timers and findings. Called after a start or a demotion.</summary>
     public void Reset()
     {
-        (_streamedAt, _diverged, Error) = (server.Time.GetTimestamp(), null, "");
+        (_streamedAt, _diverged, _wasLaunched, Error) = (server.Time.GetTimestamp(), null, false, "");
         server.HasSlots = true;
         _login.Reset();
     }
@@ -224,6 +230,12 @@ internal sealed class PostgresFollower(PostgresServer server)
     public async Task<string> Launch(CancellationToken cancel)
     {
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
+        if (server.DataDirectory.ClearRecoveryTarget() is { Length: > 0 } unfinished)
+        {
+            return unfinished;
+        }
+
+        _wasLaunched = true;
         server.DataDirectory.MarkStandby();
         server.DataDirectory.ReleaseTimelines();
         _configuredPrimary = server.Facts.Record?.Primary;
@@ -296,7 +308,7 @@ internal sealed class PostgresFollower(PostgresServer server)
             }
         }
 
-        (_diverged, _damaged) = (null, null);
+        (_diverged, _damaged, _wasLaunched) = (null, null, false);
         server.DataDirectory.MarkStandby();
         return RepairResult.Done;
     }

@@ -30,34 +30,34 @@ public sealed record PostgresSettings
             },
             new AgentParameter
             {
-                Name = "copies", Type = "integer", Default = "1",
+                Name = "copies", IsReloadable = true, Type = "integer", Default = "1",
                 ShortDescription = "The number of standbys that each commit waits for",
             },
             new AgentParameter
             {
-                Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
+                Name = "when_alone", IsReloadable = true, Type = "select", Default = "wait", Words = ["wait", "go-on"],
                 ShortDescription = "Whether commits block (wait) or continue (go-on) when too few standbys are connected",
             },
-            new AgentParameter { Name = "max_loss", Type = "integer", ShortDescription = "The bytes of WAL that a failover may lose under asynchronous replication" },
+            new AgentParameter { Name = "max_loss", IsReloadable = true, Type = "integer", ShortDescription = "The bytes of WAL that a failover may lose under asynchronous replication" },
             new AgentParameter
             {
-                Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
+                Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
                 ShortDescription = "How diverged data is repaired: pg_rewind and then a new copy if needed (clone), only pg_rewind (rewind), or not at all (none)",
             },
             new AgentParameter
             {
-                Name = "silence_timeout", Type = "second", Default = "5s",
+                Name = "silence_timeout", IsReloadable = true, Type = "second", Default = "5s",
                 ShortDescription = "The time after which an unresponsive server counts as failed",
             },
             new AgentParameter
             {
-                Name = "drain_timeout", Type = "second", Default = "1s",
+                Name = "drain_timeout", IsReloadable = true, Type = "second", Default = "1s",
                 ShortDescription = "How long a stopping primary waits for a standby that receives no more WAL",
             },
-            new AgentParameter { Name = "max_lag", Type = "second", ShortDescription = "The lag above which a standby serves no reads" },
+            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The lag above which a standby serves no reads" },
             new AgentParameter
             {
-                Name = "clone_command",
+                Name = "clone_command", IsReloadable = true,
                 ShortDescription = "A shell command that restores a backup into $HA_TARGET, tried before pg_basebackup",
             },
         ],
@@ -68,6 +68,7 @@ public sealed record PostgresSettings
             new AgentAction { Name = "promote", Timeout = TimeSpan.FromSeconds(60) },
             new AgentAction { Name = "demote", Timeout = TimeSpan.FromSeconds(60) },
             new AgentAction { Name = "notify", Timeout = TimeSpan.FromSeconds(5) },
+            new AgentAction { Name = "reload-agent", Timeout = TimeSpan.FromSeconds(20) },
             new AgentAction
             {
                 Name = "monitor", Timeout = TimeSpan.FromSeconds(10), Interval = TimeSpan.FromMilliseconds(100), Role = "Promoted",

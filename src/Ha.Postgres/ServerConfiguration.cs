@@ -169,8 +169,9 @@ public static class ServerConfiguration
     private static string Quoted(string value) =>
         $"'{value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)}'";
 
-    // If a setting appears more than once, the last line wins, as it does in the server.
-    private static string ValueOf(string file, string name)
+    /// <summary>Returns a setting's value in a configuration file, or empty. If it appears more than once, the last
+    /// line wins, as it does in the server.</summary>
+    internal static string ValueOf(string file, string name)
     {
         var line = file.Split('\n').LastOrDefault(line =>
             line.Split('=')[0].Trim().Equals(name, StringComparison.OrdinalIgnoreCase)) ?? "";

@@ -155,13 +155,15 @@ public static class SyncListMachine
 
     /// <summary>Returns the <see cref="SyncRecord"/> for a promotion. It keeps the previous synchronous standbys and
     /// never raises the number of copies, because previously acknowledged transactions are still only on those
-    /// nodes.</summary>
+    /// nodes. If there are none, as after <c>ha db adopt</c>, the data is only on the new primary. It is then listed
+    /// itself, so that the other nodes alone are not enough for a promotion.</summary>
     public static SyncRecord PromotionRecord(string self, SyncRecord record, SyncList list, WalPosition at) =>
         record with
     {
         Serial = record.Serial + 1,
         Primary = self,
-        SyncStandbys = SyncRecord.Sorted(record.SyncStandbys.Concat(list.Standbys)),
+        SyncStandbys = SyncRecord.Sorted(
+            record.SyncStandbys.DefaultIfEmpty(self).Concat(list.Standbys)),
         Needed = Math.Min(record.Needed, list.Needed),
         Reached = at,
     };

@@ -10,7 +10,7 @@ namespace Ha.Redis;
 /// confirmed by WAIT is not lost as long as a replica that acknowledged it survives; see
 /// <see cref="RedisSyncStandbyMachine"/>.</summary>
 internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
-    : DatabaseAgent<RedisSettings, RedisAdapter>(facts, time, log, RedisSettings.Metadata.Agent.Type)
+    : DatabaseAgent<RedisSettings, RedisAdapter>(facts, time, log, RedisSettings.Metadata)
 {
     /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()

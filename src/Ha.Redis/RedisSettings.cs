@@ -23,21 +23,21 @@ public sealed record RedisSettings
             },
             new AgentParameter
             {
-                Name = "accept_loss", Type = "boolean", Default = "false",
+                Name = "accept_loss", IsReloadable = true, Type = "boolean", Default = "false",
                 ShortDescription = "Suppress the warning that writes without WAIT can be lost",
             },
             new AgentParameter { Name = "program", ShortDescription = "The path of the server binary, if it is not the package's" },
             new AgentParameter { Name = "config", ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
             new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "The data directory, if it is not /var/lib/redis or /var/lib/valkey" },
             new AgentParameter { Name = "user", ShortDescription = "The system account that runs the server, if it is not redis or valkey" },
-            new AgentParameter { Name = "silence_timeout", Type = "second", Default = "5s", ShortDescription = "The time after which an unresponsive server counts as failed" },
+            new AgentParameter { Name = "silence_timeout", IsReloadable = true, Type = "second", Default = "5s", ShortDescription = "The time after which an unresponsive server counts as failed" },
             new AgentParameter { Name = "acl_user", Default = "default", ShortDescription = "The ACL user that the agent logs in as" },
             new AgentParameter
             {
                 Name = "tls", Type = "boolean", Default = "false",
                 ShortDescription = "Use only TLS on the port, with the certificates in the configuration file",
             },
-            new AgentParameter { Name = "max_lag", Type = "second", ShortDescription = "If set, a disconnected replica serves no reads" },
+            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "If set, a disconnected replica serves no reads" },
         ],
         Actions =
         [
@@ -46,6 +46,7 @@ public sealed record RedisSettings
             new AgentAction { Name = "promote", Timeout = TimeSpan.FromSeconds(30) },
             new AgentAction { Name = "demote", Timeout = TimeSpan.FromSeconds(30) },
             new AgentAction { Name = "notify", Timeout = TimeSpan.FromSeconds(5) },
+            new AgentAction { Name = "reload-agent", Timeout = TimeSpan.FromSeconds(20) },
             new AgentAction
             {
                 Name = "monitor", Timeout = TimeSpan.FromSeconds(10), Interval = TimeSpan.FromMilliseconds(500), Role = "Promoted",

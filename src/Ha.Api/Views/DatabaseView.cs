@@ -46,6 +46,11 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         .Select(state => state.Name).Order(StringComparer.Ordinal).Select(ServerOn)
         .Where(server => server.Role != "stopped" || server.Kept.Count > 0);
 
+    /// <summary>True if the resource has a fail count on the node, by default for any operation.</summary>
+    public bool HasFailedOn(string node, string operation = "") =>
+        Cib.Status.Find(node)?.Attributes.SelectMany(set => set.Values)
+            .Any(pair => pair.Name.StartsWith($"fail-count-{Id}#{operation}", StringComparison.Ordinal)) is true;
+
     private DatabaseReply ServerOn(string node)
     {
         var role = ActivityOn(node) switch

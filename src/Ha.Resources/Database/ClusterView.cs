@@ -56,6 +56,11 @@ public sealed record ClusterView(
     /// <summary>The command that makes one node's data the cluster's database.</summary>
     public string AdoptCommand => $"ha db adopt {Resource} NODE";
 
+    /// <summary>True if this node's data, at the given position, may have transactions that the last promotion left
+    /// out. Its position then says nothing about which of the primary's transactions it has.</summary>
+    public bool MayHaveForked(WalPosition own) =>
+        !IsLastPrimary && UncheckedAfter is { } promotedAt && own.MayExceed(promotedAt);
+
     /// <summary>Returns a member's promotion score, or null if it has none.</summary>
     public int? ScoreOf(string node) =>
         Scores.Where(one => one.Node == node).Select(one => (int?)one.Score).FirstOrDefault();

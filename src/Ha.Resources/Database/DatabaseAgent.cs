@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Agents.Metadata;
 
 namespace Ha.Resources.Database;
 
@@ -8,12 +9,13 @@ namespace Ha.Resources.Database;
 /// each operation to it.</summary>
 /// <typeparam name="TSettings">The parsed resource parameters.</typeparam>
 /// <typeparam name="TAdapter">The adapter for this kind of database.</typeparam>
-/// <param name="type">The agent's name without its class.</param>
+/// <param name="metadata">The agent's metadata.</param>
 internal abstract class DatabaseAgent<TSettings, TAdapter>(
-    IClusterFacts facts, TimeProvider time, Action<string> log, string type) : IResourceAgents, IDisposable
+    IClusterFacts facts, TimeProvider time, Action<string> log, AgentMetadata metadata) : IResourceAgents, IDisposable
     where TSettings : class
     where TAdapter : class, IDatabaseAdapter
 {
+    private readonly ValueList<string>? _restartParameters = ReloadSupport.RestartParametersOf(metadata);
     private readonly Lock _gate = new();
     private readonly Dictionary<string, DatabaseInstance> _instances = new(StringComparer.Ordinal);
 
@@ -28,7 +30,10 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
         var (code, reason) = await Dispatch(request, cancel);
         return new AgentResult(
             code == OcfExit.NotInstalled ? OperationStatus.NotInstalled : OperationStatus.Done, code,
-            SafeText.Of(reason), time.GetElapsedTime(began));
+            SafeText.Of(reason), time.GetElapsedTime(began))
+        {
+            RestartParameters = ReloadSupport.LeavesRunning(request, code) ? _restartParameters : null,
+        };
     }
 
     /// <summary>Stops all reconcile loops. The servers keep running, and the next daemon process adopts them.</summary>
@@ -86,9 +91,12 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
                 OperationName.Promote => await instance.Promote(request.Timeout, cancel),
                 OperationName.Demote => await instance.Demote(request.Timeout),
                 OperationName.Monitor => await instance.Monitor(cancel),
+
+                // TryFind has already passed the new settings to the adapter.
+                OperationName.ReloadAgent => (OcfExit.Ok, ""),
                 "validate-all" => await instance.Adapter.CheckInstalled(cancel) is { Length: > 0 } absent
                     ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
-                _ => (OcfExit.Unimplemented, $"ha:{type} does not support the action {SafeText.Of(request.Action)}"),
+                _ => (OcfExit.Unimplemented, $"{metadata.Agent} does not support the action {SafeText.Of(request.Action)}"),
             };
         }
         catch (Exception e) when (instance.IsExpected(e))
@@ -123,7 +131,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
 
             known?.Dispose();
             var context = new ServerContext(
-                account, new InstanceFacts(facts, id, type), time, text => log($"{id}: {text}"));
+                account, new InstanceFacts(facts, id, metadata.Agent.Type), time, text => log($"{id}: {text}"));
             _instances[id] = instance = new DatabaseInstance(
                 CreateAdapter(settings, context), () => ServerEnded?.Invoke(id));
             return true;

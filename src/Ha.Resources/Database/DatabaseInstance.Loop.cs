@@ -233,7 +233,7 @@ internal sealed partial class DatabaseInstance
         await MarkChecked(cancel);
         if (KeptPaths().Except(earlier).FirstOrDefault() is { } kept)
         {
-            await Announce($"re-cloned from the primary; the previous data is in {kept}", cancel);
+            await Announce($"re-cloned; the previous data is in {kept}", cancel);
             await RemoveKept(RepairRules.Expired(NamesOf(earlier), needsRoom: false), cancel);
         }
 

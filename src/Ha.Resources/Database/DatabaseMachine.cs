@@ -70,9 +70,10 @@ public static class DatabaseMachine
     }
 
     /// <summary>Adds to a node's report what only the cluster knows: whether the last primary still has the position
-    /// at which it stopped.</summary>
+    /// at which it stopped, and whether a replica may have another history than the primary.</summary>
     public static DataReport Qualify(DataReport own, ClusterView cluster) =>
-        !cluster.IsLastPrimary || own is not { Trust: DataTrust.Complete, IsAtRest: true, SystemId: not 0 } ? own
+        cluster.MayHaveForked(own.Position) ? own with { Trust = DataTrust.Partial }
+        : !cluster.IsLastPrimary || own is not { Trust: DataTrust.Complete, IsAtRest: true, SystemId: not 0 } ? own
         : cluster.Final is not { } final ? own with { Trust = DataTrust.Restarted }
         : own.Position < final ? own with { Trust = DataTrust.Partial } : own;
 

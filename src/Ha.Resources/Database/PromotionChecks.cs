@@ -137,7 +137,7 @@ public static class PromotionChecks
 
         if (RollbackEvidence(view, record) is { Length: > 0 } evidence)
         {
-            return new PromotionAnswer.No(evidence, $"Its disk may have been restored from a snapshot. {orAccept}");
+            return new PromotionAnswer.No(evidence, $"Its disk may have been restored from a snapshot. {orAccept}. To choose a node's data, run '{cluster.AdoptCommand}'");
         }
 
         if (own.Trust == DataTrust.Complete)
@@ -179,7 +179,9 @@ public static class PromotionChecks
         if (own.Trust != DataTrust.Complete)
         {
             return new PromotionAnswer.No(
-                $"the server on {own.Node} has restarted, and may have lost transactions that it had acknowledged",
+                cluster.MayHaveForked(own.Position)
+                    ? $"the data of {own.Node} may have a different history than that of the last primary {record.Primary}"
+                    : $"the server on {own.Node} has restarted, and may have lost transactions that it had acknowledged",
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
         }
 

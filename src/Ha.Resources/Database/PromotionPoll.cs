@@ -91,7 +91,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
 
     /// <summary>Returns this node's position, or null if it is unknown at the moment.</summary>
     public async Task<DataReport?> Report(CancellationToken cancel) => await adapter.GetDataReport(cancel) is { } own
-        ? _server.Facts.Record?.Primary == own.Node ? DatabaseMachine.Qualify(own, view()) : own : null;
+        ? DatabaseMachine.Qualify(own, view()) : null;
 
     /// <summary>Waits until the server may be promoted. Returns no answer and the reason if it may not be.</summary>
     public async Task<((DataReport Own, PromotionAnswer.Yes Answer)? Allowed, string Error)> WaitUntilAllowed(

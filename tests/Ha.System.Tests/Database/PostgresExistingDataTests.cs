@@ -85,8 +85,11 @@ public sealed class PostgresExistingDataTests
     public async Task A_standby_that_was_absent_at_a_forced_promotion_is_checked_once_it_follows()
     {
         using var farm = await ServerFarm.Make(["n1", "n2", "n3"]);
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
         await farm.Done("n3", "start");
-        await StartAll(farm);
+        await farm.Done("n1", "promote");
+        await farm.Until("two standbys", () => Task.FromResult(farm.Record!.SyncStandbys.SequenceEqual(["n2", "n3"])));
         await farm.Healthy("n1", "n2", "n3");
         await farm.Done("n3", "stop");
         await farm.Ask("n1", "create table t as select 1 as i; select 1");
@@ -114,6 +117,48 @@ public sealed class PostgresExistingDataTests
         Assert.Null(farm.Cluster.Attribute("n3", "master-db"));
         await farm.Until("reads on n3", () => Task.FromResult(farm.Cluster.Attribute("n3", "readable-db") == "1"));
         Assert.Contains("restoring a backup with clone_command", farm.Log, StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_recovery_target_is_removed_once_the_recovery_has_finished()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Done("n1", "stop");
+        await farm.Done("n2", "stop");
+        await File.AppendAllTextAsync($"{farm.DataOf("n1")}/postgresql.auto.conf", "recovery_target_name = 'never'\n");
+        await ServerFarm.As("/bin/touch", $"{farm.DataOf("n1")}/recovery.signal");
+        Assert.Contains("recovery in", (await farm.Order("n1", "start")).Reason, StringComparison.Ordinal);
+
+        File.Delete($"{farm.DataOf("n1")}/recovery.signal");
+        await farm.Done("n1", "start");
+        await farm.Done("n1", "promote");
+        Assert.Equal("", await farm.Ask("n1", "show recovery_target_name"));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_backup_that_does_not_start_is_replaced_by_a_copy_of_the_primary()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        farm.SetParameter(
+            "clone_command",
+            $"{ServerFarm.Programs}/pg_basebackup -h 127.0.77.1 -p {farm.Port} -N -c fast -D \"$HA_TARGET\" "
+            + "&& echo damaged > \"$HA_TARGET/backup_label\" && echo 'logging_collector = on' >> \"$HA_TARGET/postgresql.auto.conf\"");
+        await StartAll(farm);
+        await farm.Healthy("n1", "n2");
+        Assert.Contains("restoring a backup with clone_command", farm.Log, StringComparison.Ordinal);
+        Assert.Contains("copying the data of n1", farm.Log, StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_failed_start_shows_the_error_from_the_logging_collector()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await File.AppendAllTextAsync($"{farm.DataOf("n1")}/postgresql.auto.conf", "logging_collector = on\n");
+        await File.WriteAllTextAsync($"{farm.DataOf("n1")}/backup_label", "damaged\n");
+        var (code, reason, _) = await farm.Order("n1", "start");
+        Assert.Equal(1, code);
+        Assert.Contains("backup_label", reason, StringComparison.Ordinal);
     }
 
     private static async Task StartAll(ServerFarm farm)

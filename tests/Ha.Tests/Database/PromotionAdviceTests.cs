@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+using Ha.Postgres;
 using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
@@ -22,5 +24,24 @@ public sealed class PromotionAdviceTests
         var refusal = Assert.IsType<PromotionAnswer.No>(answer);
         Assert.StartsWith(advice, refusal.Advice, StringComparison.Ordinal);
         Assert.Contains("ha db accept-loss db", refusal.Advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1:0/50", "may exist only on n1")]
+    [InlineData("2:0/900", "may have a different history")]
+    public void After_a_failed_promotion_of_adopted_data_no_other_node_is_promoted(string position, string reason)
+    {
+        var (adopted, nodes) = (new WalPosition(1, 0x100), (ValueList<string>)["n1", "n2", "n3"]);
+        var before = new SyncRecord(7, 9, "n2", [], 1, new WalPosition(1, 0x10));
+        var record = SyncListMachine.PromotionRecord("n1", before, new SyncList(["n2", "n3"], 1), adopted);
+        var cluster = new ClusterView("db", "n2", record, nodes, nodes) { UncheckedAfter = adopted };
+        Assert.True(WalPosition.TryParse(position, out var at));
+        DataReport Report(string node) =>
+            DatabaseMachine.Qualify(new DataReport(node, 9, at, IsAtRest: true), cluster with { Self = node });
+
+        var answer = PromotionChecks.Decide(
+            new PromotionView(cluster with { Reports = [Report("n3")] }, Report("n2"), new DatabasePolicy()));
+
+        Assert.Contains(reason, Assert.IsType<PromotionAnswer.No>(answer).Reason, StringComparison.Ordinal);
     }
 }

@@ -2,6 +2,7 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
@@ -54,6 +55,22 @@ public sealed class OutageAdviceTests
         Do(command, "settle");
         Assert.Equal(("started", true), (Web().State, Web().Stale));
         Assert.Contains("? web", StatusText.Of(Status(Active())), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_replica_that_does_not_start_can_be_re_cloned()
+    {
+        Do("attribute n1 master-db 100", "answer start db on n3 rc 1", "answer monitor db on n3 rc 7", "monitor db on n3", "settle");
+        CibChange[] promotion =
+        [
+            new CibChange.SetProperty("redis-record-db", "1 9 n1 1 1:0/0 n1,n2", ""),
+            new CibChange.SetAttribute("n1", "redis-primary-db", "1", false, ""),
+        ];
+        var database = DatabaseView.Find(promotion.Aggregate(_world.Cib, (cib, one) => CibChanges.Apply(cib, one).Cib), "db")!;
+
+        Assert.True(database.HasFailedOn("n3", "start"));
+        Assert.Null(DatabaseCommands.Refusal(database, "n3", "reclone"));
+        Assert.StartsWith("db is not running on n3", DatabaseCommands.Refusal(database, "n3", "restart"), StringComparison.Ordinal);
     }
 
     [Theory]

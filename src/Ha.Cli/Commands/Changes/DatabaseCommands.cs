@@ -44,6 +44,7 @@ internal static class DatabaseCommands
         : database.Primary is not { } primary ? $"{database.Id} has no primary, so the data of {node} may be needed. Run 'ha why {database.Id}' for details."
         : primary == node ? $"{node} is the primary. Run 'ha move {database.CloneId}' to switch over first."
         : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
+        : request == DatabaseNames.RecloneRequest && database.HasFailedOn(node) ? null
         : $"{database.Id} is not running on {node}. Run 'ha why {database.Id}' for details.";
 
     private static Command Request(string request, string description)
@@ -55,13 +56,30 @@ internal static class DatabaseCommands
         {
             var node = parsed.GetRequiredValue(target);
             var (database, code) = await Read(parsed, parsed.GetRequiredValue(name), cancel);
-            return database is null ? code
-                : NameLookup.UnknownNode(database.Cib, node) is null && Refusal(database, node, request) is { } refusal
-                    ? CommandRoot.InvocationOf(parsed).Fail(ExitCode.Refused, refusal)
+            if (database is null)
+            {
+                return code;
+            }
+
+            var call = CommandRoot.InvocationOf(parsed);
+            if (NameLookup.UnknownNode(database.Cib, node) is null && Refusal(database, node, request) is { } refusal)
+            {
+                return call.Fail(ExitCode.Refused, refusal);
+            }
+
+            // A replica whose server does not start is banned from its node. The agent can re-clone it only after a
+            // cleanup has lifted the ban.
+            var cleansUp = request == DatabaseNames.RecloneRequest && database.HasFailedOn(node)
+                && !parsed.GetValue(flags.DryRun);
+            code = await ChangeRun.Submit(
+                parsed, flags, cancel, named: [database.CloneId], cib => NameLookup.UnknownNode(cib, node),
+                (reason, _) => new CibChange.SetAttribute(
+                    node, database.NameOf(DatabaseNames.Request), request, false, reason),
+                cleansUp ? call with { Out = TextWriter.Null, Interactive = false } : call);
+            return !cleansUp || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.NotAchieved) ? code
                 : await ChangeRun.Submit(
-                    parsed, flags, cancel, named: [database.CloneId], cib => NameLookup.UnknownNode(cib, node),
-                    (reason, _) => new CibChange.SetAttribute(
-                        node, database.NameOf(DatabaseNames.Request), request, false, reason));
+                    parsed, flags, cancel, named: null, _ => null,
+                    (reason, _) => new CibChange.Cleanup(database.Id, node, reason));
         });
         return command;
     }

@@ -46,6 +46,18 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
                 ExitCode.Refused, $"A rolling restart requires a primary and at least one replica, and all replicas must be replicating. Run 'ha why {database.Id}' for details.");
         }
 
+        if (database.Cib.Status.Nodes.Select(node => node.Name).FirstOrDefault(
+            node => !replicas.Contains(node) && node != primary && database.HasFailedOn(node)) is { } failed)
+        {
+            return _call.Fail(
+                ExitCode.Refused, $"{database.Id} has failed on {failed}, and restarting another replica could block commits. Repair it first. Run 'ha why {database.Id}' for details.");
+        }
+
+        if (replicas is [var only])
+        {
+            _call.Note($"Warning: {only} is the only replica. Unless when_alone is go-on, commits block during each restart.");
+        }
+
         if (parsed.GetValue(flags.DryRun))
         {
             _call.Note($"Would restart {string.Join(", ", replicas)}, then switch over and restart {primary}.");
@@ -90,11 +102,12 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
             call with { Interactive = false });
         return code != ExitCode.Ok ? code : await WaitUntil(
             now => IsReady(now) && now.Servers().Any(server => server.Node == node && server.LagSeconds is not null),
-            $"The restart of {node}", cancel);
+            $"The restart of {node}", cancel, node);
     }
 
     // The state must hold for longer than a replica's monitor interval, because its last result may be out of date.
-    private async Task<int> WaitUntil(Func<DatabaseView, bool> isDone, string what, CancellationToken cancel)
+    private async Task<int> WaitUntil(
+        Func<DatabaseView, bool> isDone, string what, CancellationToken cancel, string? restarted = null)
     {
         const int confirmations = 5;
         var time = TimeProvider.System;
@@ -107,6 +120,13 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
                 return database is null ? code : _call.Fail(
                     ExitCode.TimedOut,
                     $"{what} did not complete within {limit.TotalSeconds:0} s, so the rolling restart was stopped. Run 'ha why {database.Id}' for details.");
+            }
+
+            if (restarted is not null && database.HasFailedOn(restarted, OperationName.Start)
+                && !database.Servers().Any(server => server.Node == restarted && server.Role == "replica"))
+            {
+                return _call.Fail(
+                    ExitCode.NotAchieved, $"The server on {restarted} does not start, so the rolling restart was stopped. Run 'ha why {database.Id}' for details.");
             }
 
             seen = isDone(database) ? seen + 1 : 0;

@@ -26,18 +26,23 @@ public sealed class ReloadSupport(string ocfRoot)
         return metadata.Parameters.Where(one => !one.IsReloadable).Select(one => one.Name).ToValueList();
     }
 
+    /// <summary>True if the operation is not recurring, and leaves the resource running with its parameters.</summary>
+    public static bool LeavesRunning(AgentRequest request, int exitCode) =>
+        request.Interval == TimeSpan.Zero
+        && request.Action is not (OperationName.Stop or OperationName.Notify or OperationName.MigrateTo)
+        && exitCode is OcfExit.Ok or OcfExit.RunningPromoted;
+
     /// <summary>Waits for an operation, and adds <see cref="AgentResult.RestartParameters"/> to its result.</summary>
     public async Task<AgentResult> AddTo(AgentRequest request, Task<AgentResult> operation)
     {
-        if (request is not { Agent.Class: "ocf", Interval.Ticks: 0 }
-            || request.Action is OperationName.Stop or OperationName.Notify or OperationName.MigrateTo)
+        if (request.Agent.Class != "ocf" || !LeavesRunning(request, OcfExit.Ok))
         {
             return await operation;
         }
 
         var names = NamesOf(request.Agent);
         var result = await operation;
-        if (result is not { Status: OperationStatus.Done, ExitCode: 0 or OcfExit.RunningPromoted })
+        if (result.Status != OperationStatus.Done || !LeavesRunning(request, result.ExitCode))
         {
             return result;
         }
