@@ -29,7 +29,7 @@ internal static class HistoryBackfill
         }
     }
 
-    /// <summary>Returns the ranges of revisions that were applied while the node was offline. A revision whose author
+    /// <summary>Returns the ranges of revisions that were applied while the node was offline. A revision whose origin
     /// is unknown also counts as missing, although the node has its content.</summary>
     /// <param name="last">The number of the last stored revision.</param>
     /// <param name="revisions">The revisions that are about to be stored.</param>
@@ -37,11 +37,11 @@ internal static class HistoryBackfill
     {
         foreach (var revision in revisions.OfType<PastRevision>())
         {
-            var isAuthorUnknown = revision is { Who: "", From: "" };
-            if (revision.Number > last + 1 || isAuthorUnknown)
+            var isOriginUnknown = revision.From.Length == 0;
+            if (revision.Number > last + 1 || isOriginUnknown)
             {
                 yield return new HistoryGap(
-                    HistoryStreams.Revisions, last, revision.Number + (isAuthorUnknown ? 1 : 0), []);
+                    HistoryStreams.Revisions, last, revision.Number + (isOriginUnknown ? 1 : 0), []);
             }
 
             last = revision.Number;

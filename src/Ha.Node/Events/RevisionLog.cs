@@ -28,13 +28,17 @@ internal sealed class RevisionLog
             foreach (var committed in made)
             {
                 var content = (CibChange.SetConfiguration)committed.Change;
+
+                // A node that catches up does not know when an older revision was applied. Without an origin, the
+                // revision is replaced by the copy of a node that was there.
+                var isCurrent = view.Epoch is EpochState.Active active && active.Number == committed.Epoch;
                 Add(
                     new PastRevision
                     {
                         Number = ++revision,
                         At = at,
                         Who = PlainText.Line(committed.Principal),
-                        From = NodeOf(committed.RequestId, view.Cib.Status),
+                        From = isCurrent ? NodeOf(committed.RequestId, view.Cib.Status) : "",
                         Why = PlainText.Line(content.Reason),
                     },
                     content);

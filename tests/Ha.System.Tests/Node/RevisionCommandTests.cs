@@ -99,6 +99,19 @@ public sealed class RevisionCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_revision_of_an_earlier_epoch_is_fetched_from_a_node_that_has_its_time()
+    {
+        var change = new CibChange.SetConfiguration(_node.View.Cib.Configuration, "old", null, "");
+        var cib = CibChanges.Apply(_node.View.Cib, new CibChange.ReportNode("n2", "i2.4", [], 0, 1)).Cib;
+        var log = new RevisionLog();
+        log.Add(
+            _node.View with { Cib = CibChanges.Apply(cib, change).Cib },
+            [new CommittedChange(2, 9, "i2-p7", "ana", change, "")], DateTimeOffset.UnixEpoch);
+        var gap = Assert.Single(HistoryBackfill.GapsInRevisions(2, [.. log.After(2)]));
+        Assert.Equal((2, 4), (gap.Above, gap.Below));
+    }
+
+    [Fact]
     public async Task A_password_is_not_shown()
     {
         var secret = TestNode.Configuration.Replace("agent = fence_lab,", "agent = fence_lab, params { passwd = hunter2 },", StringComparison.Ordinal);

@@ -23,6 +23,7 @@ public sealed class HistoryBackfillTests
     [InlineData(3, "4:root 6:root", "revisions 5-5")]
     [InlineData(3, "7:", "revisions 4-7")]                          // made while it was away
     [InlineData(3, "4: 5:root", "revisions 4-4")]
+    [InlineData(3, "4:ana 5:root", "revisions 4-4")]                // applied while catching up
     public void Revisions_show_what_is_missing(long last, string revisions, string expected) => Assert.Equal(
         expected, Show(HistoryBackfill.GapsInRevisions(last, [.. revisions.Split(' ').Select(RevisionOf)])));
 
@@ -38,5 +39,6 @@ public sealed class HistoryBackfillTests
     private static PastRevision RevisionOf(string word) => new()
     {
         Number = long.Parse(word.Split(':')[0], CultureInfo.InvariantCulture), At = default, Who = word.Split(':')[1],
+        From = word.EndsWith(":root", StringComparison.Ordinal) ? "n1" : "",
     };
 }
