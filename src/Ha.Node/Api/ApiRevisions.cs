@@ -33,35 +33,44 @@ internal sealed class ApiRevisions(INodeGateway node)
     /// <summary>Handles GET /v1/revisions/N: returns the configuration of one revision.</summary>
     public async Task Get(HttpContext context)
     {
-        var name = context.Request.RouteValues["revision"] as string ?? "";
+        if (await Read(context) is { } cib)
+        {
+            await ApiServer.Write(
+                context,
+                new ConfigurationReply
+                {
+                    Revision = cib.Revision,
+                    Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, node.View.Cib.Configuration), cib),
+                },
+                ReplyJson.Default.ConfigurationReply);
+        }
+    }
+
+    /// <summary>Returns a revision, by default the one in the request's path. Responds with 404 and returns null if
+    /// this node's history does not have it.</summary>
+    public async Task<Cib?> Read(HttpContext context, long? number = null)
+    {
+        var name = number?.ToString(Invariant) ?? context.Request.RouteValues["revision"] as string ?? "";
         var found = await node.QueryHistory(
             HistoryStreams.Revisions,
             new HistoryQuery { Max = 1, IsWanted = item => item.Number.ToString(Invariant) == name },
             context.RequestAborted);
-        if (found.Items is not [PastRevision revision] || RevisionLog.Unpack(revision) is not { } content)
+        if (found.Items is [PastRevision revision] && RevisionLog.Unpack(revision) is { } content)
         {
-            await ApiServer.Refuse(
-                context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                found.Error.Length > 0
-                    ? $"Cannot look up revision '{UserText.Printable(name)}': {found.Error}"
-                    : $"{node.View.Self} has no revision '{UserText.Printable(name)}'. Run 'ha history' to list the available revisions.");
-            return;
-        }
-
-        var cib = Cib.Empty with
-        {
-            Revision = revision.Number,
-            Configuration = content.Configuration,
-            SourceText = content.SourceText,
-        };
-        await ApiServer.Write(
-            context,
-            new ConfigurationReply
+            return Cib.Empty with
             {
                 Revision = revision.Number,
-                Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, node.View.Cib.Configuration), cib),
-            },
-            ReplyJson.Default.ConfigurationReply);
+                Configuration = content.Configuration,
+                SourceText = content.SourceText,
+            };
+        }
+
+        await ApiServer.Refuse(
+            context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
+            found.Error.Length > 0
+                ? $"Cannot look up revision '{UserText.Printable(name)}': {found.Error}"
+                : $"{node.View.Self} has no revision '{UserText.Printable(name)}'. Run 'ha history' to list the available revisions.");
+        return null;
     }
 
     private static IFormatProvider Invariant => System.Globalization.CultureInfo.InvariantCulture;

@@ -83,7 +83,7 @@ internal sealed class ApiRoutes
         app.MapGet("/v1/resources/{name}", RequireViewer(details.Resource));
         app.MapGet("/v1/nodes/{name}", RequireViewer(details.Node));
         app.MapGet("/v1/fencing", RequireViewer(details.Fencing));
-        var rollback = new ApiRollback(_node, _changes);
+        var rollback = new ApiRollback(_node, new ApiRevisions(_node), _changes);
         app.MapGet("/v1/revisions/{revision}/changes", RequireViewer(rollback.Changes));
         app.MapPost("/v1/revisions/{revision}/rollback", RequireViewer(rollback.Rollback));
     }

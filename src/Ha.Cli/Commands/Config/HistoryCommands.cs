@@ -120,9 +120,7 @@ internal static class HistoryCommands
             var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"rollback to revision {wanted}";
             // Make the change conditional on the current revision, so that the rollback cannot silently undo a
             // concurrent change.
-            var restored = EditedConfiguration.WithCibadminConstraints(
-                cib.Configuration,
-                ClusterNodes.Of(cib.Configuration)?.Complete(old.Configuration) ?? old.Configuration);
+            var restored = EditedConfiguration.RolledBack(cib.Configuration, old.Configuration);
             var change = new CibChange.SetConfiguration(restored, old.SourceText, cib.Revision, reason);
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
             code = await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel);
