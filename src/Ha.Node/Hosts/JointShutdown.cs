@@ -1,4 +1,5 @@
 using Ha.Actors.Execution;
+using Ha.Actors.Messaging;
 using Ha.Api.Replies;
 using Ha.Node.Api;
 using Ha.Node.Settings;
@@ -61,7 +62,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
             return;
         }
 
-        using var limit = new CancellationTokenSource(s_othersTimeout);
+        using var limit = new CancellationTokenSource(EngineTiming.Scale(s_othersTimeout, node.View.DetectionTime));
         for (var next = node.NextChange(limit.Token);
             !limit.IsCancellationRequested && node.View.IsActive
                 && nodes.Any(name => node.View.Cib.Status.Find(name) is { IsProcessUp: true });
