@@ -15,7 +15,9 @@ internal static class HealthRules
     /// <summary>True if the daemon has started with exactly half of the votes. It does not fence the other half, so it
     /// has no quorum until another node starts.</summary>
     public static bool IsWaitingForOtherHalf(ReplicaView view, LocalFacts local) => !view.IsActive && !local.WasActive
-        && !view.Cib.Configuration.Nodes.IsEmpty && NodeExplanations.SpareVotes(view) <= 0;
+        && (view.Cib.Configuration.Nodes.IsEmpty
+            ? view.LinkMembers.Count * 2 <= view.EngineNodes.Count
+            : NodeExplanations.SpareVotes(view) <= 0);
 
     /// <summary>True if maintenance mode has suspended a monitor of the resource, so that its state may have changed
     /// unnoticed.</summary>

@@ -41,6 +41,16 @@ internal static class MemberStatusView
             }
         }
 
+        // Until the first epoch, only the engine knows the members.
+        if (cib.Configuration.Nodes.IsEmpty && list is null && !view.IsActive)
+        {
+            nodes.AddRange(view.EngineNodes.Where(known => status.Nodes.All(node => node.Name != known.Name))
+                .Select(known => new NodeReply
+                {
+                    Name = known.Name, State = "offline", Coordinator = false, Tasks = 0, Note = "not connected yet",
+                }));
+        }
+
         attention.AddRange(Unlisted(view, list));
         return attention.Count == 0 && nodes.SequenceEqual(status.Nodes) ? status : status with
         {

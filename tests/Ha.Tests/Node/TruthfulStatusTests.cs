@@ -52,6 +52,18 @@ public sealed class TruthfulStatusTests : IDisposable
         Assert.Equal(intervals, IntervalsOf(DefaultMonitors.AddTo(Read(Base + more))));
 
     [Fact]
+    public void A_founder_that_waits_for_its_peer_has_no_quorum()
+    {
+        var waiting = new EpochState.Inactive("waiting", true, TimeSpan.Zero) { HasVotes = true };
+        var view = new ReplicaView("n1", Cib.Empty, waiting, 0, ["n1"])
+        {
+            EngineNodes = [new LinkNode(1, "n1", 1), new LinkNode(2, "n2", 1)],
+        };
+        var status = StatusView.Of(view, PolicyEngine.Plan(Cib.Empty, 0), 0);
+        Assert.Equal((1, 2, false), (status.NodesOnline, status.NodesTotal, status.Quorate));
+    }
+
+    [Fact]
     public void A_default_monitor_has_the_suggested_interval_and_is_no_difference()
     {
         var stored = DefaultMonitors.AddTo(Read(Base), agent => new AgentMetadata

@@ -78,7 +78,7 @@ internal static class NodeCommands
                         Id = string.Create(CultureInfo.InvariantCulture, $"person-{node}-{now}"),
                         Target = node,
                         Action = action,
-                        Reason = reason.Length == 0 ? "requested by an administrator" : reason,
+                        Reason = reason.Length == 0 ? "manual fencing" : reason,
                         Origin = Environment.UserName,
                         RequestedAt = now,
                     }));

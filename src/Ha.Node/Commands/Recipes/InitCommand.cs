@@ -175,6 +175,11 @@ internal sealed class InitCommand
         var test = request.Recipe.Test.Replace("ADDRESS", request.Address?.Split('/')[0] ?? "ADDRESS", StringComparison.Ordinal);
         draft.Steps.Add($"Run 'ha apply{argument}'. It checks the file and shows the changes."
             + (cib.Configuration.Resources.IsEmpty ? "" : " The file replaces the cluster's current resources."));
+        if (request.Fence is not ("none" or "watchdog"))
+        {
+            draft.Steps.Add("Run 'ha fence test' on every node. It checks the fence devices and switches nothing off.");
+        }
+
         draft.Steps.Add($"Run 'ha test failover {test}', and meanwhile drain or power off the node that has the virtual IP.");
         string? old = null;
         if (!isDryRun)

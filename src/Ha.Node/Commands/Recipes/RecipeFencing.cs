@@ -38,6 +38,11 @@ internal static class RecipeFencing
         var isBmc = RehearsalSubject.IsBmc(
             new Primitive { Id = agent, Agent = new AgentName(AgentName.FencingClass, null, agent) });
         var isPerNode = isBmc || request.FenceParameters.Any(one => one is { Node: not null, Name: not Plug });
+        if (!isPerNode && !request.Nodes.All(node => request.FenceParameters.Any(one => one.Node == node)))
+        {
+            draft.Steps.Add("Check target-map in the file. It assumes that the fence device knows each host by its node name.");
+        }
+
         var shared = Shared(request, agent, isBmc, isPerNode, draft);
         return "# Fencing (STONITH): a failed node is powered off before its resources start elsewhere.\n"
             + $"# Run 'ha agent describe {agent}' for all parameters, and 'ha fence test' after you apply this file.\n"
