@@ -62,7 +62,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     public async Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel) =>
         await server.QueryStatus(cancel) is not { } status ? (null, "")
         : server.Facts.Record is { } record && record.SystemId != status.SystemId
-            ? (ServerRole.Standby, "a server is running with a different database than the cluster's")
+            ? (ServerRole.Standby, "the running server has a different database than the primary (their system identifiers differ)")
         : (status.IsPrimary ? ServerRole.Primary : ServerRole.Standby, "");
 
     /// <inheritdoc/>
@@ -250,11 +250,12 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     }
 
     // PostgreSQL also sets pending_restart where the command line overrides the configuration file, as it does with
-    // Debian's cluster_name. A restart would not change such a setting.
+    // Debian's cluster_name. A restart would not change such a setting. StandbyLimits are still reported.
     private async Task<(string Overrides, string Pending)> QuerySettings() =>
         await server.Session(CancellationToken.None) is not { } session ? ("", "") : (
             await session.QueryText(CommitChecks.OverridesSql, CancellationToken.None),
             await session.QueryText(
-                "select string_agg(name, ', ' order by name) from pg_settings where pending_restart and source <> 'command line'",
+                "select string_agg(name, ', ' order by name) from pg_settings where pending_restart "
+                + $"and (source <> 'command line' or name in ('{string.Join("', '", StandbyLimits.Names)}'))",
                 CancellationToken.None));
 }

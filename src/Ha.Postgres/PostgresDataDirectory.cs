@@ -250,6 +250,18 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
     }
 
+    /// <summary>Removes the history files of timelines after the given one. A standby fetches them from any primary
+    /// that it contacts, and cannot start with them if its data has gone past the fork. It fetches them again if it
+    /// needs them.</summary>
+    public void ForgetTimelinesAfter(int timeline) => account.Impersonate(() =>
+    {
+        foreach (var path in Directory.GetFiles(PathOf("pg_wal"), "*.history").Where(path =>
+            string.CompareOrdinal(System.IO.Path.GetFileName(path), $"{timeline:X8}.history") > 0))
+        {
+            File.Delete(path);
+        }
+    });
+
     /// <summary>Writes the replication password to the server's password file. In <c>primary_conninfo</c> it would be
     /// visible to anyone who can read the server log.</summary>
     public void WritePasswordFile()
@@ -277,9 +289,14 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         .. Tablespaces,
     ];
 
-    /// <summary>The modification time of the server's configuration file.</summary>
-    public DateTime ConfiguredAt =>
-        account.Impersonate(() => File.GetLastWriteTimeUtc(settings.ConfigFile ?? PathOf("postgresql.conf")));
+    /// <summary>The latest modification time of the server's configuration file and of Debian's conf.d.</summary>
+    public DateTime ConfiguredAt => account.Impersonate(() =>
+    {
+        var main = settings.ConfigFile ?? PathOf("postgresql.conf");
+        var more = System.IO.Path.Combine(System.IO.Path.GetDirectoryName(main)!, "conf.d");
+        return (Directory.Exists(more) ? Directory.GetFiles(more) : []).Append(more).Append(main)
+            .Max(path => File.GetLastWriteTimeUtc(path));
+    });
 
     /// <summary>Returns the environment variables for the server from the "environment" file (NAME = 'value') that
     /// Debian keeps next to <c>postgresql.conf</c>.</summary>

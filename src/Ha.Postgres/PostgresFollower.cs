@@ -241,7 +241,16 @@ internal sealed class PostgresFollower(PostgresServer server)
         _configuredPrimary = server.Facts.Record?.Primary;
         Repoint();
         server.ClearStatus();
-        var error = await server.Programs.Start(cancel);
+
+        // Data that the administrator has chosen stays on its timeline, whatever a WAL archive has.
+        var own = server.Facts.UncheckedAfter is null ? 0 : server.DataDirectory.LatestTimeline();
+        if (own > 0)
+        {
+            server.DataDirectory.ForgetTimelinesAfter(own);
+        }
+
+        var isChosen = server.Facts.AcceptedLoss?.Node == server.Facts.Cluster.Self;
+        var error = await server.Programs.Start(isChosen && own > 0 ? own : null, cancel);
         _streamedAt = server.Time.GetTimestamp();
         return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
             : $"the server exited during startup: {server.DataDirectory.ReadLastError()}";

@@ -23,6 +23,7 @@ internal sealed class PostgresPrograms(
     private static readonly Dictionary<string, string> s_noEnvironment = new(StringComparer.Ordinal);
 
     private (DateTime? At, string Value) _commit;
+    private ((DateTime, string) Version, string[] Values)? _limits;
 
     /// <summary>Checks that the data's version is supported and its binaries are installed. Returns an error message,
     /// or empty if so.</summary>
@@ -42,8 +43,9 @@ internal sealed class PostgresPrograms(
 
     /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
     /// the daemon.</summary>
+    /// <param name="timeline">The timeline to recover along; null for the latest.</param>
     /// <returns>An error message, or empty on success.</returns>
-    public async Task<string> Start(CancellationToken cancel)
+    public async Task<string> Start(int? timeline, CancellationToken cancel)
     {
         account.CreateDirectory(settings.SocketDirectory, ForAll);
         if (PostgresVersions.NeedsStatsDirectory(dataDirectory.Version ?? 0)
@@ -61,13 +63,15 @@ internal sealed class PostgresPrograms(
         }
 
         var commit = settings.Rule.Needed == 0 ? null : CommitChecks.SafeValue(_commit.Value);
+        string[] arguments =
+            [.. ServerConfiguration.StartArguments(settings, node, commit, timeline), .. await RaisedLimits(cancel)];
 
         // The launch is not cancelable after this point: the server would keep starting while the agent cannot yet find
         // its process.
         cancel.ThrowIfCancellationRequested();
 
         // pg_ctl passes these options to a shell, so they must be quoted.
-        var options = string.Join(' ', ServerConfiguration.StartArguments(settings, node, commit).Select(word =>
+        var options = string.Join(' ', arguments.Select(word =>
             $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'"));
         return await Run(
             "pg_ctl",
@@ -183,6 +187,23 @@ internal sealed class PostgresPrograms(
                 && !DataCopy.IsDatabaseEntry(file.Name))
             .Select(file => (file.FullName, File.ReadAllBytes(file.FullName), file.UnixFileMode)),
     ];
+
+    // The configured values are cached like synchronous_commit.
+    private async Task<IEnumerable<string>> RaisedLimits(CancellationToken cancel)
+    {
+        var altered = dataDirectory.Settings;
+        var version = (dataDirectory.ConfiguredAt,
+            string.Join(' ', StandbyLimits.Names.Select(name => ServerConfiguration.ValueOf(altered, name))));
+        if (_limits?.Version != version)
+        {
+            _limits = (version, await Task.WhenAll(StandbyLimits.Names.Select(name => Setting(name, cancel))));
+        }
+
+        var control = await account.Run(
+            Path.Combine(dataDirectory.BinDirectory, "pg_controldata"), [settings.Data],
+            new Dictionary<string, string>(StringComparer.Ordinal) { ["LC_ALL"] = "C" }, s_startTimeout, cancel);
+        return StandbyLimits.Arguments(control.Output, _limits!.Value.Values);
+    }
 
     // Reads a setting from the configuration files with "postgres -C", without starting the server. Returns empty on
     // failure.

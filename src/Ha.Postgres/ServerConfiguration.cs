@@ -127,13 +127,16 @@ public static class ServerConfiguration
     /// <remarks>With the default <c>wal_retrieve_retry_interval</c> of 5 s, a standby that has just lost its primary
     /// can sleep that long before it reacts to a promotion request.</remarks>
     /// <param name="commit">The <c>synchronous_commit</c> value; null to use the server's configuration.</param>
-    public static IReadOnlyList<string> StartArguments(PostgresSettings settings, string node, string? commit)
+    /// <param name="timeline">The timeline to recover along; null for the latest.</param>
+    public static IReadOnlyList<string> StartArguments(
+        PostgresSettings settings, string node, string? commit, int? timeline)
     {
         var arguments = new List<string>
         {
             "-D", settings.Data, "-p", settings.Port.ToString(CultureInfo.InvariantCulture),
             "-c", $"unix_socket_directories={settings.SocketDirectory}", "-c", "hot_standby=on",
-            "-c", "wal_retrieve_retry_interval=200ms", "-c", "recovery_target_timeline=latest", "-c", $"cluster_name={node}",
+            "-c", "wal_retrieve_retry_interval=200ms", "-c", $"cluster_name={node}",
+            "-c", $"recovery_target_timeline={timeline?.ToString(CultureInfo.InvariantCulture) ?? "latest"}",
         };
         if (commit is not null)
         {

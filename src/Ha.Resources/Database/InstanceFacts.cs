@@ -144,6 +144,9 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         Option(word) is var seen && change(seen) is var next && next == seen ? Task.FromResult("")
             : facts.SetOption(DatabaseNames.Of(type, word, resource), seen, next, cancel);
 
+    /// <summary>See <see cref="ClusterView.UncheckedAfter"/>.</summary>
+    public WalPosition? UncheckedAfter => UncheckedNodes.PositionOf(Option(DatabaseNames.Unchecked), Cluster.Self);
+
     /// <summary>The administrator's permission to promote a server that may lack acknowledged transactions; null if
     /// there is none for the current record.</summary>
     public AcceptedLoss? AcceptedLoss =>
@@ -177,7 +180,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
                 .Select(one => (one.Node, one.Score!.Value)).ToValueList(),
             Accepted = AcceptedLoss,
             Final = final is not null && final.Serial == record?.Serial ? final.Position : null,
-            UncheckedAfter = UncheckedNodes.PositionOf(Option(DatabaseNames.Unchecked), self),
+            UncheckedAfter = UncheckedAfter,
             Request = Published(self, DatabaseNames.Request) ?? "",
             NeverPromotes = IsMarked(self, DatabaseNames.NoPromote) || IsMarked(self, DatabaseNames.NoSync),
             NeverAcknowledges = IsMarked(self, DatabaseNames.NoSync),

@@ -161,6 +161,42 @@ public sealed class PostgresExistingDataTests
         Assert.Contains("backup_label", reason, StringComparison.Ordinal);
     }
 
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_that_was_left_out_of_a_forced_promotion_can_restart_and_be_adopted()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Done("n2", "stop");
+        await farm.Ask("n1", "set synchronous_commit = local; create table t as select 1 as i; select 1");
+        await farm.Done("n1", "stop");
+        await ServerFarm.As("/bin/touch", $"{farm.DataOf("n1")}/standby.signal");
+        farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n2");
+        await farm.Done("n2", "start");
+        await farm.Done("n2", "promote");
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "ha db reclone db n1");
+        await farm.Done("n1", "stop");
+        await farm.Done("n2", "stop");
+
+        farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n1");
+        await farm.Done("n1", "start");
+        await farm.Done("n1", "promote");
+        Assert.Equal("1", await farm.Ask("n1", "select count(*) from t"));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_starts_with_the_limits_of_its_primary_if_its_own_are_lower()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        var before = await farm.Ask("n1", "show max_locks_per_transaction");
+        await farm.Done("n2", "stop");
+        farm.Set("n2", "max_locks_per_transaction = 10");
+        await farm.Done("n2", "start");
+        await farm.Follows("n2", "n1");
+        Assert.Equal(before, await farm.Ask("n2", "show max_locks_per_transaction"));
+    }
+
     private static async Task StartAll(ServerFarm farm)
     {
         await farm.Done("n1", "start");

@@ -62,7 +62,7 @@ public sealed class ServerVersionTests
         ]));
         var account = ServerAccount.Find("postgres").Account!;
         var programs = new PostgresPrograms(settings!, account, new PostgresDataDirectory(settings!, account), "n1");
-        Assert.Equal("", await programs.Start(default));
+        Assert.Equal("", await programs.Start(timeline: null, default));
         Assert.Equal(hasStatistics, Directory.Exists($"{folder}/run/stats"));
 
         File.Delete($"{folder}/called");
