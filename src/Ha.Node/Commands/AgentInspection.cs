@@ -1,3 +1,4 @@
+using Ha.Cli;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -44,6 +45,13 @@ internal static class AgentInspection
             configuration, agent => (known.GetValueOrDefault(agent) as AgentDescription.Known)?.Metadata);
         return new ClusterFile(isWrong ? null : monitored, [.. read.Diagnostics, .. found]);
     }
+
+    /// <summary>Returns this host's settings, which have its node name. Returns the defaults if the file is missing,
+    /// unreadable or invalid, because a cluster file can be checked on any machine.</summary>
+    public static NodeSettings SettingsIn(string nodeFile) =>
+        (ClusterFileInput.ReadBytes(nodeFile) is ({ } bytes, _)
+            ? NodeFile.Read(Path.GetFileName(nodeFile), bytes, new NodeSettings()).Settings : null)
+        ?? new NodeSettings();
 
     // Runs the built-in agents' checks of this host, such as database prerequisites. They are skipped if the user is
     // not root or the host is not a cluster node.

@@ -72,7 +72,7 @@ internal static class FileCommands
 
             if (!parsed.GetValue(noAgents))
             {
-                read = await AgentInspection.Of(read, new NodeSettings(), cancel);
+                read = await AgentInspection.Of(read, AgentInspection.SettingsIn(NodeFile.DefaultPath), cancel);
             }
 
             Report(call, path, read, always: true);
@@ -210,7 +210,7 @@ internal static class FileCommands
 
         if (agents)
         {
-            read = await AgentInspection.Of(read, new NodeSettings(), cancel);
+            read = await AgentInspection.Of(read, AgentInspection.SettingsIn(NodeFile.DefaultPath), cancel);
         }
 
         if (read.HasErrors || read.Diagnostics.Count > 0)

@@ -28,6 +28,17 @@ public sealed class AgentInspectionTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    public void The_host_is_inspected_under_its_node_name()
+    {
+        var directory = Directory.CreateTempSubdirectory("ha-inspect-");
+        var file = Path.Combine(directory.FullName, "node.conf");
+        Assert.Equal(Environment.MachineName, AgentInspection.SettingsIn(file).Name);
+        File.WriteAllText(file, "name = n7\n");
+        Assert.Equal("n7", AgentInspection.SettingsIn(file).Name);
+        directory.Delete(recursive: true);
+    }
+
+    [Fact]
     public async Task A_unit_that_systemd_starts_by_itself_is_a_warning()
     {
         await using var systemd = new StandInSystemd();
