@@ -29,6 +29,9 @@ public sealed record NodePorts(
     /// <summary>The engine's node list, if it follows the committed member list; null for corosync.</summary>
     public IEngineMembers? Members { get; init; } = Link as IEngineMembers;
 
+    /// <summary>True if an earlier daemon may have left resources running since the host booted.</summary>
+    public bool InheritsResources { get; init; }
+
     /// <summary>The watchdog that resets the host, or null if there is none.</summary>
     public NodeWatchdog? Watchdog { get; init; }
 

@@ -70,6 +70,43 @@ public sealed class AvailabilityTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public void The_survivor_of_a_pair_keeps_its_resources_when_its_daemon_restarts(bool isEmbedded)
+    {
+        using var cluster = Started(2, isEmbedded);
+        var running = cluster["n1"].Truth.Running.ToList();
+        cluster.FencingFaults = new FencingFaults { IsDead = true, Delay = TimeSpan.FromSeconds(3) };
+        cluster.PowerOff("n2");
+        Run(cluster, 20);
+        cluster.KillDaemon("n1");
+        Run(cluster, 1);
+        cluster.StartDaemon("n1");
+        Run(cluster, 120);
+        Assert.Equal(running, cluster["n1"].Truth.Running);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_pair_does_not_fence_a_host_that_runs_only_unmanaged_resources(bool isEmbedded)
+    {
+        using var cluster = Started(2, isEmbedded);
+        foreach (var resource in cluster["n1"].View!.Cib.Configuration.Resources)
+        {
+            cluster.Propose("n1", resource.Id, new CibChange.SetMeta(resource.Id, "is-managed", "false", ""));
+        }
+
+        Run(cluster, 5);
+        var (kept, other) = cluster["n1"].Truth.Running.Any() ? ("n1", "n2") : ("n2", "n1");
+        var boots = cluster[kept].Truth.Boots;
+        cluster.KillDaemon(kept);
+        Run(cluster, 120);
+        Assert.Equal(boots, cluster[kept].Truth.Boots);
+        Assert.Contains("only unmanaged", ((EpochState.Inactive)cluster[other].View!.Epoch).Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public void A_node_follows_the_cluster_after_a_peers_disk_was_rolled_back(bool isEmbedded)
     {
         using var cluster = Started(3, isEmbedded, isQuick: true);

@@ -116,7 +116,10 @@ public sealed partial class ExecutorActor
 
         if (!inactive.IsQuorate)
         {
-            return _wasActive || Context.Now > EngineTiming.Scale(s_startGrace, view.DetectionTime);
+            var keepsInherited = _ports is { InheritsResources: true, Watchdog: null }
+                && LocalStopRules.MayWaitAfterRestart(view);
+            return _wasActive
+                || (!keepsInherited && Context.Now > EngineTiming.Scale(s_startGrace, view.DetectionTime));
         }
 
         return _wasActive && !LocalStopRules.MayWaitForEpoch(view, Context.Now);

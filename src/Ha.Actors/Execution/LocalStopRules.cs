@@ -123,6 +123,12 @@ public static class LocalStopRules
         && (MayOthersTakeOver(view.Cib, view.Hosts) ? now - inactive.Since <= s_unsafeFormationLimit
             : inactive.HasVotes || now - inactive.Since <= EngineTiming.Scale(s_formationLimit, view.DetectionTime));
 
+    /// <summary>Returns true if a restarted daemon without quorum may keep the resources that it found running. With
+    /// half of the votes, the previous daemon would have kept them too; see <see cref="MayWaitForEpoch"/>.</summary>
+    public static bool MayWaitAfterRestart(ReplicaView view) => view.Cib.Configuration.IsFencingEnabled
+        && view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member)
+            .Sum(node => view.LinkMembers.Contains(node.Name) ? node.Votes : -node.Votes) >= 0;
+
     /// <summary>Returns true unless no-quorum-policy is ignore or freeze.</summary>
     public static bool MustStop(Cib cib) =>
         cib.Configuration.Property("no-quorum-policy") is not ("ignore" or "freeze");

@@ -216,7 +216,7 @@ public sealed partial class FencerActor
         : FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, work.Target, Now) is not null
             ? "because of priority-fencing-delay"
         : ShouldLoseFenceRace(view.Cib, work.Target)
-            ? "to avoid a fence race, because it runs at least as many resources as this node"
+            ? "to avoid a fence race, because the other node runs at least as many resources as this one"
         : "to avoid a fence race, because this node's network links are down";
 
     // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and

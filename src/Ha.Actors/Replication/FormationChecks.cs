@@ -59,8 +59,13 @@ internal static class FormationChecks
             : !cib.Configuration.IsFencingEnabled ? "fencing is disabled"
             : BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
                 || (isHostUp && MaintenanceRules.IsNodeInMaintenance(cib, node))
-                ? "maintenance mode is on" : "";
+                ? "maintenance mode is on"
+            : isHostUp && RunsOnlyUnmanaged(cib, node) ? "only unmanaged resources run there" : "";
     }
+
+    private static bool RunsOnlyUnmanaged(Cib cib, string node) => cib.Status.Find(node) is { } known
+        && ActivityChecks.PossiblyRunning(known).ToList() is [_, ..] running
+        && running.TrueForAll(id => MaintenanceRules.IsUnmanaged(cib, id, node));
 
     // Returns how long the first epoch after a full cluster restart waits for missing nodes. Administrators raise
     // dc-deadtime so that hosts that boot slowly are not fenced.

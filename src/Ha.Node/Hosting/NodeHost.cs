@@ -152,6 +152,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
             Fail = Exit,
             Watchdog = watchdog,
+            InheritsResources = started.MayRunAny,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
             IsSendingAlerts = () => _alerts.IsFlushing,
         };

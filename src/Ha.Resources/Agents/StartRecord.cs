@@ -23,6 +23,18 @@ public class StartRecord
     /// <see cref="MayRunByDefault"/>.</summary>
     protected IReadOnlyCollection<string> Exceptions => _exceptions;
 
+    /// <summary>True if any resource may be running on this host.</summary>
+    public bool MayRunAny
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return MayRunByDefault || _exceptions.Count > 0;
+            }
+        }
+    }
+
     /// <summary>True unless the resource or clone instance is known not to be running on this host.</summary>
     public bool MayRun(string resource)
     {
