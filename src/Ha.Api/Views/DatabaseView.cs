@@ -48,8 +48,17 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
 
     /// <summary>True if the resource has a fail count on the node, by default for any operation.</summary>
     public bool HasFailedOn(string node, string operation = "") =>
-        Cib.Status.Find(node)?.Attributes.SelectMany(set => set.Values)
-            .Any(pair => pair.Name.StartsWith($"fail-count-{Id}#{operation}", StringComparison.Ordinal)) is true;
+        FailCounts.Of(Cib).Any(one =>
+            one.Node == node && one.Resource == Id && one.Operation.StartsWith(operation, StringComparison.Ordinal));
+
+    /// <summary>Returns why the primary cannot be moved to a node now, or null if it can.</summary>
+    public string? WhyNotPromotable(string node)
+    {
+        var score = int.TryParse(Attribute(node, $"master-{Id}"), CultureInfo.InvariantCulture, out var own) ? own : 0;
+        return Primary is null || Primary == node || score > 0 ? null
+            : score == PromotionScoreRules.Excluded ? $"{node} is marked no-promote or no-sync"
+            : $"the server on {node} is not ready to be promoted";
+    }
 
     private DatabaseReply ServerOn(string node)
     {

@@ -14,7 +14,7 @@ internal static class FeasibilityView
     public static string? WhyUnachievable(Cib cib, CibChange change, long now) =>
         WhyNotPlaced(cib, change, now) ?? change switch
         {
-            CibChange.RequestMove move => WhyMovedBack(cib, move, now),
+            CibChange.RequestMove move => WhyNotPromoted(cib, move) ?? WhyMovedBack(cib, move, now),
             CibChange.SetAttribute { Name: "standby" } undrain when !BooleanText.IsTrue(undrain.Value) =>
                 WhyStillStandby(cib, undrain.Node, now),
             _ => null,
@@ -32,6 +32,12 @@ internal static class FeasibilityView
         && cib.Configuration.Nodes.All(node => node.Name != name || !BooleanText.IsTrue(node.Attributes.EffectiveValue("standby")))
             ? $"{name} is not drained. It is in standby because an operation with on-fail = standby failed there. Run '{CleanupCommand(cib, name)}'"
             : null;
+
+    // A move outweighs any promotion score. The agent would refuse the promotion only after the primary was demoted.
+    private static string? WhyNotPromoted(Cib cib, CibChange.RequestMove move) =>
+        move.ToNode is { } to && DatabaseView.Find(cib, move.ResourceId) is { } database
+        && database.WhyNotPromotable(to) is { } why
+            ? $"{move.ResourceId} cannot move to {to}: {why}. For details, run 'ha why {database.Id}'" : null;
 
     // Executes the move in a simulation, ends it, and plans again. A promotable clone is not checked, because its agent
     // changes the promotion scores during the move.

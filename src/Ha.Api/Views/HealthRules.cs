@@ -69,6 +69,17 @@ internal static class HealthRules
             .Any(pair => pair.Name.StartsWith($"last-failure-{resource}#monitor_", StringComparison.Ordinal)
                 && long.TryParse(pair.Value, CultureInfo.InvariantCulture, out var at) && at > last.LastChange);
 
+    /// <summary>Returns the resources that count as started although their last monitor failed, as with
+    /// on-fail = ignore.</summary>
+    public static IEnumerable<(string Resource, string Node)> IgnoredFailures(Cib cib, Plan plan) =>
+        from failed in FailCounts.Of(cib).Select(one => (one.Resource, one.Node)).Distinct()
+        join resource in plan.Resources on failed.Resource equals resource.Id
+        where resource.ActiveOn.Contains(failed.Node) && resource.FailedOn.IsEmpty
+            && LastEntry(cib, failed.Resource, failed.Node) is { Interval.Ticks: > 0 } last
+            && last.ExitCode != last.ExpectedExitCode
+            && last.ExitCode is not (OcfExit.Degraded or OcfExit.DegradedPromoted)
+        select failed;
+
     private static HistoryEntry? LastEntry(Cib cib, string resource, string node) => cib.Status.Find(node)?.History
         .Where(history => InstanceId.ResourceOf(history.ResourceId) == resource)
         .SelectMany(history => history.Entries)

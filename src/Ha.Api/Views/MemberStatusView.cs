@@ -78,8 +78,8 @@ internal static class MemberStatusView
         return view.IsActive || view.EngineNodes.IsEmpty || unknown.Count == 0 ? [] :
         [
             new AttentionReply(
-                $"The configuration gives votes to {string.Join(", ", unknown)}, but the cluster's node list contains "
-                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If no quorum is possible, recover the cluster from one node.",
+                $"The cluster configuration lists {string.Join(", ", unknown)} as voting nodes, but the cluster's nodes are "
+                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If quorum cannot be reached, run 'ha cluster recover' on one node.",
                 "ha cluster recover --help"),
         ];
     }

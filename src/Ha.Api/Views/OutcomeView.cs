@@ -46,11 +46,14 @@ internal static class OutcomeView
             _ => null,
         };
 
+        // A change can also stop a resource that it does not name, which then fails to start again.
+        var failed = FailCounts.Of(after).Except(FailCounts.Of(before)).Select(one => one.Resource).ToHashSet();
         return
         [
             .. from resource in PolicyEngine.Plan(after, now).Resources
-               where named is null || ids.Contains(resource.Id)
-               let problem = ProblemOf(resource)
+               let problem = (named is null || ids.Contains(resource.Id) ? ProblemOf(resource) : null)
+                   ?? (failed.Contains(resource.Id) && !EarlierPlacesOf(resource).IsEmpty
+                       ? ProblemOfRunning(resource) : null)
                where problem is not null
                select new FailedResourceReply(
                    resource.Id, resource.Code,

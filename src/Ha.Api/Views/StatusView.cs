@@ -200,6 +200,12 @@ internal static class StatusView
             yield return new AttentionReply($"{resource.Id}: {resource.Text}", $"ha why {resource.Id}");
         }
 
+        foreach (var (resource, node) in HealthRules.IgnoredFailures(cib, plan))
+        {
+            yield return new AttentionReply(
+                $"The monitor of {resource} fails on {node}, and the cluster is configured to ignore that.", $"ha restart {resource}");
+        }
+
         foreach (var note in AgentNotes.Of(cib))
         {
             yield return new AttentionReply(

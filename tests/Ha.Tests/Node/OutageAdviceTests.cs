@@ -58,7 +58,7 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
-    public void A_replica_that_does_not_start_can_be_re_cloned()
+    public void A_replica_that_does_not_start_can_be_re_cloned_and_one_without_a_score_is_no_target()
     {
         Do("attribute n1 master-db 100", "answer start db on n3 rc 1", "answer monitor db on n3 rc 7", "monitor db on n3", "settle");
         CibChange[] promotion =
@@ -69,6 +69,10 @@ public sealed class OutageAdviceTests
         var database = DatabaseView.Find(promotion.Aggregate(_world.Cib, (cib, one) => CibChanges.Apply(cib, one).Cib), "db")!;
 
         Assert.True(database.HasFailedOn("n3", "start"));
+        Assert.Contains(
+            "the server on n2 is not ready to be promoted",
+            FeasibilityView.WhyUnachievable(database.Cib, new CibChange.RequestMove("db-clone", "n2", "", _world.Now), _world.Now),
+            StringComparison.Ordinal);
         Assert.Null(DatabaseCommands.Refusal(database, "n3", "reclone"));
         Assert.StartsWith("db is not running on n3", DatabaseCommands.Refusal(database, "n3", "restart"), StringComparison.Ordinal);
     }

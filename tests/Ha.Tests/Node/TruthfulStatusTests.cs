@@ -229,6 +229,32 @@ public sealed class TruthfulStatusTests : IDisposable
     }
 
     [Fact]
+    public void Waiting_for_a_drain_fails_if_a_resource_does_not_start_elsewhere()
+    {
+        Begin();
+        var (before, drain) = (_world.Cib, new CibChange.SetAttribute("n1", "standby", "on", IsPermanent: true, ""));
+        _world.Do("answer start web on n2 rc 1", "");
+        _world.Do("attribute n1 standby on", "");
+        _world.Do("settle", "");
+        Assert.Equal("web", Assert.Single(OutcomeView.Failures(drain, before, _world.Cib, _world.Now)).Resource);
+    }
+
+    [Fact]
+    public void An_ignored_monitor_failure_is_reported_until_the_monitor_succeeds()
+    {
+        _world.Do("cluster", Base + "resources.web.op.monitor { interval = 5s, on-fail = ignore }");
+        IEnumerable<(string, string)> After(params string[] commands)
+        {
+            Array.ForEach(commands, command => _world.Do(command, ""));
+            return HealthRules.IgnoredFailures(_world.Cib, PolicyEngine.Plan(_world.Cib, _world.Now));
+        }
+
+        Assert.Empty(After("join n1 n2", "settle"));
+        Assert.Equal([("web", "n1")], After("pass 5", "answer monitor web on n1 rc 7", "monitor web on n1", "settle"));
+        Assert.Empty(After("pass 5", "answer monitor web on n1 ok", "monitor web on n1", "settle"));
+    }
+
+    [Fact]
     public void A_probe_after_a_daemon_restart_sends_no_alert_and_keeps_the_start_time()
     {
         Begin();
