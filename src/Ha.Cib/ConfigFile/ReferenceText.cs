@@ -25,7 +25,7 @@ public static class ReferenceText
         text.Append("cluster {\n  properties {\n");
         Keys(text, [.. PropertyCatalog.Cluster.Where(SupportChecks.IsSupported)], "    ", isComment: false);
         text.Append("  }\n}\n\n# The quorum and totem sections are a copy of settings in corosync.conf, used only by 'ha rehearse' and 'ha check'.\n"
-            + "# They do not configure corosync, and the default embedded engine does not need them.\nquorum {\n");
+            + "# They do not configure corosync, and are not needed unless the cluster uses corosync.\nquorum {\n");
         Keys(text, PropertyCatalog.Quorum, "  ", isComment: false);
         text.Append("}\n\ntotem {\n");
         Keys(text, PropertyCatalog.Totem, "  ", isComment: false);

@@ -83,7 +83,7 @@ internal static class RuleReader
         {
             body.Diagnostics.Error(
                 "HA2043", body.Place, $"{body.Path} has no condition",
-                "write attribute, start, end, date-spec, or the class, provider or type of an agent");
+                "add one of the keys attribute, start, end, date-spec, class, provider or type");
         }
 
         return test.Operation.Length > 0 ? test : test with

@@ -21,12 +21,12 @@ public static class SchemaCatalog
     [
         Object("cluster", "Name and options of the cluster"),
         Object("nodes", "Attributes of the cluster's nodes, by name; optional"),
-        Object("quorum", "A copy of corosync's quorum settings; not needed with the embedded engine"),
+        Object("quorum", "A copy of corosync's quorum settings; needed only if the cluster uses corosync"),
         Object("totem", "A copy of corosync's totem settings; not needed with the embedded engine"),
         Object("rsc-defaults", "Default meta attributes for all resources"),
-        Object("rsc-defaults-sets", "Named sets of rsc-defaults, each of which applies while its rule matches (see PLACE-sets.ID)"),
+        Object("rsc-defaults-sets", "Named sets of rsc-defaults, each of which applies while its rule matches"),
         Object("op-defaults", "Default settings for all operations"),
-        Object("op-defaults-sets", "Named sets of op-defaults, each of which applies while its rule matches (see PLACE-sets.ID)"),
+        Object("op-defaults-sets", "Named sets of op-defaults, each of which applies while its rule matches"),
         Object("templates", "Shared resource definitions, by id. A resource uses one with its template key"),
         Object("resources", "The resources that the cluster manages, such as virtual IPs and services, by id"),
         Object("groups", "Groups of resources that run on the same node and start in order, by id"),
@@ -46,7 +46,7 @@ public static class SchemaCatalog
     [
         Text("name", "The cluster's name"),
         Object("properties", "Cluster options"),
-        Object("properties-sets", "Named sets of properties, each of which applies while its rule matches (see PLACE-sets.ID)"),
+        Object("properties-sets", "Named sets of properties, each of which applies while its rule matches"),
     ]);
 
     /// <summary>The schema of a node.</summary>
@@ -56,9 +56,9 @@ public static class SchemaCatalog
         List("addresses", "One address for each cluster network (default: those in nodes.conf)"),
         new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. To change them in a running cluster, run 'ha node add NAME --votes N'"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
-        Object("attributes-sets", "Named sets of attributes, each of which applies while its rule matches (see PLACE-sets.ID)"),
+        Object("attributes-sets", "Named sets of attributes, each of which applies while its rule matches"),
         Object("utilization", "The node's capacity, such as cpu = 8. See placement-strategy"),
-        Object("utilization-sets", "Named sets of utilization, each of which applies while its rule matches (see PLACE-sets.ID)"),
+        Object("utilization-sets", "Named sets of utilization, each of which applies while its rule matches"),
     ]);
 
     /// <summary>The schema of a primitive resource.</summary>
@@ -154,5 +154,5 @@ public static class SchemaCatalog
     private static PropertyDefinition Object(string name, string meaning) => new(name, ValueKind.Object, "", meaning);
 
     private static PropertyDefinition[] BlocksOf(string name, string meaning) =>
-        [Object(name, meaning), Object($"{name}-sets", $"Named sets of {name}, each of which applies while its rule matches (see PLACE-sets.ID)")];
+        [Object(name, meaning), Object($"{name}-sets", $"Named sets of {name}, each of which applies while its rule matches")];
 }

@@ -51,7 +51,7 @@ internal static class RehearseCommand
 
     private static readonly Option<int> s_lines = new("--lines")
     {
-        Description = "Limit the timeline of --seed to this many lines",
+        Description = "With --seed, print at most this many lines of simulated events",
         DefaultValueFactory = _ => 120,
     };
 
