@@ -2,8 +2,10 @@
 
 import os
 import shlex
+import signal
 import subprocess
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -56,9 +58,18 @@ class Stage:
 
 
 def terminate_commands() -> None:
-    """Sends SIGTERM to the commands that stages are running."""
-    for process in list(_running):
-        process.terminate()
+    """Sends SIGTERM to the commands that stages are running, and to all their descendants."""
+    for pid in [pid for process in list(_running) for pid in _tree(process.pid)]:
+        with suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGTERM)
+
+
+def _tree(pid: int) -> list[int]:
+    children: list[str] = []
+    for path in Path(f"/proc/{pid}/task").glob("*/children"):
+        with suppress(OSError):
+            children += path.read_text(encoding="ascii").split()
+    return [pid, *(descendant for child in children for descendant in _tree(int(child)))]
 
 
 def tail(output: str) -> str:
