@@ -23,6 +23,7 @@ internal sealed class MemberSession(
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
 
     private ErrorReply? _error;
+    private bool _wasQuorate;
 
     public Invocation Call { get; private set; } = call;
 
@@ -98,6 +99,12 @@ internal sealed class MemberSession(
     {
         for (var attempt = 1; ; attempt++)
         {
+            // Each membership change, including the previous step of this command, is followed by a short election.
+            if (!IsActive && _wasQuorate)
+            {
+                await WaitUntil(() => IsActive);
+            }
+
             if (!IsActive)
             {
                 return Call.Fail(
@@ -177,6 +184,7 @@ internal sealed class MemberSession(
     {
         (var state, var cib, _error) = await client.ReadCib(Cancel);
         (Cib, IsActive) = (cib ?? Cib, state is { Active: true });
+        _wasQuorate |= state is { Quorate: true };
         return cib is not null;
     }
 }

@@ -124,7 +124,7 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
         [
             "cluster stop --dry-run", "cluster dissolve --dry-run", "cluster leave --dry-run", "cluster rotate-key --dry-run",
             "node set-address n2=127.0.0.22 --dry-run", "node set-address n2=127.0.0.2", "node add n2=127.0.0.2",
-            $"cluster make n1=127.0.0.1 n2=127.0.0.2 n3=127.0.0.3 --port {_cluster.Port}", "secret remove db --dry-run",
+            $"cluster make n1=127.0.0.1 n2=127.0.0.2 n3=127.0.0.3 --port {_cluster.Port}", "secret remove db --dry-run --yes",
         ])
         {
             Assert.False((bool)(await _cluster.Ok("n1", line))["changed"]!, line);

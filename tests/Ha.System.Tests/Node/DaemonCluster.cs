@@ -93,7 +93,8 @@ internal sealed class DaemonCluster : IDisposable
 
     /// <summary>Waits until that many nodes are online, and no node is waiting for its vote.</summary>
     public Task WaitForVoters(string node, int online) => Eventually.TrueAsync(
-        async () => (await Run(node, "status")).Reply?["nodes"] is JsonArray nodes
+        async () => (await Run(node, "status")).Reply is { } status && status["nodes"] is JsonArray nodes
+            && (long)status["epoch"]! > 0
             && nodes.Count(one => (string?)one!["state"] is "online" or "maintenance") == online
             && !(await File.ReadAllTextAsync($"{Root}/{node}/etc/nodes.conf")).Contains("votes", StringComparison.Ordinal),
         $"{online} voters", () => File.ReadAllText($"{Root}/{node}/journal"));
