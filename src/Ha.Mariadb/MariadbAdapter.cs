@@ -44,7 +44,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     };
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> DataDirectories => [_server.Settings.Data];
+    public IReadOnlyList<string> DataDirectories => [_server.Settings.Data, .. _server.External.KeptDirectories];
 
     /// <inheritdoc/>
     public bool WasWritable => _server.LastStatus is { IsReadOnly: false };
@@ -59,9 +59,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public Task<string> CheckInstalled(CancellationToken cancel) => _server.Programs.CheckInstalled(cancel);
 
     /// <inheritdoc/>
-    public async Task<string> CheckBeforeStart(CancellationToken cancel) =>
-        _server.Facts.Record is null && _server.DataDirectory.Kind is DataKind.None or DataKind.Fresh
+    public async Task<string> CheckBeforeStart(CancellationToken cancel)
+    {
+        await _server.External.Reload(cancel);
+        return _server.Facts.Record is null && _server.DataDirectory.Kind is DataKind.None or DataKind.Fresh
             ? MariadbInspection.OtherDataDirectory(_server.Settings, await _server.Programs.ConfiguredOptions(cancel)) : "";
+    }
 
     /// <inheritdoc/>
     public async Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel)
@@ -103,12 +106,24 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             NeedsFirstCopy = kind is DataKind.None or DataKind.Fresh && _server.Facts.Record is not null,
             DiskWarning = _server.DiskWarning(),
         };
+        if (!isRunning && !_server.External.MayBeginNewHistory
+            && await _server.External.FindMismatch(cancel) is { Length: > 0 } mismatch)
+        {
+            return view with
+            {
+                CanStart = false,
+                Divergence = new Divergence(mismatch),
+                Drifts = [new SettingDrift("", mismatch, CanRestore: false)],
+            };
+        }
+
         if (status is null)
         {
             var error = isRunning ? _server.LastError : _server.DataDirectory.ReadLastError();
             return view with { Problem = error, Divergence = _follower.DivergenceWhileDown(isRunning ? "" : error) };
         }
 
+        await _server.External.Track(status, cancel);
         var isReplica = role == ServerRole.Standby;
         var errant = isReplica ? await _follower.Errant.Check(status, cancel) : null;
         return view with
@@ -150,7 +165,8 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     }
 
     /// <inheritdoc/>
-    public Task Hold(CancellationToken cancel) => _follower.Hold(cancel);
+    public Task Hold(CancellationToken cancel) =>
+        Task.WhenAll(_follower.Hold(cancel), _server.External.Finish(cancel));
 
     /// <inheritdoc/>
     public async Task<string> Seal(CancellationToken cancel)

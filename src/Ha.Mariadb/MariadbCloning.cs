@@ -13,10 +13,10 @@ internal sealed class MariadbCloning(MariadbServer server)
     public async Task<RepairResult> Run(string keptName, CancellationToken cancel)
     {
         var (programs, record) = (server.Programs, server.Facts.Record!);
-        var refusal = await programs.CheckInstalled(cancel);
+        var (layout, refusal) = await server.External.Reload(cancel);
         refusal = refusal.Length > 0 ? refusal
             : programs.Dialect.CheckCopySupport(server.Settings, await programs.ConfiguredOptions(cancel));
-        if (refusal.Length > 0)
+        if (layout is null || refusal.Length > 0)
         {
             return RepairResult.NotStarted(refusal);
         }
@@ -48,7 +48,7 @@ internal sealed class MariadbCloning(MariadbServer server)
                 marker = new MariadbMarker(record.SystemId, era, MariadbMarker.Copy, position);
             }
 
-            await server.Account.ImpersonateAsync(() => server.DataDirectory.PutInPlace(marker, keptName));
+            await server.Account.ImpersonateAsync(() => server.DataDirectory.PutInPlace(marker, keptName, layout));
             return RepairResult.Done;
         }
         catch (Exception e) when (MariadbCopy.IsExpected(e))

@@ -135,7 +135,8 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
     /// <param name="marker">The contents of the copy's marker file, or null to resume an interrupted
     /// replacement.</param>
     /// <param name="keptName">The name for the old data; see <see cref="KeptData"/>.</param>
-    public bool PutInPlace(MariadbMarker? marker, string keptName)
+    /// <param name="layout">Locates the old data's logs, which are moved aside with it.</param>
+    public bool PutInPlace(MariadbMarker? marker, string keptName, ServerLayout layout)
     {
         Forget();
         if (marker is not null)
@@ -144,8 +145,12 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
             Directory.Move(PathOf(StagingName), PathOf(Complete));
         }
 
-        KeptData.Replace(settings.Data, keptName, name => DataDirectorySwap.ReplaceContents(
-            settings.Data, Complete, IsDatabaseEntry, MarkerFile, KeptData.Inside(settings.Data, name)));
+        KeptData.Replace(settings.Data, keptName, name =>
+        {
+            layout.MoveLogsAside(name);
+            DataDirectorySwap.ReplaceContents(
+                settings.Data, Complete, IsDatabaseEntry, MarkerFile, KeptData.Inside(settings.Data, name));
+        });
         Forget();
         return true;
     }
@@ -232,6 +237,6 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
     private static partial Regex LogName();
 
     [GeneratedRegex(@"\A(#|ib_|ibdata|ibtmp|undo_?\d|aria_log|ddl_recovery|xtrabackup_|mariadb_backup_|(multi-)?master.*\.info\z"
-        + @"|relay-log.*\.info\z|(auto|mysqld-auto|backup-my)\.cnf\z|tc\.log\z|ha-(mark|lineage)\z|.*\.ib[du]\z)")]
+        + @"|relay-log.*\.info\z|(auto|mysqld-auto|backup-my)\.cnf\z|tc\.log\z|ha-(mark|lineage)\z|(.*\.)?ha-stamp\z|.*\.ib[du]\z)")]
     private static partial Regex ServerFile();
 }

@@ -19,6 +19,11 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string Replica => "slave";
 
+    public override string DefaultBinlog => "ha-bin";
+
+    public override (string Option, string RemoveSql) Delay =>
+        ("MASTER_DELAY", "stop slave; change master to master_delay = 0; start slave");
+
     public override string SemiSyncReplica => "rpl_semi_sync_slave_enabled";
 
     public override string SemiSyncPrimary => "rpl_semi_sync_master_enabled";
@@ -51,6 +56,7 @@ internal sealed class MariadbDialect : ServerDialect
                 host, columns["Slave_IO_Running"], columns["Slave_SQL_Running"], columns["Gtid_IO_Pos"], ErrorOf(columns, "IO"), ErrorOf(columns, "SQL"))
             {
                 Filters = FiltersOf(columns),
+                Delay = DelayOf(columns),
             },
             columns["pid"].EndsWith(PidFile, StringComparison.Ordinal), Sets: null),
         columns);
@@ -92,7 +98,7 @@ internal sealed class MariadbDialect : ServerDialect
         "--rpl-semi-sync-master-timeout=4294967295", "--rpl-semi-sync-master-wait-no-slave=1",
         "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
         $"--init-rpl-role={(keepsBinlog ? "MASTER" : "SLAVE")}",
-        .. ValueOf(configured, "log-bin") is null ? ["--log-bin=ha-bin"] : Array.Empty<string>(),
+        .. ValueOf(configured, "log-bin") is null ? [$"--log-bin={DefaultBinlog}"] : Array.Empty<string>(),
     ];
 
     public override string CheckVersion(Version version, MariadbSettings settings) =>

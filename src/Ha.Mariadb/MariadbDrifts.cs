@@ -89,6 +89,11 @@ internal sealed class MariadbDrifts(MariadbServer server)
         return status.Source is not { } source ? [] :
         [
             source.Filters.Length == 0 ? "" : $"the replica skips transactions because of {source.Filters}. Remove the filter",
+
+            // Removing the delay can discard the relay log, so only a primary is sure to have those transactions.
+            source.Delay == TimeSpan.Zero ? ""
+                : $"the replica has {status.Dialect.Delay.Option} = {source.Delay.TotalSeconds:0}, so it cannot be promoted or follow a new primary until that many "
+                    + $"seconds have passed. While a primary is running, run '{status.Dialect.Delay.RemoveSql}' on the replica",
             !source.IsRunning ? "" : _login.Poll(async () =>
                 await MariadbInspection.LoginError(
                     server.Settings, source.Host, CancellationToken.None) is { Length: > 0 } error

@@ -65,6 +65,11 @@ internal sealed class MariadbFollower(MariadbServer server)
             return missing;
         }
 
+        if (await server.External.PrepareLaunch(cancel) is { Length: > 0 } mismatch)
+        {
+            return mismatch;
+        }
+
         // A server that may continue as the primary must keep its whole binlog.
         var (record, self) = (server.Facts.Record, server.Facts.Cluster.Self);
         _truncatesBinlog = record is not null && record.Primary != self && server.Facts.AcceptedLoss?.Node != self

@@ -100,12 +100,18 @@ internal sealed class MariadbPrograms(
 
     /// <summary>Returns the options in the server's configuration files, as reported by
     /// <c>--print-defaults</c>.</summary>
-    public async Task<IReadOnlyList<string>> ConfiguredOptions(CancellationToken cancel)
+    public async Task<IReadOnlyList<string>> ConfiguredOptions(CancellationToken cancel) =>
+        (await ReadOptions(cancel)).Options;
+
+    /// <summary>Returns the configured options, and an error message if they may be incomplete.</summary>
+    public async Task<(IReadOnlyList<string> Options, string Error)> ReadOptions(CancellationToken cancel)
     {
         var end = await account.Run(
             ServerPath!, [.. ConfigFile(settings), "--print-defaults"], s_noEnvironment, s_runTimeout, cancel);
-        return end.Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
+        var options = end.Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
             .Where(word => word.StartsWith("--", StringComparison.Ordinal)).ToList();
+        return (options, end is { ExitCode: 0, TimedOut: false } ? "" : SafeText.Of(
+            $"the server's configuration cannot be read: {(end.TimedOut ? "the server binary did not respond" : end.Errors.Trim().Split('\n')[0])}"));
     }
 
     /// <summary>Returns the last value of the named option, or null if it is not set. Underscores and hyphens in option

@@ -25,7 +25,7 @@ internal sealed class MariadbServer : DatabaseServer
     public MariadbServer(MariadbSettings settings, ServerContext context)
         : base(context, settings.Data, MariadbPrograms.ProcessNames)
     {
-        Lineage = new LineageAttributes(this);
+        (Lineage, External) = (new LineageAttributes(this), new ExternalFiles(this));
         UpdateSettings(settings);
     }
 
@@ -36,6 +36,8 @@ internal sealed class MariadbServer : DatabaseServer
     public MariadbPrograms Programs { get; private set; }
 
     public LineageAttributes Lineage { get; }
+
+    public ExternalFiles External { get; }
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
     /// stopped.</summary>
@@ -183,6 +185,11 @@ internal sealed class MariadbServer : DatabaseServer
 
         if (!Process.IsAlive())
         {
+            if ((await External.FindMismatch(cancel)).Length > 0)
+            {
+                return new DataReport(self, identity, default, IsAtRest: true) { Trust = DataTrust.Partial };
+            }
+
             return marker is { Run: MariadbMarker.Clean, Gtid.Length: > 0 }
                 ? new DataReport(self, identity, PositionAt(GtidText.NumberOf(marker.Gtid)), true) : null;
         }
@@ -301,7 +308,8 @@ internal sealed class MariadbServer : DatabaseServer
         {
             "0" => "",
             null => LastError,
-            _ => $"the server has not applied its relay log after {limit.TotalSeconds:0} s",
+            _ => $"the server has not applied its relay log after {limit.TotalSeconds:0} s"
+                + (source.Delay == TimeSpan.Zero ? "" : $", because it has {status.Dialect.Delay.Option} = {source.Delay.TotalSeconds:0}"),
         };
     }
 

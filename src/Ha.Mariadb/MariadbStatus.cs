@@ -48,6 +48,9 @@ internal sealed record ReplicaThreadStatus(
     /// <summary>The names of the replication filters that are set, separated by commas.</summary>
     public string Filters { get; init; } = "";
 
+    /// <summary>How long the replica waits on purpose before it applies a transaction.</summary>
+    public TimeSpan Delay { get; init; }
+
     /// <summary>True if only the SQL thread was stopped, and by a statement rather than an error. Backup programs do
     /// this to get a stable position.</summary>
     public bool IsPaused => Receiving != "No" && Applying == "No" && ApplyError.Number == 0;

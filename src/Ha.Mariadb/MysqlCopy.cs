@@ -109,30 +109,12 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
     }
 
     /// <summary>Removes the temporary server that received a clone, and any partial copy, because InnoDB would mistake
-    /// their files for its own. After a fresh copy it also deletes the old binlog. That binlog may be outside the data
-    /// directory, and would add the old data's transactions to the copy.</summary>
+    /// their files for its own.</summary>
     public async Task CleanUp(CancellationToken cancel)
     {
         await RemoveSeed();
         server.Account.Impersonate(
             () => DataDirectorySwap.Delete(Path.Combine(server.Settings.Data, MariadbDataDirectory.StagingName)));
-        if (server.DataDirectory.Marker?.Run != MariadbMarker.Copy)
-        {
-            return;
-        }
-
-        var configured = await server.Programs.ConfiguredOptions(cancel);
-        var named = MariadbPrograms.ValueOf(configured, "log-bin-index") is { Length: > 0 } own
-            ? Path.HasExtension(own) ? own : own + ".index"
-            : Path.ChangeExtension(MariadbPrograms.ValueOf(configured, "log-bin") ?? "", ".index");
-        var index = Path.Combine(server.Settings.Data, named);
-        server.Account.Impersonate(() =>
-        {
-            foreach (var name in File.Exists(index) ? File.ReadAllLines(index).Append(index) : [])
-            {
-                File.Delete(Path.Combine(server.Settings.Data, name));
-            }
-        });
     }
 
     private async Task<string> RequestClone(string primary, CancellationToken cancel)

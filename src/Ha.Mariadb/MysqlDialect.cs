@@ -26,6 +26,11 @@ internal sealed class MysqlDialect : ServerDialect
 
     public override string Replica => "replica";
 
+    public override string DefaultBinlog => "binlog";
+
+    public override (string Option, string RemoveSql) Delay =>
+        ("SOURCE_DELAY", "stop replica sql_thread; change replication source to source_delay = 0; start replica sql_thread");
+
     public override string SemiSyncReplica => "rpl_semi_sync_replica_enabled";
 
     public override string SemiSyncPrimary => "rpl_semi_sync_source_enabled";
@@ -66,6 +71,7 @@ internal sealed class MysqlDialect : ServerDialect
                 host, columns["Replica_IO_Running"], columns["Replica_SQL_Running"], received.Text, ErrorOf(columns, "IO"), ErrorOf(columns, "SQL"))
             {
                 Filters = FiltersOf(columns),
+                Delay = DelayOf(columns),
             },
             columns["pid"].EndsWith(PidFile, StringComparison.Ordinal), new GtidStatus(Guid.Parse(columns["uuid"]), logged, received));
         return WithSettings(status, columns);
@@ -106,7 +112,7 @@ internal sealed class MysqlDialect : ServerDialect
         "--rpl-semi-sync-source-timeout=4294967295", "--rpl-semi-sync-source-wait-no-replica=1",
         "--rpl-semi-sync-source-wait-for-replica-count=1", "--rpl-semi-sync-source-wait-point=AFTER_SYNC",
         // Repeat log-bin on the command line, because a later skip-log-bin in the configuration could disable it.
-        ValueOf(configured, "log-bin") is "" ? "--log-bin" : $"--log-bin={ValueOf(configured, "log-bin") ?? "binlog"}",
+        ValueOf(configured, "log-bin") is "" ? "--log-bin" : $"--log-bin={ValueOf(configured, "log-bin") ?? DefaultBinlog}",
     ];
 
     public override string CheckVersion(Version version, MariadbSettings settings) =>

@@ -10,8 +10,7 @@ internal abstract partial class ServerDialect
 {
     // Options that move storage engine files out of the data directory. They are unsupported because a copy puts all
     // files in one directory.
-    private static readonly string[] s_directoryOptions =
-        ["innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "innodb-directories", "aria-log-dir-path"];
+    private static readonly string[] s_directoryOptions = [.. ServerLayout.EngineOptions, "innodb-directories"];
 
     private static readonly string[] s_filterColumns =
     [
@@ -28,6 +27,12 @@ internal abstract partial class ServerDialect
     /// <summary>The keyword that follows START, STOP and RESET in replication statements: "slave" or
     /// "replica".</summary>
     public abstract string Replica { get; }
+
+    /// <summary>The name of the binlog if the configuration does not set <c>log_bin</c>.</summary>
+    public abstract string DefaultBinlog { get; }
+
+    /// <summary>The option that delays a replica, and the statements that remove the delay.</summary>
+    public abstract (string Option, string RemoveSql) Delay { get; }
 
     /// <summary>The variable that enables semi-sync acknowledgments on a replica. It takes effect at the replica's next
     /// connection.</summary>
@@ -106,7 +111,10 @@ internal abstract partial class ServerDialect
     public virtual string CheckCopySupport(MariadbSettings settings, IReadOnlyList<string> configured) =>
         Array.Find(s_directoryOptions, name => MariadbPrograms.ValueOf(configured, name) is { } directory
             && Path.GetFullPath(Path.Combine(settings.Data, directory)).TrimEnd('/') != settings.Data) is { } option
-            ? $"the server's configuration sets {option}. Move those files into {settings.Data}, and remove the option" : "";
+            ? $"the server's configuration sets {option}. Move those files into {settings.Data}, and remove the option"
+            : MariadbPrograms.ValueOf(configured, "innodb-data-file-path")?.Split(';').Any(Path.IsPathRooted) == true
+                ? $"the server's configuration has a directory in innodb-data-file-path. Move those files into {settings.Data}, and remove the directory from the option"
+                : "";
 
     /// <summary>Returns the data copy method for this kind of server.</summary>
     public abstract IServerCopy CopyFor(MariadbServer server);
@@ -126,6 +134,10 @@ internal abstract partial class ServerDialect
     /// <summary>Returns the names of the replication filters that are set.</summary>
     protected static string FiltersOf(IReadOnlyDictionary<string, string> columns) => string.Join(
         ", ", s_filterColumns.Where(name => columns.GetValueOrDefault(name, "").Length > 0).Select(name => name.ToLowerInvariant()));
+
+    /// <summary>Returns the configured replication delay.</summary>
+    protected static TimeSpan DelayOf(IReadOnlyDictionary<string, string> columns) => TimeSpan.FromSeconds(
+        uint.TryParse(columns.GetValueOrDefault("SQL_Delay"), CultureInfo.InvariantCulture, out var delay) ? delay : 0);
 
     /// <summary>Adds the values of <see cref="SettingColumns"/> to a status.</summary>
     protected static MariadbStatus WithSettings(MariadbStatus status, IReadOnlyDictionary<string, string> columns) =>

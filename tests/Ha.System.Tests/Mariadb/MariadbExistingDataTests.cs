@@ -60,6 +60,51 @@ public sealed class MariadbExistingDataTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task Only_the_running_primary_can_be_promoted_after_its_adoption()
+    {
+        using var farm = await MariadbFarm.Make("n1", "n2");
+        await farm.Shell("cp -a n1 n2");
+        farm.Configure("log_bin = old");
+        await farm.StartByHand("n1", "--server-id=1");
+        await farm.StartByHand("n2", "--server-id=2");
+        await farm.Rule("n2", $"create user old; grant replication slave on *.* to old; {Shop}");
+        await farm.Rule("n1", $"change master to master_host = '127.0.77.2', master_port = {farm.Port}, master_user = 'old', master_use_gtid = slave_pos; start slave");
+        await farm.Until("the row on n1", async () => await farm.Ask("n1", "select i from d.t") == "1");
+        foreach (var node in (string[])["n1", "n2"])
+        {
+            Assert.Contains("must be restarted", (await farm.Order(node, "monitor")).Reason, StringComparison.Ordinal);
+            await farm.Done(node, "stop");
+            await farm.Done(node, "start");
+        }
+
+        await farm.Until("the primary's score and the replica's position", () => Task.FromResult(
+            farm.Cluster.Attribute("n2", "master-db") is not null && farm.Cluster.Attribute("n1", "mariadb-position-db") is not null));
+        Assert.Null(farm.Cluster.Attribute("n1", "master-db"));
+        await farm.Done("n2", "promote");
+        await farm.Ask("n2", "insert into d.t values (2)", seconds: 30);
+        await farm.Rows("n1", "1,2");
+        Assert.True(farm.Copies == 0, farm.Log);
+    }
+
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_delayed_replica_is_reported_and_follows_a_new_primary_after_the_suggested_statements()
+    {
+        const string remedy = "stop slave; change master to master_delay = 0; start slave";
+        using var farm = await MariadbFarm.Make("n1", "n2");
+        await farm.StartAll();
+        await farm.Rows("n2", "");
+        await farm.Rule("n2", "stop slave; change master to master_delay = 3600; start slave");
+        await farm.Reports("n2", $"run '{remedy}'");
+        await farm.Ask("n1", "insert into d.t values (1)", seconds: 30);
+        await farm.Done("n1", "demote");
+        await farm.Done("n1", "promote");
+        await farm.Reports("n2", "has not applied its relay log after 2 s, because it has MASTER_DELAY = 3600");
+        await farm.Rule("n2", remedy);
+        await farm.Rows("n2", "1");
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_primary_whose_disk_was_rolled_back_is_not_promoted_and_a_moved_binlog_continues()
     {
         using var farm = await MariadbFarm.Make("n1", "n2");

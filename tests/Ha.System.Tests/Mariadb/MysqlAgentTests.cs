@@ -11,6 +11,35 @@ public sealed class MysqlAgentTests
     private static readonly string? s_server = Environment.GetEnvironmentVariable("HA_TEST_MYSQL");
 
     [Fact, Requires(Need.Mysql), Trait("Tier", "full/databases")]
+    public async Task A_replica_with_an_older_data_directory_is_copied_and_its_external_binlog_is_kept()
+    {
+        using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");
+        await farm.Done("n1", "start");
+        await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
+        await farm.Rule(
+            "n1", "set global super_read_only = 0; create user app; grant all on d.* to app; create database d; create table d.t (i int primary key)");
+        await farm.Done("n2", "start");
+        await farm.Done("n1", "promote");
+        await farm.Voters("n2");
+        await farm.Healthy("n1", "n2");
+        await farm.Done("n2", "stop");
+        await farm.Shell("cp -a n2 snapshot");
+        await farm.Done("n2", "start");
+        await farm.Healthy("n1", "n2");
+        await farm.Ask("n1", "create table d.after_the_snapshot (i int); insert into d.t values (1)", seconds: 60);
+        await farm.Rows("n2", "1");
+        Assert.True(farm.Copies == 1, farm.Log);
+
+        await farm.Done("n2", "stop");
+        await farm.Shell("rm -r n2; mv snapshot n2");
+        await farm.Done("n2", "start");
+        await farm.Healthy("n1", "n2");
+        await farm.Ask("n1", "insert into d.t values (2)", seconds: 60);
+        await farm.Rows("n2", "1,2");
+        await farm.Shell("grep -q after_the_snapshot n2-bin.ha-kept/*/n2-bin.0*");
+    }
+
+    [Fact, Requires(Need.Mysql), Trait("Tier", "full/databases")]
     public async Task A_cluster_is_made_drops_what_is_errant_and_fails_over_in_the_middle_of_a_transaction()
     {
         using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");
