@@ -11,6 +11,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_configInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_hostInterval = TimeSpan.FromSeconds(2);
 
     // A primary saves its current offset often, and a replica saves an older one. A replica's saved offset can then be
     // the higher one only if the primary's disk was rolled back.
@@ -23,6 +24,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     private readonly RedisDemotion _demotion = new(server);
     private readonly PeriodicCheck<RedisConfig?> _config = new(
         server.Time, s_configInterval, null, RedisServer.IsExpected);
+    private readonly PeriodicCheck<string[]> _hostProblems = new(
+        server.Time, s_hostInterval, [], RedisServer.IsExpected);
     private readonly PeriodicCheck<bool> _primarySave = new(
         server.Time, s_primaryProgress, false, RedisServer.IsExpected);
     private readonly PeriodicCheck<bool> _replicaSave = new(
@@ -71,15 +74,16 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     {
         var config = server.ReadConfig();
         return Task.FromResult(RedisHostInspection.RenamedCommands(config) is { Length: > 0 } renamed ? renamed
-            : server.Facts.Record is null && server.Files.DataFiles(config).Count == 0
+            : server.Facts.Record is not null ? ""
+            : server.Files.ExternalData(config) is { Length: > 0 } external ? external
+            : server.Files.DataFiles(config).Count == 0
                 ? RedisHostInspection.OtherDataDirectory(server.Settings, config, server.Account) : "");
     }
 
     /// <inheritdoc/>
     public async Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel) =>
         await server.QueryStatus(cancel) is not { } status ? (null, "")
-        : (status.IsPrimary && server.Facts.Record?.Primary == server.Facts.Cluster.Self && server.IsComplete(status)
-            ? ServerRole.Primary : ServerRole.Standby, "");
+        : (server.MayStayPrimary(status) ? ServerRole.Primary : ServerRole.Standby, "");
 
     /// <inheritdoc/>
     public void Reset(bool isPromoted)
@@ -129,8 +133,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             IsComplete = own.Trust == DataTrust.Complete,
             IsReplicating = isReplicating,
             IsAcknowledging = true,
-            Divergence = role == ServerRole.Standby && _follower.MustKeepData(status)
-                ? new Divergence("a full resync will replace the data") { IsRoutine = true } : null,
+            Divergence = role == ServerRole.Standby ? FindDivergence(status) : null,
             Problem = role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
             Drifts = await FindDrifts(role, status, config, cancel),
@@ -143,15 +146,24 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         DiskSpace.HasRoomForCopy(server.Account, server.Settings.Data, server.Files.DataFiles(server.Config).Contains);
 
     /// <inheritdoc/>
-    public Task<string> Restore(SettingDrift drift, CancellationToken cancel) =>
-        drift.Name == RedisPrimaryLoop.AclDrift ? _primaryLoop.RestoreAcl(cancel) : server.Execute(
-            cancel, ["config", "set", drift.Name, drift.Name == AppendOnly ? "yes" : Required(true).First(one => one.Name == drift.Name).Value]);
+    public async Task<string> Restore(SettingDrift drift, CancellationToken cancel)
+    {
+        // The query records that a replica was writable, before the evidence is removed.
+        if (await server.QueryStatus(cancel) is null)
+        {
+            return server.LastError;
+        }
+
+        return await (drift.Name == RedisPrimaryLoop.AclDrift ? _primaryLoop.RestoreAcl(cancel) : server.Execute(
+            cancel, ["config", "set", drift.Name, drift.Name == AppendOnly ? "yes" : Required(true).First(one => one.Name == drift.Name).Value]));
+    }
 
     /// <inheritdoc/>
     public async Task<string> Launch(CancellationToken cancel)
     {
         server.ClearStatus();
         _config.Reset();
+        _hostProblems.Reset();
         var error = await server.Start(cancel);
         _isLoading = error.Length == 0;
         return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
@@ -235,6 +247,10 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     /// <inheritdoc/>
     public Task<StopOutcome> Stop(TimeSpan limit) => _demotion.Stop(limit);
 
+    private Divergence? FindDivergence(RedisStatus status) => server.Files.Marker?.Run == RedisMarker.Written
+        ? new Divergence("replica-read-only was set to no, so clients may have changed the data of this replica") { HasOwnWrites = true }
+        : _follower.MustKeepData(status) ? new Divergence("a full resync will replace the data") { IsRoutine = true } : null;
+
     private List<(string Name, string Value)> Required(bool isPrimary) =>
     [
         ("replica-read-only", "yes"), ("min-replicas-max-lag", "1"), ("repl-diskless-sync-delay", "0"),
@@ -245,7 +261,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     private async Task<ValueList<SettingDrift>> FindDrifts(
         ServerRole role, RedisStatus status, RedisConfig config, CancellationToken cancel)
     {
-        var required = Required(role == ServerRole.Primary);
+        // An adopted primary keeps accepting writes while its replicas reconnect.
+        var required = Required(role == ServerRole.Primary && server.Facts.Record is { Needed: > 0 });
         var replies = await server.Send(
             cancel, [.. required.Select(setting => (string[])["config", "get", setting.Name]), ["acl", "list"]]);
         var drifts = new List<SettingDrift>();
@@ -268,6 +285,12 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
                 _primaryLoop.AclDrifts([.. users.Values.OfType<RespReply.Text>().Select(user => user.Value)]));
         }
 
+        var problems = _hostProblems.Poll(() => Task.FromResult<string[]>(
+        [
+            RedisUnit.Warning(server.Settings, server.Process.Id, status), server.Files.ExternalData(config),
+            RedisHostInspection.Rewritten(server.Settings, config),
+        ]));
+        drifts.AddRange(problems.Where(text => text.Length > 0).Select(text => new SettingDrift("", text, false)));
         return drifts.ToValueList();
     }
 

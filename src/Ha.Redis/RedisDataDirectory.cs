@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 using Ha.Resources.Linux;
 
@@ -60,6 +61,16 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     /// the snapshot and start empty.</summary>
     public bool HasOnlySnapshot(RedisConfig config) => account.Impersonate(
         () => File.Exists(PathOf(config.SnapshotFile)) && !config.LogFiles.Any(name => File.Exists(PathOf(name))));
+
+    /// <summary>Returns a warning if a snapshot or an append-only file is stored elsewhere, otherwise empty. The marker
+    /// would not show that such a file was restored, and a re-clone could not keep it.</summary>
+    public string ExternalData(RedisConfig config) => account.Impersonate(() => config.LogFiles
+        .Select(file => file.Split('/')[0]).Append(config.SnapshotFile).Select(PathOf)
+        .FirstOrDefault(entry => new FileInfo(entry).LinkTarget is not null
+            || (Directory.Exists(entry) && FileStatus.Of(entry)?.Device != FileStatus.Of(path)?.Device)))
+        is { } external ? SafeText.Of($"{external} is a symbolic link or a mount point, so the agent cannot detect that its data was restored or replaced. "
+            + $"While the server is stopped, move its contents to the file system of {path}")
+        : "";
 
     /// <summary>Moves the data of a stopped server aside.</summary>
     public void MoveAside(RedisConfig config, string keptName)

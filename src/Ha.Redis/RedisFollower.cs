@@ -16,6 +16,7 @@ internal sealed class RedisFollower(RedisServer server)
 
     private (string Run, string Promotion)? _keptFor;
     private long _pointedAt;
+    private string _pointedRun = "";
     private TimeSpan _backoff = s_firstBackoff;
 
     /// <summary>The reason why the server is not replicating; empty if there is no problem.</summary>
@@ -47,6 +48,12 @@ internal sealed class RedisFollower(RedisServer server)
             return false;
         }
 
+        if (status.IsLinked && server.Files.Marker is null && RedisServer.IdentityOf(status) == record.SystemId)
+        {
+            // The server replicates from an adopted primary under another of its addresses.
+            return false;
+        }
+
         var (own, era) = (server.Describe(status), record.Reached.Timeline);
         return own.Trust != DataTrust.Complete || !(own.Position.Timeline == era
             || (own.Position.Timeline == era - 1 && own.Position.Lsn <= record.Reached.Lsn));
@@ -71,7 +78,8 @@ internal sealed class RedisFollower(RedisServer server)
     public async Task Step(RedisStatus status, CancellationToken cancel)
     {
         var (facts, self) = (server.Facts, server.Facts.Cluster.Self);
-        if (server.MustStayDetached || facts.Record is not { } record)
+        if (server.MustStayDetached || facts.Record is not { } record
+            || server.Files.Marker?.Run == RedisMarker.Written)
         {
             // Stay disconnected from the old primary during a promotion. The candidate is about to be promoted, or is
             // fetching newer data from this server.
@@ -80,7 +88,10 @@ internal sealed class RedisFollower(RedisServer server)
         }
 
         var isListed = record.SyncStandbys.Contains(self);
-        await facts.Publish(JoinRequest, isListed ? null : status.RunId, cancel);
+
+        // An adopted primary waits for the withdrawal, which shows that this replica will not reconnect again.
+        var hasJoined = isListed && (record.Needed > 0 || server.IsComplete(status));
+        await facts.Publish(JoinRequest, hasJoined ? null : status.RunId, cancel);
         server.MayHaveLostWrites = server.MayHaveLostWrites && (isListed || record.Primary == self);
         Error = isListed ? "" : $"waiting for {record.Primary} to allow this replica to connect";
         if (isListed && HasPrimary && facts.Record == record && !MustKeepData(status))
@@ -96,7 +107,9 @@ internal sealed class RedisFollower(RedisServer server)
     {
         var address = server.Facts.Cluster.AddressOf(record.Primary);
         var isPointed = IsPointed(status);
-        if (isPointed && status.IsLinked)
+
+        // A link that the agent did not set up has another user, which the primary cannot lock out.
+        if (isPointed && status.IsLinked && (server.IsComplete(status) || _pointedRun == status.RunId))
         {
             server.Files.Write(new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId));
             (Error, server.MayHaveLostWrites, _backoff) = ("", true, s_firstBackoff);
@@ -115,7 +128,7 @@ internal sealed class RedisFollower(RedisServer server)
             server.Files.Write(RedisMarker.Joining(record.SystemId));
         }
 
-        _pointedAt = server.Time.GetTimestamp();
+        (_pointedAt, _pointedRun) = (server.Time.GetTimestamp(), status.RunId);
         if (isPointed)
         {
             // REPLICAOF with an unchanged address does nothing, so detach first to force a reconnect.

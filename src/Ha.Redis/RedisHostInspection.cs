@@ -32,6 +32,11 @@ public static class RedisHostInspection
     /// <summary>Diagnostic code: the configuration names a different data directory than the resource.</summary>
     public const string OtherDirectory = "HA2177";
 
+    private const string RewrittenText =
+        "CONFIG REWRITE has saved the agent's settings, so a server that is started by hand could overwrite its replicas";
+
+    private const string RewrittenLines = "the lines that begin with 'user ha-', 'replicaof', 'masteruser' and 'min-replicas-to-write'";
+
     private static readonly string[] s_loopback = ["127.0.0.1", "::1", "localhost"];
 
     /// <summary>Runs all checks and returns the problems found.</summary>
@@ -72,6 +77,11 @@ public static class RedisHostInspection
             if (OtherDataDirectory(settings, config, account) is { Length: > 0 } other)
             {
                 findings.Add(new HostFinding(OtherDirectory, other, ""));
+            }
+
+            if (new RedisDataDirectory(settings.Data, account).ExternalData(config) is { Length: > 0 } external)
+            {
+                findings.Add(new HostFinding(WrongSetting, external, ""));
             }
 
             var tls = settings.UsesTls ? RedisTls.OptionsOf(config, account) : null;
@@ -135,12 +145,9 @@ public static class RedisHostInspection
             yield return Wrong(renamed, "");
         }
 
-        if (config.All("user").Any(words => words[0].StartsWith(RedisServer.UserOf(""), StringComparison.Ordinal))
-            || config.Value("min-replicas-to-write") == RedisServer.BlockWritesCommand[^1])
+        if (IsRewritten(config))
         {
-            yield return Wrong(
-                "CONFIG REWRITE has saved the agent's settings, so a server that is started by hand could overwrite its replicas",
-                "remove the lines that begin with 'user ha-', 'replicaof', 'masteruser' and 'min-replicas-to-write'");
+            yield return Wrong(RewrittenText, $"remove {RewrittenLines}");
         }
 
         if (!config.IsAppendOnly)
@@ -165,11 +172,19 @@ public static class RedisHostInspection
             ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the parameter datadir"
             : "";
 
+    /// <summary>Returns a warning if the configuration file has settings of the agent, otherwise empty.</summary>
+    internal static string Rewritten(RedisSettings settings, RedisConfig config) =>
+        IsRewritten(config) ? $"{RewrittenText}. In {settings.ConfigFile}, remove {RewrittenLines}" : "";
+
+    private static bool IsRewritten(RedisConfig config) =>
+        config.All("user").Any(words => words[0].StartsWith(RedisServer.UserOf(""), StringComparison.Ordinal))
+        || config.Value("min-replicas-to-write") == RedisServer.BlockWritesCommand[^1];
+
     private static IEnumerable<HostFinding> CheckUnits(RedisSettings settings)
     {
         string[] units = [$"{settings.Kind}-server.service", $"{settings.Kind}.service", $"{settings.Kind}-sentinel.service"];
         return units.Where(unit => File.Exists($"/etc/systemd/system/multi-user.target.wants/{unit}")).Select(unit =>
-            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster's control", $"run 'systemctl disable --now {unit}', which also stops a server that systemd started"));
+            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster's control", $"run 'systemctl disable {unit}' and 'systemctl mask {unit}'. A running server keeps running"));
     }
 
     private static async Task<HostFinding?> CheckLogin(

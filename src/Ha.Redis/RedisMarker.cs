@@ -18,6 +18,10 @@ public sealed record RedisMarker(ulong Identity, int Era, ulong? Offset, string 
     /// <summary>The <see cref="Run"/> value after a clean shutdown, when all data is on disk.</summary>
     public const string Clean = "rest";
 
+    /// <summary>The <see cref="Run"/> value of a replica that clients could write to. Such writes do not change the
+    /// replication offset, so only a new copy makes the data reliable again.</summary>
+    public const string Written = "written";
+
     /// <summary>The name of the marker file.</summary>
     public const string FileName = "ha-mark";
 

@@ -34,6 +34,11 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             return "";
         }
 
+        if (record.Needed == 0)
+        {
+            server.Files.Write(new RedisMarker(record.SystemId, Era: 1, Offset: null, status.RunId));
+        }
+
         await facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
         await facts.Publish(RedisFollower.JoinRequest, null, cancel);
         var addresses = facts.Cluster.Nodes.Where(node => node != facts.Cluster.Self)
@@ -77,7 +82,11 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         RedisStatus status, SyncRecord record, Dictionary<string, string> addresses, CancellationToken cancel)
     {
         var self = server.Facts.Cluster.Self;
-        switch (RedisSyncStandbyMachine.Next(self, record, ReplicaViews(status, record, addresses)))
+        var others = ReplicaViews(status, record, addresses);
+        var joining = addresses.Keys.Where(node => server.Facts.Published(node, RedisFollower.JoinRequest) is not null);
+        var adopted = RedisSyncStandbyMachine.NextOfAdoption(record, others, joining.ToValueList(), status.Offset);
+        switch (adopted is null
+            ? RedisSyncStandbyMachine.Next(self, record, others) : new RedisSyncStandbyStep.Commit(adopted))
         {
             case RedisSyncStandbyStep.Commit commit:
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
@@ -86,9 +95,9 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                     return $"the list of synchronous replicas could not be recorded in the CIB: {error}";
                 }
 
-                var others = commit.Record.SyncStandbys.Where(node => node != self).ToList();
-                server.Log($"synchronous replicas: {PromotionChecks.Names(others)}");
-                var next = others.Except(record.SyncStandbys, StringComparer.Ordinal).ToList();
+                var listed = commit.Record.SyncStandbys.Where(node => node != self).ToList();
+                server.Log($"synchronous replicas: {PromotionChecks.Names(listed)}");
+                var next = listed.Except(record.SyncStandbys, StringComparer.Ordinal).ToList();
                 return next.Count == 0 ? "" : await AllowReplicas(next, cancel);
             case RedisSyncStandbyStep.Deny shut:
                 server.Log($"{string.Join(", ", shut.Nodes)} is disconnected, and will be removed from the synchronous replicas");
@@ -102,7 +111,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 return "";
             case RedisSyncStandbyStep.Allow open:
                 return await AllowReplicas(open.Nodes, cancel);
-            case RedisSyncStandbyStep.Idle { HasCopy: false }:
+            case RedisSyncStandbyStep.Idle { HasCopy: false } when record.Needed > 0:
                 return server.Settings.ContinuesWithoutReplicas ? "no replica is connected, so writes exist only on the primary"
                     : "no replica is connected, so writes are refused (NOREPLICAS)";
             default:

@@ -69,6 +69,13 @@ internal sealed class RedisServer : DatabaseServer
     /// <summary>True if the server's data contains every write that it ever acknowledged.</summary>
     public bool IsComplete(RedisStatus status) => Marker is { } marker && marker.Run == status.RunId;
 
+    /// <summary>True if the running server may continue as the primary: the cluster has promoted or adopted it, or the
+    /// cluster has no primary yet and this server already has replicas.</summary>
+    public bool MayStayPrimary(RedisStatus status) => status.IsPrimary && (Facts.Record is { } record
+        ? record.Primary == Facts.Cluster.Self
+            && (IsComplete(status) || (Marker is null && record.Needed == 0 && record.SystemId == IdentityOf(status)))
+        : Marker is null && status.Replicas.Count > 0);
+
     /// <summary>Derives a database identifier from the replication ID, for a server that has no marker file
     /// yet.</summary>
     public static ulong IdentityOf(RedisStatus status) =>
@@ -139,7 +146,11 @@ internal sealed class RedisServer : DatabaseServer
             return null;
         }
 
-        if (Marker is { Run: Started } marker && !status.IsLoading)
+        if (status.IsWritableReplica && (Marker ?? MarkerOfAdoptedReplica(status)) is { } exposed)
+        {
+            Files.Write(exposed with { Run = RedisMarker.Written });
+        }
+        else if (Marker is { Run: Started } marker && !status.IsLoading)
         {
             Files.Write(marker with { Run = status.RunId });
         }
@@ -154,6 +165,10 @@ internal sealed class RedisServer : DatabaseServer
         return status;
     }
 
+    private RedisMarker? MarkerOfAdoptedReplica(RedisStatus status) => status.IsLinked
+        && Facts.Cluster.Nodes.Any(node => status.Source == node || status.Source == Facts.Cluster.AddressOf(node))
+            ? RedisMarker.Joining(IdentityOf(status)) : null;
+
     /// <summary>Runs several commands in one pipeline.</summary>
     /// <returns>The error messages of the failed commands, or empty on success.</returns>
     public async Task<string> Execute(CancellationToken cancel, params IReadOnlyList<string[]> commands)
@@ -167,6 +182,7 @@ internal sealed class RedisServer : DatabaseServer
     /// <see cref="AllowReplica"/>.</summary>
     public Task<string> SetPrimary(string address, CancellationToken cancel) => Execute(
         cancel,
+        BlockWritesCommand,
         ["config", "set", "masteruser", UserOf(Facts.Cluster.Self)],
         ["config", "set", "masterauth", Settings.Password ?? "none"],
         ["replicaof", address, Settings.Port.ToString(CultureInfo.InvariantCulture)]);
@@ -216,7 +232,8 @@ internal sealed class RedisServer : DatabaseServer
             // An earlier release wrote the marker only after the first copy.
             var isCopy = record is not null && status.IsLinked && status.Source == Facts.Cluster.AddressOf(
                 record.Primary);
-            return !status.HasKeys && !isCopy ? new DataReport(self, 0, default, !status.IsPrimary) : new DataReport(
+            var isEmpty = !status.HasKeys && !isCopy && !(status.IsPrimary && status.Replicas.Count > 0);
+            return isEmpty ? new DataReport(self, 0, default, !status.IsPrimary) : new DataReport(
                 self, isCopy ? record!.SystemId : IdentityOf(status), new WalPosition(0, Math.Max(status.Offset, 1)),
                 !status.IsPrimary);
         }

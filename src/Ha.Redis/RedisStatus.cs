@@ -26,6 +26,12 @@ public sealed record RedisStatus
     /// replicas.</summary>
     public bool IsPrimary { get; init; }
 
+    /// <summary>True if the server is a replica that accepts writes from clients.</summary>
+    public bool IsWritableReplica { get; init; }
+
+    /// <summary>True if the server reports its state to systemd, which has started it.</summary>
+    public bool IsSupervised { get; init; }
+
     /// <summary>True while the server is loading a dataset, from disk or from a full resync.</summary>
     public bool IsLoading { get; init; }
 
@@ -81,6 +87,8 @@ public sealed record RedisStatus
             ReplicationId = Field("master_replid"),
             IsOnDisk = Field("aof_enabled") == "1" || Field("rdb_changes_since_last_save") == "0",
             IsPrimary = Field("role") == "master",
+            IsWritableReplica = Field("slave_read_only") == "0",
+            IsSupervised = Field("process_supervised") == "systemd",
             IsLoading = Field("loading") == "1" || Field("async_loading") == "1",
             Source = Field("master_host"),
             SourcePort = (int)Number(Field("master_port")),

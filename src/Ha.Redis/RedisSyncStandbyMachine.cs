@@ -88,6 +88,25 @@ public static class RedisSyncStandbyMachine
         (record?.Serial ?? 0) + 1, identity, self, SyncRecord.Sorted([.. record?.SyncStandbys ?? [], self]), Needed: 1,
         new WalPosition((record?.Reached.Timeline ?? 0) + 1, offset));
 
+    /// <summary>Returns the next record for a primary that was adopted while it ran, or null if there is none. The
+    /// adoption first begins an era. The record promises nothing until the replicas connect as their own ACL users, and
+    /// writes do not need a replica until then.</summary>
+    /// <param name="joining">The nodes that have not yet reconnected as their own ACL user.</param>
+    /// <param name="offset">The primary's replication offset.</param>
+    public static SyncRecord? NextOfAdoption(
+        SyncRecord record, ValueList<RedisReplicaView> others, ValueList<string> joining, ulong offset)
+    {
+        if (record.Needed > 0)
+        {
+            return null;
+        }
+
+        var next = AtPromotion(record.Primary, record, record.SystemId, offset) with { Reached = new(1, offset) };
+        var online = others.Where(one => one.IsOnline).Select(one => one.Node).ToList();
+        return record.Reached.Timeline == 0 ? next with { Needed = 0 }
+            : online.TrueForAll(record.SyncStandbys.Contains) && online.Except(joining).Any() ? next : null;
+    }
+
     private static RedisSyncStandbyStep.Commit Write(SyncRecord record, IEnumerable<string> voters) =>
         new(record with { Serial = record.Serial + 1, SyncStandbys = SyncRecord.Sorted(voters) });
 }

@@ -1,3 +1,6 @@
+using System.Net.Sockets;
+using Ha.InformationBase.Model;
+using Ha.Redis;
 using Ha.Resources.Database;
 
 namespace Ha.Tests.Redis;
@@ -75,20 +78,128 @@ public sealed class RedisExistingDataTests
     }
 
     [Fact, Requires(Need.Redis)]
-    public async Task A_running_primary_and_its_replica_are_adopted_without_a_resync()
+    public async Task A_running_primary_stays_writable_and_its_replicas_are_adopted_without_a_resync()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2", "n3");
+        await farm.StartByHand("n2", "--repl-diskless-sync-delay 0");
+        Assert.Equal("OK", await farm.Ask("n2", "acl setuser old on >old +@all"));
+        await farm.StartByHand("n1", $"--masteruser old --masterauth old --replicaof 127.0.77.2 {farm.Port}");
+
+        // This replica knows the primary by another spelling of its address.
+        await farm.StartByHand("n3", $"--masteruser old --masterauth old --replicaof 127.0.19714 {farm.Port}");
+        await farm.Answers("n2", "OK 2", "set a 1", "wait 2 200");
+        await farm.Order("n1", "monitor");
+        Assert.Equal(8, (await farm.Order("n2", "monitor")).Code);
+        await farm.Order("n3", "monitor");
+        var adoption = Task.WhenAll(farm.Voters("n1", "n3"), farm.Healthy("n1", "n2", "n3"));
+        var writes = 0;
+        while (!adoption.IsCompleted)
+        {
+            Assert.Equal($"{++writes}", await farm.Ask("n2", "incr count"));
+        }
+
+        await adoption;
+        await farm.Healthy("n1", "n2", "n3");
+        Assert.Equal(("n2", 1), (farm.Record!.Primary, farm.Record.Needed));
+        Assert.Contains("sync_full:2\r", await farm.Ask("n2", "info stats"), StringComparison.Ordinal);
+        Assert.DoesNotContain("user=old", await farm.Ask("n2", "client list"), StringComparison.Ordinal);
+
+        // The adopted primary survives a restart of the daemon, and can be replaced.
+        farm.Begin("n2");
+        Assert.Equal(8, (await farm.Order("n2", "monitor")).Code);
+        Assert.Equal("OK 1", await farm.Ask("n2", "set b 1", "wait 1 2000"));
+        await farm.Kill("n2");
+        await farm.Done("n1", "promote");
+        await farm.Answers("n1", $"{writes} 1 OK 1", "get count", "get b", "set c 1", "wait 1 2000");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_server_that_systemd_supervises_is_reported_until_the_cluster_has_restarted_it()
     {
         using var farm = await RedisFarm.Prepare("n1", "n2");
-        await farm.StartByHand("n1", "--repl-diskless-sync-delay 0");
-        Assert.Equal("OK", await farm.Ask("n1", "acl setuser old on >old +@all"));
-        await farm.StartByHand("n2", $"--masteruser old --masterauth old --replicaof 127.0.77.1 {farm.Port}");
-        await farm.Answers("n1", "OK 1", "set a 1", "wait 1 200");
-        await farm.Order("n1", "monitor");
-        await farm.Order("n2", "monitor");
-        await farm.Until("a score", () => Task.FromResult(farm.Cluster.Attribute("n1", "master-db") is not null));
-        await farm.Done("n1", "promote");
-        await farm.Answers("n1", "1 OK 1", "get a", "set b 1", "wait 1 2000");
+        using var systemd = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        systemd.Bind(new UnixDomainSocketEndPoint($"\0ha-test-notify-{farm.Port}"));
+        await farm.Shell(
+            "n2", $"NOTIFY_SOCKET=@ha-test-notify-{farm.Port} setsid -f redis-server $PWD.conf --port {farm.Port} --dir $PWD --supervised systemd");
+        await farm.Answers("n2", "PONG", "ping");
+        await farm.Reports("n2", "Run 'systemctl mask redis-server.service'");
+        await farm.Done("n2", "stop");
+        await farm.StartAll("n1", "n2");
         await farm.Healthy("n1", "n2");
-        Assert.Contains("sync_full:1\r", await farm.Ask("n1", "info stats"), StringComparison.Ordinal);
+        Assert.Equal("redis-server@a.service", RedisUnit.NameIn("0::/system.slice/redis.slice/redis-server@a.service\n"));
+        Assert.Null(RedisUnit.NameIn("0::/system.slice/ha.service/redis\n"));
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_replica_that_was_writable_is_not_promoted_and_is_copied_again()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        Assert.Equal("OK 1", await farm.Ask("n1", "set a 1", "wait 1 2000"));
+        await farm.Done("n1", "demote");
+        Assert.Equal("OK 1 OK", await farm.Ask("n2", "config set replica-read-only no", "del a", "set mine 1"));
+        await farm.Until("no score", () => Task.FromResult(!farm.IsHeir("n2")));
+
+        // The finding outlives the setting and the daemon.
+        await farm.Answers("n2", "READONLY", "set mine 1");
+        farm.Begin("n2");
+        await farm.Reports("n2", "waiting for a primary");
+        Assert.Equal(1, (await farm.Order("n2", "promote")).Code);
+
+        await farm.Done("n1", "promote");
+        await farm.Answers("n2", "1 -", "get a", "get mine");
+        await farm.Healthy("n1", "n2");
+        Assert.Contains("replica-read-only was set to no", farm.Log, StringComparison.Ordinal);
+        await farm.Shell("n2", "grep -rq mine .ha-kept/*-pinned");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task Config_rewrite_is_reported_by_the_check_and_in_the_status()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        string[] nodes = ["n1", "n2"];
+
+        // The server replaces the file, so it needs a directory that it may write to.
+        foreach (var node in nodes)
+        {
+            await farm.Shell(node, "cp $PWD.conf redis.conf");
+            farm.Configs[node] = $"{farm.DataOf(node)}/redis.conf";
+        }
+
+        await farm.StartAll(nodes);
+        await farm.Healthy(nodes);
+        foreach (var node in nodes)
+        {
+            var parameters = ValueMap<string>.Of([new("datadir", farm.DataOf(node)), new("config", farm.Configs[node])]);
+            Assert.DoesNotContain(await RedisHostInspection.Inspect(parameters, [], default), IsRewrite);
+            Assert.Equal("OK", await farm.Ask(node, "config rewrite"));
+            Assert.Contains(await RedisHostInspection.Inspect(parameters, [], default), IsRewrite);
+        }
+
+        foreach (var node in nodes)
+        {
+            await farm.Reports(node, "CONFIG REWRITE has saved the agent's settings");
+            await farm.Shell(node, "sed -Ei '/^(user ha-|replicaof|masteruser|min-replicas-to-write)/d' redis.conf");
+        }
+
+        await farm.Healthy(nodes);
+
+        static bool IsRewrite(Ha.Resources.Agents.BuiltIn.HostFinding finding) =>
+            finding.Text.Contains("CONFIG REWRITE", StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_linked_append_only_directory_is_refused_in_a_new_cluster_and_reported_in_an_existing_one()
+    {
+        const string link = "mv appendonlydir elsewhere; ln -s elsewhere appendonlydir";
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        await farm.Shell("n2", $"mkdir appendonlydir; {link}");
+        Assert.Contains("appendonlydir is a symbolic link", (await farm.Order("n2", "start")).Reason, StringComparison.Ordinal);
+        await farm.Shell("n2", "rm -r appendonlydir elsewhere");
+        await farm.StartAll("n1", "n2");
+        await farm.Done("n1", "stop");
+        await farm.Shell("n1", link);
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "appendonlydir is a symbolic link");
     }
 
     [Fact, Requires(Need.Redis)]

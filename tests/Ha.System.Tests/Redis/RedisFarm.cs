@@ -43,6 +43,9 @@ internal sealed class RedisFarm : IDisposable
     /// <summary>Additional resource parameters.</summary>
     public Dictionary<string, string> Parameters { get; } = [];
 
+    /// <summary>The configuration files of the nodes that do not use the farm's own.</summary>
+    public Dictionary<string, string> Configs { get; } = [];
+
     /// <summary>A farm whose servers run, and whose first is primary: all others have what it has.</summary>
     public static async Task<RedisFarm> Make(params string[] nodes)
     {
@@ -136,7 +139,7 @@ internal sealed class RedisFarm : IDisposable
                 Node = node,
                 Parameters = ValueMap<string>.Of(
                 [
-                    new("datadir", DataOf(node)), new("config", DataOf(node) + ".conf"), new("password", Password), new("program", Server),
+                    new("datadir", DataOf(node)), new("config", Configs.GetValueOrDefault(node, DataOf(node) + ".conf")), new("password", Password), new("program", Server),
                     new("port", _port.ToString(CultureInfo.InvariantCulture)), .. Parameters,
                 ]),
             },
