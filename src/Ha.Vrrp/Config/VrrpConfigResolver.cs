@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Text;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -12,8 +11,6 @@ namespace Ha.Vrrp.Config;
 /// and validates it against the host.</summary>
 public static class VrrpConfigResolver
 {
-    private const int MaxDeviceName = 15;
-
     /// <summary>Builds the host's VRRP configuration.</summary>
     /// <param name="section">The parsed configuration section.</param>
     /// <param name="node">This host's name in the member lists.</param>
@@ -113,13 +110,13 @@ public static class VrrpConfigResolver
         VrrpSection section, VrrpRouter router, VrrpMember member, List<VrrpCheck> checks, List<string> errors)
     {
         var device = member.Interface.Length > 0 ? member.Interface : router.Interface;
-        if (!IsDeviceName(device))
+        if (!VirtualAddressText.IsDeviceName(device))
         {
             errors.Add($"{router.PlaceOf("interface")}: '{SafeText.Of(device)}' is not a valid interface name");
         }
 
-        var advertised = AddressesOf(router.Addresses, true, errors);
-        var others = AddressesOf(router.MoreAddresses, false, errors);
+        var advertised = AddressesOf(router, router.Addresses, true, errors);
+        var others = AddressesOf(router, router.MoreAddresses, false, errors);
         var before = errors.Count;
         var peers = PeersOf(router, member, errors);
         var source = SourceOf(router, member, errors);
@@ -168,9 +165,22 @@ public static class VrrpConfigResolver
                     + $"{(isIpv6 ? "IPv6" : "IPv4")}; set 'address' for its members, or set 'peers'");
             }
 
+            CheckPreferredAddresses(router, member, settings, errors);
             yield return new ResolvedRouter(
                 routes.AddTo(settings, families.Count == 1), router, tracked, RankOf(router, member),
                 MembersOf(router, member));
+        }
+    }
+
+    // Without a configured source, the kernel could send unicast advertisements from a preferred virtual IP.
+    private static void CheckPreferredAddresses(
+        VrrpRouter router, VrrpMember member, VirtualRouterSettings settings, List<string> errors)
+    {
+        if (router.IsUnicast && settings.IsIpv6 && member.Address.Length == 0
+            && settings.Addresses.Any(address => address.IsPreferred))
+        {
+            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address', because the "
+                + "transport is unicast and an address has preferred_lft");
         }
     }
 
@@ -231,12 +241,12 @@ public static class VrrpConfigResolver
         };
 
     private static List<VirtualAddress> AddressesOf(
-        ValueList<VrrpAddressText> texts, bool isAdvertised, List<string> errors)
+        VrrpRouter router, ValueList<VrrpAddressText> texts, bool isAdvertised, List<string> errors)
     {
         var addresses = new List<VirtualAddress>();
         foreach (var text in texts)
         {
-            var (address, error) = AddressOf(text.Text, isAdvertised);
+            var (address, error) = VirtualAddressText.Read(text.Text, isAdvertised);
             if (address is null)
             {
                 errors.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' {error}");
@@ -247,48 +257,11 @@ public static class VrrpConfigResolver
             }
             else
             {
-                addresses.Add(address);
+                addresses.Add(address with { KeepsPrefix = router.HasVirtualMac && router.KeepsPrefixes });
             }
         }
 
         return addresses;
-    }
-
-    // Parses "192.0.2.1/24 dev eth1 label eth1:web". Without a prefix length, the address is a /32 or /128.
-    private static (VirtualAddress? Address, string Error) AddressOf(string text, bool isAdvertised)
-    {
-        var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var label = words is [_, .., "label", var name] ? name : "";
-        words = label.Length > 0 ? words[..^2] : words;
-        if (words.Length is not (1 or 3) || (words.Length == 3 && words[1] != "dev"))
-        {
-            return (null, "is not a valid address; use the form 192.0.2.1/24 or \"192.0.2.1/24 dev eth1\"");
-        }
-
-        var parts = words[0].Split('/');
-        if (parts.Length > 2 || !VrrpAddress.TryParse(parts[0], out var address) || address.IsNone
-            || address.IsMulticast)
-        {
-            return (null, "is not a valid host address; use an address such as 192.0.2.1/24");
-        }
-
-        var maxPrefix = address.Bytes * 8;
-        var prefix = maxPrefix;
-        if (parts.Length == 2 && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out prefix)
-            || prefix < 1 || prefix > maxPrefix))
-        {
-            return (null, $"has an invalid prefix length; use 1 to {maxPrefix} after the /");
-        }
-
-        if (label.Length > 0 && (address.IsIpv6 || Encoding.UTF8.GetByteCount(label) > MaxDeviceName))
-        {
-            return (null, $"has an invalid label; labels are supported only for IPv4 addresses, with at most {MaxDeviceName} characters");
-        }
-
-        var device = words.Length == 3 ? words[2] : "";
-        return device.Length > 0 && !IsDeviceName(device)
-            ? (null, "has an invalid interface name after dev")
-            : (new VirtualAddress(address, prefix, device, isAdvertised) { Label = label }, "");
     }
 
     private static List<VrrpPeer> PeersOf(VrrpRouter router, VrrpMember self, List<string> errors)
@@ -446,6 +419,13 @@ public static class VrrpConfigResolver
             }
 
             var members = id.Length == 0 ? [router] : routers.Where(other => other.Settings.SyncGroup == id).ToList();
+            if (members.Count == 1)
+            {
+                // A router in a sync group waits for the others to promote it, and this one has no others here.
+                id = "";
+                members = [router with { Settings = router.Settings with { SyncGroup = id } }];
+            }
+
             groups.Add(new RouterGroup(id, ordered.Count, members.Count));
             ordered.AddRange(members);
         }
@@ -460,10 +440,6 @@ public static class VrrpConfigResolver
         Encoding.UTF8.GetBytes(password).AsSpan(0, Math.Min(8, Encoding.UTF8.GetByteCount(password))).CopyTo(octets);
         return BinaryPrimitives.ReadUInt64BigEndian(octets);
     }
-
-    private static bool IsDeviceName(string name) =>
-        name.Length is > 0 and <= MaxDeviceName && name is not ("." or "..")
-        && !name.Any(letter => letter is '/' or ':' || char.IsWhiteSpace(letter) || char.IsControl(letter));
 
     private static long Nanoseconds(TimeSpan length) => length.Ticks * 100;
 }

@@ -170,6 +170,7 @@ public static class VrrpReader
             PreemptDelay = DurationInRange(scope, "preempt-delay", TimeSpan.Zero, TimeSpan.FromSeconds(1000)) ?? TimeSpan.Zero,
             StartupDelay = DurationInRange(scope, "startup-delay", TimeSpan.Zero, TimeSpan.FromSeconds(1000)) ?? TimeSpan.Zero,
             HasVirtualMac = scope.Boolean("virtual-mac") ?? false,
+            KeepsPrefixes = scope.Boolean("virtual-mac-prefix") ?? false,
             Accepts = scope.Boolean("accept") ?? true,
             IsUnicast = scope.Keyword("transport", "multicast", "unicast") is "unicast",
             Peers = TextsOf(scope, "peers"),
@@ -186,6 +187,7 @@ public static class VrrpReader
             AnnounceRefresh = announcement?.Duration("refresh") ?? TimeSpan.Zero,
             Notify = scope.Texts("notify"),
             IsNotifiedAsKeepalived = scope.Keyword("notify-form", "ha", "keepalived") is "keepalived",
+            NotifiesBackupOnStop = scope.Boolean("notify-backup-on-stop") ?? true,
             NotifyOf = ValueMap<ValueList<string>>.Of(s_roles
                 .Select(role => KeyValuePair.Create(role, scope.Texts($"notify-{role}")))
                 .Where(role => !role.Value.IsEmpty)),

@@ -50,6 +50,7 @@ public static class VrrpSchema
         Of("preempt-delay", ValueKind.Duration, "0", "Time that a backup waits before it preempts"),
         Of("startup-delay", ValueKind.Duration, "0", "Time after startup during which advertisements are neither sent nor processed"),
         Of("virtual-mac", ValueKind.Boolean, "false", "Use the VRRP virtual MAC address instead of the interface's MAC address"),
+        Of("virtual-mac-prefix", ValueKind.Boolean, "false", "With virtual-mac, keep the addresses' prefix lengths, which adds a route to their networks; needed if the interface has no address there"),
         Of("accept", ValueKind.Boolean, "true", "Accept packets addressed to the virtual IPs; set to false on a router that only forwards; the address owner always accepts them"),
         new("transport", ValueKind.Word, "multicast", "How advertisements are sent", ["multicast", "unicast"]),
         Of("peers", ValueKind.List, "", "With unicast, the addresses of peer routers that are not listed in members"),
@@ -67,6 +68,7 @@ public static class VrrpSchema
         Of("notify-backup", ValueKind.List, "", "Like notify-active, when the router becomes backup"),
         Of("notify-fault", ValueKind.List, "", "Like notify-active, when the router enters the fault state"),
         Of("notify-stopped", ValueKind.List, "", "Like notify-active, when the router stops"),
+        Of("notify-backup-on-stop", ValueKind.Boolean, "true", "When an active router stops, run the notify scripts for the backup role before those for the stop"),
         Of("notify-user", ValueKind.Text, "", "Account that runs the notify scripts; overrides script-user"),
         Of("notify-timeout", ValueKind.Duration, "10s", "Timeout of a notify script; with 0 the script is never killed, and the next call waits for it for at most 10s"),
     ]);

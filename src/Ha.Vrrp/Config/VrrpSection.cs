@@ -116,6 +116,10 @@ public sealed record VrrpRouter
     /// <summary>True if the router uses the VRRP virtual MAC address.</summary>
     public bool HasVirtualMac { get; init; }
 
+    /// <summary>True if addresses keep their prefix length on the device with the virtual MAC, which then has a route
+    /// to their network.</summary>
+    public bool KeepsPrefixes { get; init; }
+
     /// <summary>True if an active router that is not the address owner accepts packets sent to the virtual IPs
     /// (Accept_Mode in RFC 9568).</summary>
     public bool Accepts { get; init; } = true;
@@ -167,6 +171,10 @@ public sealed record VrrpRouter
 
     /// <summary>True if the notify program gets keepalived-style arguments.</summary>
     public bool IsNotifiedAsKeepalived { get; init; }
+
+    /// <summary>True if stopping an active router runs the notify programs for the backup role before those for the
+    /// stop.</summary>
+    public bool NotifiesBackupOnStop { get; init; } = true;
 
     /// <summary>The programs to run when the router enters a specific role, with their arguments, keyed by role
     /// name.</summary>

@@ -40,6 +40,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
     private bool _isDisposed;
     private Thread? _events;
     private volatile bool _isEnding;
+    private volatile bool _isHandingOver;
 
     /// <summary>Opens the sockets that the routers need.</summary>
     /// <param name="host">This host's name.</param>
@@ -143,7 +144,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         var states = await _tracks.StatesFor(config);
         await _tracks.DisposeAsync();
         _control.Dispose();
-        _link.HandOver(_next = config);
+        HandOver(config);
         var roles = _link.Suspend();
         var notifications = Close();
         var former = config.Routers.Select(router => _config.IndexOf(router.Settings)).ToList();
@@ -175,7 +176,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         {
             _control.Dispose();
             await _tracks.DisposeAsync();
-            _link.HandOver();
+            HandOver(null);
             await Close();
         }
     }
@@ -190,6 +191,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _control.Start();
         _log.Write(
             LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"Virtual routers started: {_config.Routers.Count}"));
+    }
+
+    // An active router that does not continue in the next configuration becomes a backup here, before it stops.
+    private void HandOver(ResolvedVrrpConfig? next)
+    {
+        _next = next;
+        _isHandingOver = true;
+        _link.HandOver(next);
     }
 
     // Stops the routers at once, and returns a task that ends when their notify scripts have run.
@@ -325,7 +334,10 @@ internal sealed class VrrpProcess : IAsyncDisposable
 #pragma warning disable RS0030 // People's time is the time of day.
         var change = new RoleChange(
             settings.Id, what.From, what.To, what.Cause, VirtualRouterTimes.Priority(settings, state.Weight),
-            DateTimeOffset.UtcNow);
+            DateTimeOffset.UtcNow)
+        {
+            IsStopping = _isHandingOver && (_next is null || _next.IndexOf(settings) < 0),
+        };
 #pragma warning restore RS0030
         _log.Write(LogLevel.InfoLevel, "role", change.ToString());
         _notifier.Enqueue(what.Router, change);

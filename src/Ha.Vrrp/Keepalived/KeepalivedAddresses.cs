@@ -1,23 +1,26 @@
 using Ha.Hocon;
+using Ha.Resources.Agents.Vip;
 
 namespace Ha.Vrrp.Keepalived;
 
-/// <summary>Converts keepalived's virtual_ipaddress blocks. Each line is "ADDRESS[/LENGTH] [brd B] [dev D] [scope S]
-/// [label L]", with some more options.</summary>
-internal static class KeepalivedAddresses
+/// <summary>Converts the virtual_ipaddress blocks of one instance. Each line is "ADDRESS[/LENGTH] [brd B] [dev D]
+/// [scope S] [label L]", with some more options.</summary>
+/// <param name="file">Receives notes and problems.</param>
+/// <param name="devices">Receives the interfaces that keepalived tracks because of these addresses.</param>
+/// <param name="isSourceUnset">True if the kernel chooses the source address of the router's advertisements.</param>
+internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devices, bool isSourceUnset)
 {
+    private readonly HashSet<string> _known = new(StringComparer.Ordinal);
+
     /// <summary>Converts one block.</summary>
-    /// <param name="file">Receives notes and problems.</param>
-    /// <param name="block">The block.</param>
-    /// <param name="known">The router's addresses so far, to which this block's are added.</param>
-    public static HoconValue Of(KeepalivedFile file, KeepalivedStatement block, HashSet<string> known)
+    public HoconValue Of(KeepalivedStatement block)
     {
         var texts = new List<string>();
         foreach (var line in block.Block ?? [])
         {
-            if (known.Add(line.Name.Split('/')[0]))
+            if (_known.Add(line.Name.Split('/')[0]))
             {
-                texts.Add(TextOf(file, line));
+                texts.Add(TextOf(line));
             }
             else
             {
@@ -28,9 +31,13 @@ internal static class KeepalivedAddresses
         return KeepalivedFile.Texts(texts);
     }
 
-    private static string TextOf(KeepalivedFile file, KeepalivedStatement line)
+    private string TextOf(KeepalivedStatement line)
     {
-        var (device, label) = ("", "");
+        var (device, label, broadcast) = ("", "", "");
+        var isIpv6 = line.Name.Contains(':', StringComparison.Ordinal);
+
+        // By default, keepalived deprecates only an IPv6 address with the prefix length 128.
+        var isPreferred = isIpv6 && line.Name.Split('/') is [_, not "128"];
         for (var at = 1; at < line.Words.Count; at++)
         {
             var option = line.Words[at];
@@ -41,24 +48,37 @@ internal static class KeepalivedAddresses
             {
                 case ("dev", not ""):
                     device = $" dev{value}";
+                    devices.AddRange(line.Words.Contains("no_track") ? [] : [line.Words[at]]);
                     break;
-
-                // keepalived ignores the label of an IPv6 address too.
-                case ("label", not "") when !line.Name.Contains(':', StringComparison.Ordinal):
+                case ("label", not "") when !isIpv6:
                     label = $" label{value}";
+                    break;
+                case ("brd" or "broadcast", not "") when !isIpv6 && VrrpAddress.TryParse(line.Words[at], out _):
+                    broadcast = $" brd{value}";
+                    break;
+                case ("preferred_lft", " 0" or " forever") when isIpv6:
+                    isPreferred = value == " forever";
                     break;
                 case ("scope", " global") or ("nodad" or "-nodad", _):
                     break;
-                case ("peer" or "preferred_lft" or "noprefixroute", _):
-                case ("scope", _) when !line.Name.StartsWith("fe80:", StringComparison.OrdinalIgnoreCase):
-                    file.Lose(line, $"was imported without {option}{value}, which is not supported");
+
+                // keepalived ignores the label of an IPv6 address too.
+                case ("label" or "no_track" or "track_group", _):
+                case ("scope", _) when line.Name.StartsWith("fe80:", StringComparison.OrdinalIgnoreCase):
+                    file.Note(line, $"was imported without {option}{value}");
                     break;
                 default:
-                    file.Note(line, $"was imported without {option}{value}");
+                    file.Lose(line, $"was imported without {option}{value}, which is not supported");
                     break;
             }
         }
 
-        return line.Name + device + label;
+        if (isPreferred && isSourceUnset)
+        {
+            isPreferred = false;
+            file.Lose(line, "was imported as a deprecated address, so that it cannot become the source of advertisements; set unicast_src_ip to keep it preferred");
+        }
+
+        return line.Name + device + label + broadcast + (isPreferred ? " preferred_lft forever" : "");
     }
 }

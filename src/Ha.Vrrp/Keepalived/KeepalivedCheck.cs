@@ -13,6 +13,9 @@ internal sealed record KeepalivedCheck(string Name, List<(string, HoconValue)> E
 {
     private const int MaxWeight = 253;
 
+    /// <summary>The block that defines the check; null for a tracked interface.</summary>
+    public KeepalivedStatement? Source { get; init; }
+
     /// <summary>Returns a copy with the weight given as "N [reverse|noreverse]". Records an error and returns null if N
     /// is not a valid weight.</summary>
     public KeepalivedCheck? WithWeight(KeepalivedFile file, KeepalivedStatement statement, IReadOnlyList<string> words)
@@ -53,12 +56,16 @@ internal sealed record KeepalivedCheck(string Name, List<(string, HoconValue)> E
 }
 
 /// <summary>A keepalived vrrp_sync_group being imported.</summary>
-/// <param name="Name">The group's ID.</param>
+/// <param name="Source">The block that defines the group.</param>
 /// <param name="Routers">The names of the group's VRRP instances.</param>
 /// <param name="HasWeights">True if the routers' own weighted checks may change their priority. Otherwise keepalived
 /// ignores such checks.</param>
 /// <param name="Tracks">The track_* statements that apply to all routers of the group.</param>
 /// <param name="NotifyStatements">The group's notify* statements.</param>
 internal sealed record KeepalivedGroup(
-    string Name, IReadOnlyList<string> Routers, bool HasWeights, IReadOnlyList<KeepalivedStatement> Tracks,
-    IReadOnlyList<KeepalivedStatement> NotifyStatements);
+    KeepalivedStatement Source, IReadOnlyList<string> Routers, bool HasWeights,
+    IReadOnlyList<KeepalivedStatement> Tracks, IReadOnlyList<KeepalivedStatement> NotifyStatements)
+{
+    /// <summary>The group's ID.</summary>
+    public string Name => Source.Value;
+}

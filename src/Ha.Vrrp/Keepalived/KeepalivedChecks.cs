@@ -106,7 +106,7 @@ internal static class KeepalivedChecks
         KeepalivedFile file, KeepalivedStatement block, Action<KeepalivedStatement, List<(string, HoconValue)>> take,
         int weight = 0)
     {
-        var check = new KeepalivedCheck(block.Value, [], weight, false);
+        var check = new KeepalivedCheck(block.Value, [], weight, false) { Source = block };
         foreach (var statement in block.Block ?? [])
         {
             if (statement.Name == "weight")
@@ -125,7 +125,11 @@ internal static class KeepalivedChecks
     private static void TakeOne(
         KeepalivedFile file, KeepalivedStatement statement, string name, string value, List<(string, HoconValue)> check)
     {
-        if (statement.Name == name)
+        if (statement.Name == name && check.Exists(entry => entry.Item1 == name))
+        {
+            file.Note(statement, "was skipped, because it is already set; keepalived ignores it too");
+        }
+        else if (statement.Name == name)
         {
             Add(check, name, HoconWriter.Text(value));
         }
@@ -151,7 +155,7 @@ internal static class KeepalivedChecks
         else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))
             || words.Any(word => word is "&&" or "||" or ">>" or "2>"))
         {
-            file.Note(statement, "uses shell syntax, so it now runs through /bin/sh -c");
+            file.Lose(statement, "uses shell syntax, so it now runs through /bin/sh -c, although keepalived 2.2 passes the operators as plain arguments; move the command to a script");
             Add(check, "command", KeepalivedFile.Texts(["/bin/sh", "-c", text]));
         }
         else if (words.Count > 0)
@@ -180,6 +184,8 @@ internal static class KeepalivedChecks
     {
         if (value is not null)
         {
+            // As in keepalived, the last value counts.
+            check.RemoveAll(entry => entry.Item1 == name);
             check.Add((name, value));
         }
     }

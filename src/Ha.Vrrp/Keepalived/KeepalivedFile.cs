@@ -5,8 +5,17 @@ using Ha.InformationBase.Model;
 namespace Ha.Vrrp.Keepalived;
 
 /// <summary>Accumulates the settings, checks, routers and errors found while a keepalived.conf is imported.</summary>
-internal sealed class KeepalivedFile(string node, List<string> notes)
+internal sealed class KeepalivedFile(
+    string node, List<string> notes, IReadOnlyList<KeepalivedStatement> statements, bool hasDefaultUser)
 {
+    // Line numbers cannot order statements, because all lines of an included file have the same one.
+    private readonly Dictionary<KeepalivedStatement, int> _positions =
+        statements.Index().ToDictionary(pair => pair.Item, pair => pair.Index);
+
+    /// <summary>The names of all instances, including those that are not converted yet.</summary>
+    public HashSet<string> InstanceNames { get; } =
+        [.. statements.Where(statement => statement.Name == "vrrp_instance").Select(statement => statement.Value)];
+
     public string Node => node;
 
     /// <summary>The global vrrp_version: the default for instances without a version of their own.</summary>
@@ -28,6 +37,9 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
     /// not set.</summary>
     public string ScriptUser { get; set; } = "";
 
+    /// <summary>True if enable_script_security is set. keepalived ignores a value after it.</summary>
+    public bool HasScriptSecurity { get; set; }
+
     public List<string> MailTo { get; } = [];
 
     public List<string> Problems { get; } = [];
@@ -41,6 +53,9 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
 
     public List<KeepalivedCheck> Checks { get; } = [];
 
+    /// <summary>The names of the checks that a router tracks. keepalived runs no others.</summary>
+    public HashSet<string> Tracked { get; } = new(StringComparer.Ordinal);
+
     public List<(string Name, HoconObject Value)> Routers { get; } = [];
 
     public List<KeepalivedGroup> Groups { get; } = [];
@@ -50,6 +65,33 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
     /// <summary>Reports that the imported routers behave differently, because of something that cannot be
     /// imported.</summary>
     public void Lose(KeepalivedStatement statement, string what) => Losses.Add($"{statement.Line}: {statement.Name} {what}");
+
+    /// <summary>True if one top-level statement comes before another in the file.</summary>
+    public bool IsBefore(KeepalivedStatement first, KeepalivedStatement second) =>
+        _positions[first] < _positions[second];
+
+    /// <summary>Reports a problem and returns true if keepalived discards a script that names no user of its own,
+    /// because it finds no user to run it as. ha would run that script as root.</summary>
+    public bool DiscardsScript(KeepalivedStatement script)
+    {
+        if (hasDefaultUser || ScriptUser.Length > 0 || !HasScriptSecurity)
+        {
+            return false;
+        }
+
+        Lose(script, "was skipped, because keepalived does not run it with enable_script_security on this host, which has no user keepalived_script; set script_user, or remove the script");
+        return true;
+    }
+
+    /// <summary>Adds a note for each check that no router tracks. Call after all instances are converted.</summary>
+    public void NoteUntrackedChecks()
+    {
+        foreach (var same in Checks.Where(check => check.Source is not null).GroupBy(check => check.Source!)
+            .Where(same => !same.Any(check => Tracked.Contains(check.Name))))
+        {
+            Note(same.Key, $"{same.Key.Value} was skipped, because no router tracks it");
+        }
+    }
 
     /// <summary>Handles a statement that has no setting of its own here.</summary>
     public void Drop(KeepalivedStatement statement)
@@ -122,9 +164,9 @@ internal sealed class KeepalivedFile(string node, List<string> notes)
             vrrp.Add(("script-user", HoconWriter.Text(ScriptUser)));
         }
 
-        if (Checks.Count > 0)
+        if (Checks.FindAll(check => Tracked.Contains(check.Name)) is [_, ..] checks)
         {
-            vrrp.Add(("checks", HoconWriter.Object(Checks.Select(item => (item.Name, (HoconValue)item.ToHocon())))));
+            vrrp.Add(("checks", HoconWriter.Object(checks.Select(item => (item.Name, (HoconValue)item.ToHocon())))));
         }
 
         vrrp.Add(("routers", HoconWriter.Object(Routers.Select(item => (item.Name, (HoconValue)item.Value)))));

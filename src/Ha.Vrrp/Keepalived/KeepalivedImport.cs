@@ -58,16 +58,29 @@ public static class KeepalivedImport
             return new KeepalivedResult("", Sorted(notes), [problem]);
         }
 
-        var file = new KeepalivedFile(node, notes);
+        // These notes can explain a missing instance, such as one about an include that matches no file.
+        var syntaxNotes = Sorted(notes);
+        var file = new KeepalivedFile(node, notes, statements, source.HasDefaultUser);
+
         // Process statements in dependency order, not file order: instances refer to globals, checks and sync groups.
         foreach (var statement in statements.OrderBy(RankOf))
         {
             Take(file, statement);
         }
 
-        return new KeepalivedResult(
-            file.Routers.Count == 0 ? "" : HoconWriter.Document(file.ToHocon()), Sorted(notes),
-            file.Routers.Count == 0 ? ["1: the file contains no vrrp_instance"] : Sorted(file.Problems.Concat(file.Losses)))
+        if (file.Routers.Count == 0)
+        {
+            return new KeepalivedResult(
+                "", Sorted(notes), ["1: the file contains no vrrp_instance", .. syntaxNotes]);
+        }
+
+        file.NoteUntrackedChecks();
+        var imported = HoconWriter.Document(file.ToHocon());
+
+        // A problem that is already reported would be found again.
+        var problems = file.Problems.Count > 0 ? file.Problems
+            : KeepalivedValidation.Problems(imported, node, statements);
+        return new KeepalivedResult(imported, Sorted(notes), Sorted(problems.Concat(file.Losses)))
         {
             Losses = Sorted(file.Losses),
         };
@@ -90,6 +103,10 @@ public static class KeepalivedImport
         {
             case "global_defs":
                 TakeGlobals(file, statement.Block ?? []);
+                break;
+            case "vrrp_script" or "vrrp_track_process" or "track_process" or "vrrp_track_file" or "track_file"
+                when statement.Value.Length == 0:
+                file.Problems.Add($"{statement.Line}: {statement.Name} has no name; add one before the {{");
                 break;
             case "vrrp_script":
                 AddCheck(file, statement, KeepalivedChecks.OfScript(file, statement));
@@ -130,6 +147,12 @@ public static class KeepalivedImport
         if (file.Checks.Exists(other => other.Name == check.Name))
         {
             file.Problems.Add($"{statement.Line}: the check {check.Name} is defined twice; rename or remove one");
+        }
+        else if (!check.Entries.Exists(entry => entry.Item1 == "user")
+            && statement.Block?.FirstOrDefault(line => line.Name == "script") is { } script
+            && file.DiscardsScript(script))
+        {
+            return;
         }
         else if (KeepalivedChecks.TestsKeepalived(statement))
         {
@@ -176,6 +199,7 @@ public static class KeepalivedImport
                     file.ScriptUser = KeepalivedFile.Account(statement);
                     break;
                 case "enable_script_security":
+                    file.HasScriptSecurity = true;
                     file.Note(statement, "is always in effect, because ha runs a script as root only if no other user can modify it");
                     break;
                 case "notify_fifo" or "vrrp_notify_fifo":
@@ -225,7 +249,15 @@ public static class KeepalivedImport
             }
         }
 
-        file.Groups.Add(new KeepalivedGroup(group.Value, routers, hasWeights, tracks, notifyStatements));
+        foreach (var name in routers.Where(name => !file.InstanceNames.Contains(name)))
+        {
+            file.Note(group, $"{group.Value} was imported without {name}, which is not a vrrp_instance; keepalived ignores it too");
+        }
+
+        if (routers.Where(file.InstanceNames.Contains).Distinct().ToList() is [_, ..] known)
+        {
+            file.Groups.Add(new KeepalivedGroup(group, known, hasWeights, tracks, notifyStatements));
+        }
     }
 
     /// <summary>True if the keyword can be dropped without a note to the user.</summary>

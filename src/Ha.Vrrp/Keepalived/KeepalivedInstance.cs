@@ -15,7 +15,12 @@ internal sealed class KeepalivedInstance
     private readonly List<(string, HoconValue)> _announce = [];
     private readonly List<string> _checks = [];
     private readonly List<string> _interfaces = [];
-    private readonly HashSet<string> _known = new(StringComparer.Ordinal);
+    private readonly List<KeepalivedStatement> _peers = [];
+
+    // The interfaces that the addresses and routes name. keepalived tracks them without a track_interface.
+    private readonly List<string> _devices = [];
+    private readonly KeepalivedStatement _instance;
+    private readonly KeepalivedAddresses _addresses;
     private readonly KeepalivedNotifyScripts _notifyScripts;
     private readonly KeepalivedGroup? _group;
     private int _version;
@@ -24,17 +29,21 @@ internal sealed class KeepalivedInstance
     // state is MASTER.
     private bool _isHighest;
 
-    private KeepalivedInstance(KeepalivedFile file, string name)
+    private KeepalivedInstance(KeepalivedFile file, KeepalivedStatement instance)
     {
-        (_file, _version) = (file, file.Version);
+        (_file, _instance, _version) = (file, instance, file.Version);
         _notifyScripts = new KeepalivedNotifyScripts(file);
-        _group = file.Groups.Find(group => group.Routers.Contains(name));
+        _group = file.Groups.Find(group => group.Routers.Contains(instance.Value));
+        var block = instance.Block ?? [];
+        var isSourceUnset = block.Any(line => line.Name is "unicast_peer" or "vrrp_unicast_peer")
+            && !block.Any(line => line.Name is "unicast_src_ip" or "mcast_src_ip" or "vrrp_unicast_bind");
+        _addresses = new KeepalivedAddresses(file, _devices, isSourceUnset);
     }
 
     /// <summary>Converts the instance. Notes and errors are recorded in <paramref name="file"/>.</summary>
     public static HoconObject Of(KeepalivedFile file, KeepalivedStatement instance)
     {
-        var result = new KeepalivedInstance(file, instance.Value);
+        var result = new KeepalivedInstance(file, instance);
         var block = instance.Block ?? [];
         var hasIpv6 = block.Where(line => line.Name == "virtual_ipaddress")
             .SelectMany(line => line.Block ?? []).Any(line => line.Name.Contains(':', StringComparison.Ordinal));
@@ -51,7 +60,7 @@ internal sealed class KeepalivedInstance
         }
 
         // As in keepalived, an instance with state MASTER ignores nopreempt and preempt_delay.
-        var isActive = block.Any(line => line is { Name: "state", Value: "MASTER" });
+        var isActive = block.FirstOrDefault(line => line.Name == "state")?.Value == "MASTER";
         var priority = block.LastOrDefault(line => line.Name == "priority");
         result._isHighest = priority is null ? isActive : priority.Value == "255";
         if (priority is null && isActive)
@@ -79,7 +88,7 @@ internal sealed class KeepalivedInstance
 
         foreach (var track in result._group?.Tracks ?? [])
         {
-            result.TakeTrack(track, hasWeights: true);
+            result.TakeTrack(track, result._group!.Source, hasWeights: true);
         }
 
         return result.BuildRouter(instance);
@@ -114,7 +123,7 @@ internal sealed class KeepalivedInstance
                 break;
             case "down_timer_adverts" when statement.Value == "1":
                 Add("down-after", HoconWriter.Text("2"));
-                _file.Note(statement, "was changed to 2, because with 1 a single lost advertisement would make two routers active");
+                _file.Lose(statement, "was changed to 2, because with 1 a single lost advertisement would make two routers active");
                 break;
             case "down_timer_adverts":
                 Add("down-after", _file.Number(statement, statement.Value, 2, 255));
@@ -122,30 +131,28 @@ internal sealed class KeepalivedInstance
             case "nopreempt":
                 Add("preempt", HoconWriter.Text("false"));
                 break;
-            case "preempt" or "version":
+            case "preempt":
+                _router.RemoveAll(item => item.Name == "preempt");
+                break;
+            case "version":
                 break;
             case "preempt_delay":
                 TakeDelay(statement);
                 break;
             case "use_vmac":
-                Add("virtual-mac", HoconWriter.Text("true"));
-                if (statement.Words.Count > 1)
-                {
-                    _file.Lose(statement, $"cannot set the device name {statement.Value}; the device is named vr4.VRID.INDEX, so update any references to it");
-                }
-
+                TakeVirtualMac(statement);
                 break;
             case "virtual_ipaddress":
-                Add("addresses", KeepalivedAddresses.Of(_file, statement, _known));
+                Add("addresses", _addresses.Of(statement));
                 break;
             case "virtual_ipaddress_excluded":
-                Add("more-addresses", KeepalivedAddresses.Of(_file, statement, _known));
+                Add("more-addresses", _addresses.Of(statement));
                 break;
             case "virtual_routes":
-                Add("routes", KeepalivedRoutes.Of(_file, statement));
+                Add("routes", KeepalivedRoutes.Of(_file, statement, _devices));
                 break;
             case "virtual_rules":
-                Add("rules", KeepalivedRoutes.Of(_file, statement));
+                Add("rules", KeepalivedRoutes.Of(_file, statement, _devices));
                 break;
             case "authentication":
                 TakePassword(statement);
@@ -161,7 +168,8 @@ internal sealed class KeepalivedInstance
         switch (statement.Name)
         {
             case "unicast_src_ip" or "mcast_src_ip" or "vrrp_unicast_bind":
-                _member.Add(("address", HoconWriter.Text(statement.Value)));
+                _member.RemoveAll(item => item.Item1 == "address");
+                _member.Add(("address", HoconWriter.Text(WithoutPrefix(statement.Value))));
                 NoteOldName(statement, "unicast_src_ip");
                 break;
             case "unicast_peer" or "vrrp_unicast_peer":
@@ -169,7 +177,7 @@ internal sealed class KeepalivedInstance
                 NoteOldName(statement, "unicast_peer");
                 break;
             case "track_script" or "track_process" or "track_file" or "track_interface":
-                TakeTrack(statement, _group?.HasWeights ?? true);
+                TakeTrack(statement, _instance, _group?.HasWeights ?? true);
                 break;
             case "garp_master_delay":
                 AddAnnounce("repeat-after", _file.Seconds(statement, statement.Value));
@@ -189,6 +197,16 @@ internal sealed class KeepalivedInstance
             default:
                 _file.Drop(statement);
                 break;
+        }
+    }
+
+    private void TakeVirtualMac(KeepalivedStatement statement)
+    {
+        Add("virtual-mac", HoconWriter.Text("true"));
+        Add("virtual-mac-prefix", HoconWriter.Text("true"));
+        if (statement.Words.Count > 1)
+        {
+            _file.Lose(statement, $"cannot set the device name {statement.Value}; the device is named vr4.VRID.INDEX, so update any references to it");
         }
     }
 
@@ -236,8 +254,8 @@ internal sealed class KeepalivedInstance
 
     private void TakePassword(KeepalivedStatement block)
     {
-        var kind = (block.Block ?? []).FirstOrDefault(line => line.Name == "auth_type");
-        var pass = (block.Block ?? []).FirstOrDefault(line => line.Name == "auth_pass");
+        var kind = (block.Block ?? []).LastOrDefault(line => line.Name == "auth_type");
+        var pass = (block.Block ?? []).LastOrDefault(line => line.Name == "auth_pass");
         if (kind?.Value is "AH" or "2" && _version == 2)
         {
             _file.Lose(block, "was skipped, because AH is not supported; routers that still use AH will ignore this router's advertisements");
@@ -267,20 +285,21 @@ internal sealed class KeepalivedInstance
 
     private void TakePeers(KeepalivedStatement statement)
     {
-        IEnumerable<string> peers = statement.Block is { } block
-            ? block.Select(line => line.Name) : statement.Words.Skip(1);
-        var before = _router.FindIndex(item => item.Name == "peers");
-        if (before >= 0)
+        List<string> peers =
+            [.. statement.Block is { } block ? block.Select(line => line.Name) : statement.Words.Skip(1)];
+        if (peers.Count == 0)
         {
-            var known = ((HoconArray)_router[before].Value).Items.OfType<HoconScalar>().Select(item => item.Text);
-            _router[before] = ("peers", KeepalivedFile.Texts(known.Concat(peers)));
+            _file.Note(statement, "was skipped, because it lists no peer; keepalived ignores it too");
             return;
         }
 
         Add("transport", HoconWriter.Text("unicast"));
-        Add("peers", KeepalivedFile.Texts(peers));
-        TakeTimesToLive(statement.Block ?? []);
+        Add("peers", KeepalivedFile.Texts(peers.Select(WithoutPrefix)));
+        _peers.AddRange(statement.Block ?? []);
     }
+
+    // keepalived ignores a prefix length after the address of a peer or source.
+    private static string WithoutPrefix(string address) => address.Split('/')[0];
 
     // Each peer is "ADDRESS [min_ttl N] [max_ttl N]". A router has one min-ttl for all peers, so the lowest value is
     // used.
@@ -298,19 +317,19 @@ internal sealed class KeepalivedInstance
         {
             if (number > least.Min())
             {
-                _file.Note(peer, $"now uses min_ttl {least.Min()}, because one value applies to all peers");
+                _file.Lose(peer, $"now uses min_ttl {least.Min()}, because one value applies to all peers");
             }
 
             if (peer.Words.Contains("max_ttl") && !peer.Words.Contains("255"))
             {
-                _file.Note(peer, "was imported without max_ttl");
+                _file.Lose(peer, "was imported without max_ttl, which is not supported");
             }
         }
     }
 
     // Converts a track_* block. Each of its lines is "NAME [weight N [reverse]]" and names a check, or a network
     // interface that must be up.
-    private void TakeTrack(KeepalivedStatement statement, bool hasWeights)
+    private void TakeTrack(KeepalivedStatement statement, KeepalivedStatement block, bool hasWeights)
     {
         var isInterface = statement.Name == "track_interface";
         foreach (var line in statement.Block ?? [])
@@ -320,7 +339,13 @@ internal sealed class KeepalivedInstance
                 : _file.Checks.Find(check => check.Name == line.Name);
             if (known is null)
             {
-                _file.Note(line, "was skipped, because no check with this name is defined");
+                _file.Note(line, "was skipped, because no check with this name was imported");
+                continue;
+            }
+
+            if (known.Source is { } source && !_file.IsBefore(source, block))
+            {
+                _file.Note(line, "was skipped, because keepalived ignores a check that is defined further down in the file; move the definition up to use it");
                 continue;
             }
 
@@ -362,6 +387,7 @@ internal sealed class KeepalivedInstance
             _file.Checks.Add(check);
         }
 
+        _file.Tracked.Add(check.Name);
         _checks.Add(check.Name);
     }
 
@@ -384,6 +410,9 @@ internal sealed class KeepalivedInstance
             _track.Insert(0, ("checks", KeepalivedFile.Texts(_checks)));
         }
 
+        TakeTimesToLive(_peers);
+        var own = (_router.Find(item => item.Name == "interface").Value as HoconScalar)?.Text;
+        _interfaces.AddRange([.. _devices.Where(device => device != own).Except(_interfaces)]);
         if (_interfaces.Count > 0)
         {
             _track.Add(("interfaces", KeepalivedFile.Texts(_interfaces)));
@@ -427,11 +456,16 @@ internal sealed class KeepalivedInstance
 
     private void Add(string name, HoconValue? value)
     {
-        // keepalived joins repeated blocks, such as two virtual_ipaddress blocks.
+        // keepalived joins repeated blocks, such as two virtual_ipaddress blocks. Of other repeated
+        // statements, the last counts.
         var before = _router.FindIndex(item => item.Name == name);
         if (value is HoconArray more && before >= 0 && _router[before].Value is HoconArray known)
         {
             _router[before] = (name, HoconWriter.List(known.Items.Concat(more.Items)));
+        }
+        else if (value is not null && before >= 0)
+        {
+            _router[before] = (name, value);
         }
         else if (value is not null)
         {
@@ -443,6 +477,7 @@ internal sealed class KeepalivedInstance
     {
         if (value is not null)
         {
+            _announce.RemoveAll(item => item.Item1 == name);
             _announce.Add((name, value));
         }
     }

@@ -30,6 +30,11 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
             return;
         }
 
+        if (user.Length == 0 && file.DiscardsScript(statement))
+        {
+            return;
+        }
+
         if (_entries.Exists(entry => entry.Key == key))
         {
             file.Lose(statement, "was skipped, because a router can have only one script for each role; call both from one script");
@@ -58,10 +63,15 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
     }
 
     /// <summary>Returns the notify keys to add to the router definition. keepalived never kills a notify
-    /// script.</summary>
+    /// script, and does not pass through the backup state when it stops.</summary>
     public IEnumerable<(string, HoconValue)> Entries()
     {
         var entries = _entries.Count == 0 ? _entries : _entries.Append(("notify-timeout", HoconWriter.Text("0")));
+        if (_entries.Exists(entry => entry.Key is "notify" or "notify-backup"))
+        {
+            entries = entries.Append(("notify-backup-on-stop", HoconWriter.Text("false")));
+        }
+
         return _user.Length > 0 ? entries.Append(("notify-user", HoconWriter.Text(_user))) : entries;
     }
 }

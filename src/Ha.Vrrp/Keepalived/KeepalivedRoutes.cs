@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Ha.Hocon;
 using Ha.Vrrp.Config.Routes;
 
@@ -15,27 +16,39 @@ internal static class KeepalivedRoutes
         ["rto_min"] = 1, ["features"] = 1, ["fastopen_no_cookie"] = 1, ["congctl"] = 1,
     };
 
-    /// <summary>Converts the lines of a block and adds a note for each unsupported line. Returns null if no line is
+    /// <summary>Converts the lines of a block and adds a problem for each unsupported line. Returns null if no line is
     /// left.</summary>
-    public static HoconValue? Of(KeepalivedFile file, KeepalivedStatement block)
+    /// <param name="file">Receives notes and problems.</param>
+    /// <param name="block">The block.</param>
+    /// <param name="devices">Receives the interfaces that keepalived tracks because of these routes.</param>
+    public static HoconValue? Of(KeepalivedFile file, KeepalivedStatement block, List<string> devices)
     {
         var isRule = block.Name == "virtual_rules";
         var texts = new List<string>();
         foreach (var line in block.Block ?? [])
         {
             var text = TextOf(file, line);
-            var problem = isRule ? RuleText.Read(text).Problem : RouteText.Read(text).Problem;
+            var (route, problem) = isRule ? (null, RuleText.Read(text).Problem) : RouteText.Read(text);
             if (problem.Length > 0)
             {
                 file.Lose(block, $"has a {(isRule ? "rule" : "route")} on line {line.Line} that was skipped ({problem})");
                 continue;
             }
 
-            texts.Add(text);
+            if (route is { Hops: [{ Device.Length: > 0 } hop] } && !line.Words.Contains("no_track"))
+            {
+                devices.Add(hop.Device);
+            }
+
+            texts.Add(route is not null && NeedsScope(route) ? $"{text} scope global" : text);
         }
 
         return texts.Count == 0 ? null : KeepalivedFile.Texts(texts);
     }
+
+    // The ip command gives an IPv4 route without a gateway the scope link, and keepalived the scope global.
+    private static bool NeedsScope(Route route) => route is { Kind: "unicast", Scope: null }
+        && route.To.Address.AddressFamily == AddressFamily.InterNetwork && route.Hops.All(hop => hop.Via is null);
 
     private static string TextOf(KeepalivedFile file, KeepalivedStatement line)
     {
@@ -45,9 +58,7 @@ internal static class KeepalivedRoutes
             var word = line.Words[at];
             if (s_dropped.TryGetValue(word, out var count))
             {
-                file.Note(line, word == "no_track"
-                    ? "was imported without no_track, so ha restores the entry if it is deleted"
-                    : $"was imported without {string.Join(' ', line.Words.Skip(at).Take(count + 1))}");
+                Report(file, line, string.Join(' ', line.Words.Skip(at).Take(count + 1)));
                 at += count;
                 continue;
             }
@@ -65,5 +76,21 @@ internal static class KeepalivedRoutes
         }
 
         return string.Join(' ', words);
+    }
+
+    private static void Report(KeepalivedFile file, KeepalivedStatement line, string option)
+    {
+        if (option == "no_track")
+        {
+            file.Note(line, "was imported without no_track, so ha restores the entry if it is deleted");
+        }
+        else if (option.StartsWith("track_group", StringComparison.Ordinal))
+        {
+            file.Note(line, $"was imported without {option}");
+        }
+        else
+        {
+            file.Lose(line, $"was imported without {option}, which is not supported");
+        }
     }
 }

@@ -1,3 +1,5 @@
+using Ha.Vrrp.Track;
+
 namespace Ha.Vrrp.Keepalived;
 
 /// <summary>The context needed to expand a keepalived.conf.</summary>
@@ -9,6 +11,10 @@ namespace Ha.Vrrp.Keepalived;
 public sealed record KeepalivedSource(
     string ConfigId, string Folder, Func<string, string, IReadOnlyList<(string Folder, string? Text)>>? Include)
 {
-    /// <summary>Returns a context for the given host that does not read includes.</summary>
-    public static KeepalivedSource Of(string host) => new(host.Split('.')[0], "", null);
+    /// <summary>True if the user keepalived_script exists; by default, on this host.</summary>
+    public bool HasDefaultUser { get; init; } = ScriptAccount.HasDefaultUser;
+
+    /// <summary>Returns a context for the given host that does not read includes, and assumes that the user
+    /// keepalived_script exists.</summary>
+    public static KeepalivedSource Of(string host) => new(host.Split('.')[0], "", null) { HasDefaultUser = true };
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net.NetworkInformation;
 using Ha.Resources.Agents.Vip;
 using Ha.Resources.Linux.Rtnetlink;
@@ -12,6 +13,10 @@ internal sealed class HeldAddress
     private const int OwnPrefixIpv4 = 32;
     private const int OwnPrefixIpv6 = 128;
     private const int LinkLocalPrefix = 64;
+
+    // IFA_BROADCAST and IFA_CACHEINFO in linux/if_addr.h.
+    private const ushort BroadcastAttribute = 4;
+    private const ushort LifetimeAttribute = 6;
 
     /// <summary>Prepares all addresses of a router.</summary>
     /// <param name="settings">The router's configuration.</param>
@@ -48,19 +53,33 @@ internal sealed class HeldAddress
         AnnounceDevice = announceDevice;
         Hardware = device.Hardware;
 
-        // On a macvlan, add the address as a /32 or /128. The parent interface already has the subnet route, and a
-        // second such route would attract its traffic. Only a link-local address needs its /64.
+        // On a macvlan, add the address as a /32 or /128 by default. The parent interface usually has the subnet route,
+        // and a second such route could attract its traffic. Only a link-local address needs its /64.
         var prefix = !isVirtual ? address.PrefixLength
-            : !address.Address.IsIpv6 ? OwnPrefixIpv4
-            : address.Address.IsLinkLocal ? LinkLocalPrefix : OwnPrefixIpv6;
+            : address.Address is { IsIpv6: true, IsLinkLocal: true } ? LinkLocalPrefix
+            : address.KeepsPrefix ? address.PrefixLength
+            : address.Address.IsIpv6 ? OwnPrefixIpv6 : OwnPrefixIpv4;
         var ip = address.Address.ToIPAddress();
         Add = Encode(
-            new AddressMessage(true, device.Index, ip, prefix, leaseSeconds)
+            new AddressMessage(true, device.Index, ip, prefix, address.IsPreferred ? 0 : leaseSeconds)
             {
                 NoPrefixRoute = !isVirtual && NetworkRoutes.IsHostsOwn(device.Name, ip, prefix),
                 Label = address.Label,
             },
             AddressMessageCodec.RequestWithAck | AddressMessageCodec.CreateOrReplace);
+        if (address.IsPreferred)
+        {
+            // The codec's lease would deprecate the address. The fields are the preferred lifetime, the valid lifetime
+            // and two timestamps.
+            var lease = BitConverter.GetBytes(leaseSeconds);
+            Add = WithAttribute(Add, LifetimeAttribute, [.. lease, .. lease, .. new byte[8]]);
+        }
+
+        if (address.Broadcast is { } broadcast)
+        {
+            Add = WithAttribute(Add, BroadcastAttribute, broadcast.ToIPAddress().GetAddressBytes());
+        }
+
         Remove = Encode(new AddressMessage(false, device.Index, ip, prefix, 0), AddressMessageCodec.RequestWithAck);
         var mac = new PhysicalAddress(device.Hardware);
         Announcement = address.Address.IsIpv6
@@ -91,6 +110,15 @@ internal sealed class HeldAddress
 
     /// <summary>The gratuitous ARP request, for devices that ignore the reply form; empty for IPv6.</summary>
     public byte[] ArpRequest { get; }
+
+    // The value's length must be a multiple of four.
+    private static byte[] WithAttribute(byte[] message, ushort type, byte[] value)
+    {
+        var length = (ushort)(4 + value.Length);
+        byte[] whole = [.. message, .. BitConverter.GetBytes(length), .. BitConverter.GetBytes(type), .. value];
+        BinaryPrimitives.WriteInt32LittleEndian(whole, whole.Length);
+        return whole;
+    }
 
     private static byte[] Encode(AddressMessage message, ushort flags)
     {

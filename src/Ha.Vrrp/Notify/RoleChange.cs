@@ -14,6 +14,9 @@ namespace Ha.Vrrp.Notify;
 public sealed record RoleChange(
     string Router, VirtualRouterRole From, VirtualRouterRole To, RoleCause Cause, int Priority, DateTimeOffset At)
 {
+    /// <summary>True if the router is being stopped, by a shutdown or by a reload that removes it.</summary>
+    public bool IsStopping { get; init; }
+
     /// <summary>Returns a role's name as shown in output.</summary>
     public static string RoleName(VirtualRouterRole role) => role switch
     {

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux.Processes;
 using Ha.Vrrp.Config;
+using Ha.Vrrp.Protocol;
 using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Notify;
@@ -103,6 +104,11 @@ public sealed class RoleNotifier : IAsyncDisposable
     // The script for the specific role runs first, then the general notify script.
     private static IEnumerable<IReadOnlyList<string>> CommandsOf(VrrpRouter router, RoleChange change)
     {
+        if (change is { IsStopping: true, To: VirtualRouterRole.Backup } && !router.NotifiesBackupOnStop)
+        {
+            yield break;
+        }
+
         var role = RoleChange.RoleName(change.To);
         if (router.NotifyOf.TryGetValue(role, out var own))
         {

@@ -51,6 +51,16 @@ public sealed record VirtualAddress(VrrpAddress Address, int PrefixLength, strin
 {
     /// <summary>The label of an IPv4 address, such as eth0:1; empty for none.</summary>
     public string Label { get; init; } = "";
+
+    /// <summary>The broadcast address of an IPv4 address; null for none.</summary>
+    public VrrpAddress? Broadcast { get; init; }
+
+    /// <summary>True if the host's outgoing connections may use this IPv6 address. Otherwise it is
+    /// deprecated.</summary>
+    public bool IsPreferred { get; init; }
+
+    /// <summary>True if the address keeps its prefix length on the device with the virtual MAC.</summary>
+    public bool KeepsPrefix { get; init; }
 }
 
 /// <summary>A unicast peer of a virtual router.</summary>

@@ -18,6 +18,9 @@ internal static unsafe class ScriptAccount
     private static readonly Lock s_gate = new();
     private static readonly ConcurrentDictionary<string, (uint User, uint Group)> s_known = new(StringComparer.Ordinal);
 
+    /// <summary>True if this host has the user <see cref="DefaultUser"/>.</summary>
+    public static bool HasDefaultUser => s_default.Value == DefaultUser;
+
     /// <summary>Wraps a command in setpriv if it must run as a non-root user.</summary>
     /// <param name="user">USER or USER:GROUP; empty for the default.</param>
     /// <param name="command">The executable's absolute path, followed by its arguments.</param>

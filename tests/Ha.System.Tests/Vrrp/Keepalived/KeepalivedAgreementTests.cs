@@ -134,10 +134,15 @@ public sealed class KeepalivedAgreementTests
     }
 
     private static string RoutesOf(IEnumerable<ResolvedRouter> plans) => string.Concat(plans.SelectMany(plan =>
-        plan.Settings.Routes.Select(route => $"\n  {Show(route)}").Concat(plan.Settings.Rules.Select(rule => $"\n  {Show(rule)}"))));
+        plan.Settings.Routes.Select(route => $"\n  {Show(WithScope(route))}").Concat(plan.Settings.Rules.Select(rule => $"\n  {Show(rule)}"))));
+
+    // Without a scope, ha gives an IPv4 route that has no gateway the scope link. keepalived always uses global, or 0.
+    private static Route WithScope(Route route) =>
+        route is { Scope: null, Kind: "unicast" } && route.Hops.All(hop => hop.Via is null)
+        && route.To.Address.GetAddressBytes().Length == 4 ? route with { Scope = 253 } : route;
 
     private static string Show(Route route) =>
-        $"{route with { Hops = [], Metrics = [] }} {string.Join(' ', route.Hops)} {string.Join(' ', route.Metrics)}";
+        $"{route with { Scope = route.Scope ?? 0, Hops = [], Metrics = [] }} {string.Join(' ', route.Hops)} {string.Join(' ', route.Metrics)}";
 
     // Numbers from 16384 down are given where the file has none; rules that are no router's get some, too.
     private static string Show(RoutingRule rule) =>

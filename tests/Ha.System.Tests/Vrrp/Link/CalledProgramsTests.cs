@@ -1,5 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Tests.Hocon;
+using Ha.Tests.Resources;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Notify;
 using Ha.Vrrp.Protocol;
@@ -133,6 +134,23 @@ public sealed class CalledProgramsTests
         await watch.RunInitialChecks().WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(isGood, watch.States[0]!.Value.IsGood);
         Directory.Delete(folder, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("#!/bin/sh\nexit 0\n", true, "")]
+    [InlineData("exit 0\n", true, "it has no interpreter line; add #!/bin/sh as its first line")]
+    [InlineData("", true, "it has no interpreter line; add #!/bin/sh as its first line")]
+    [InlineData("#!/bin/sh\nexit 0\n", false, "it is not executable; run chmod +x on it")]
+    [InlineData(null, false, "it does not exist on this host")]
+    public void A_script_that_cannot_be_started_is_reported_before_it_is_needed(
+        string? text, bool isExecutable, string reason)
+    {
+        using var folder = new AgentFolder();
+        var script = text is null ? folder.File("script")
+            : folder.Write("script", text, isExecutable ? AgentFolder.Executable : UnixFileMode.UserRead);
+        Assert.Equal(
+            reason.Length == 0 ? [] : [$"check 'c': {script} cannot run, because {reason}", $"notify of 'web': {script} cannot run, because {reason}"],
+            ScriptChecks.Of(PlanOf([script], [new VrrpCheck { Id = "c", Command = [script] }])));
     }
 
     private static RoleChange Change(VirtualRouterRole from, VirtualRouterRole to) =>

@@ -26,12 +26,7 @@ public sealed class CarriedFileTests
     }
 
     [Theory]
-    [InlineData("virtual_ipaddress {\n192.0.2.100/24 label eth0:1 home\n}",
-        "5: 192.0.2.100/24 was imported without home")]
     [InlineData("virtual_ipaddress {\n192.0.2.100/24\n192.0.2.100\n}", "6: 192.0.2.100 was skipped, because the router already has this address")]
-    [InlineData("unicast_peer {\n192.0.2.6 min_ttl 254 max_ttl 254\n192.0.2.7 min_ttl 255\n}",
-        "5: 192.0.2.6 was imported without max_ttl|6: 192.0.2.7 now uses min_ttl 254, because one value applies to all peers")]
-    [InlineData("virtual_routes {\n10.2.0.0/16 proto bird\n}", "5: 10.2.0.0/16 was imported without proto bird")]
     [InlineData("}\nvrrp_script c {\ninterval 2", "5: vrrp_script c was skipped, because it specifies no script, process or file")]
     [InlineData("lvs_sync_daemon_interface eth1", "4: lvs_sync_daemon_interface was skipped")]
     public void Each_thing_that_is_left_out_is_said(string lines, string notes) =>

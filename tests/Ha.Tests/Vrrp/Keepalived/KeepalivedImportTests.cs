@@ -76,12 +76,6 @@ public sealed class KeepalivedImportTests
     private const string Carried = """
         vrrp {
           checks {
-            chk_haproxy {
-              process = haproxy
-              interval = 2s
-              timeout = 2s
-              weight = -30
-            }
             chk_web {
               command = [/bin/sh, -c, "/usr/bin/curl -fs http://localhost/ | grep ok"]
               fall = 3
@@ -94,9 +88,10 @@ public sealed class KeepalivedImportTests
               vrid = 51
               advertise-interval = 500ms
               virtual-mac = true
+              virtual-mac-prefix = true
               transport = unicast
               peers = [192.0.2.2, 192.0.2.3]
-              addresses = ["192.0.2.100/24 dev eth0 label eth0:1"]
+              addresses = ["192.0.2.100/24 dev eth0 label eth0:1 brd 192.0.2.255"]
               track {
                 checks = [chk_web]
                 interfaces = [eth1, eth0]
@@ -137,7 +132,7 @@ public sealed class KeepalivedImportTests
         var result = KeepalivedImport.Of(Tutorial, "lb1");
         Assert.Equal(Carried, result.Text);
         Assert.Equal(
-            ["9: vrrp_strict", "58: virtual_routes", "62: virtual_server"],
+            ["9: vrrp_strict", "17: script", "58: virtual_routes", "62: virtual_server"],
             result.Problems.Select(problem => string.Join(' ', problem.Split(' ')[..2])));
         var (section, diagnostics) = VrrpReader.ReadFile("f", Encoding.UTF8.GetBytes(result.Text));
         Assert.True(section is not null, string.Join('\n', diagnostics));
@@ -149,7 +144,6 @@ public sealed class KeepalivedImportTests
     // Everything that is not carried is said, with its line.
     [Theory]
     [InlineData("12: script was converted to a built-in check for the process haproxy")]
-    [InlineData("17: script uses shell syntax, so it now runs through /bin/sh -c")]
     [InlineData("34: vrrp_unicast_bind is an obsolete keyword from a patched keepalived, and was imported as unicast_src_ip")]
     [InlineData("36: vrrp_unicast_peer is an obsolete keyword from a patched keepalived, and was imported as unicast_peer")]
     [InlineData("41: chk_haproxy was skipped, because weighted checks do not apply to a router in a sync group")]
@@ -237,7 +231,7 @@ public sealed class KeepalivedImportTests
             text.Append($"$V{index}={string.Concat(Enumerable.Repeat($"${{V{index - 1}}}", times))}\n");
         }
 
-        text.Append($"vrrp_instance V {{\n interface $V{count - 1}\n virtual_router_id 5\n virtual_ipaddress {{ 10.0.0.5/24 }}\n}}\n");
+        text.Append($"vrrp_instance V {{\n debug $V{count - 1}\n interface eth0\n virtual_router_id 5\n virtual_ipaddress {{ 10.0.0.5/24 }}\n}}\n");
         var result = KeepalivedImport.Of(text.ToString(), "a");
         Assert.Equal(isFine, result.Text.Length > 0);
         Assert.Equal(isFine ? [] : [$"{count + 2}: nested variables expand to more than 4194304 characters"], result.Problems);
@@ -291,12 +285,12 @@ public sealed class KeepalivedImportTests
     }
 
     [Fact]
-    public void What_stands_later_in_the_file_counts_as_well()
+    public void Globals_that_come_later_in_the_file_count_as_well()
     {
-        var section = Read(Instance("priority 255\nauthentication {\nauth_type PASS\nauth_pass S3cr3t!\n}\ntrack_file {\nf\n}\n"
-            + "notify /x/all.sh\nnotify_master \"/x/up.sh 'a b'\"") + "track_file f {\nfile /run/f\n}\nglobal_defs {\nvrrp_version 2\n}\n");
+        var section = Read("track_file f {\nfile /run/f\n}\n" + Instance("priority 255\nauthentication {\nauth_type PASS\nauth_pass S3cr3t!\n}\ntrack_file {\nf\n}\n"
+            + "notify /x/all.sh\nnotify_master \"/x/up.sh 'a b'\"") + "global_defs {\nvrrp_version 2\n}\n");
         var router = section.Routers[0];
-        Assert.Equal((2, "S3cr3t", 254, 1), (router.Version, router.Password, router.Members[0].Priority, section.Checks[0].Weight));
+        Assert.Equal((2, "S3cr3t", 254, 0), (router.Version, router.Password, router.Members[0].Priority, section.Checks.Count));
         Assert.Equal((true, "/x/all.sh", "/x/up.sh|a b"), (
             router.IsNotifiedAsKeepalived, string.Join('|', router.Notify), string.Join('|', router.NotifyOf["active"])));
     }

@@ -111,6 +111,38 @@ public sealed class VrrpFileTests
         Assert.Equal(["one 1", "three 2", "two 1"], plan.Routers.Select(router => $"{router.Settings.Id} {router.Rank}"));
     }
 
+    [Theory]
+    [InlineData("[web]")]
+    [InlineData("[web, other]")]
+    public void A_router_that_is_alone_in_its_sync_group_on_this_host_waits_for_no_other(string routers)
+    {
+        var (plan, _) = Plan(
+            $"vrrp.routers.web {{ {Right} }}\nvrrp.sync-groups.g.routers = {routers}\n"
+            + "vrrp.routers.other { vrid = 52, interface = eth0, addresses = [], members.b { } }");
+        Assert.Equal("", Assert.Single(plan!.Routers).Settings.SyncGroup);
+    }
+
+    [Fact]
+    public void The_settings_that_follow_keepalived_are_off_by_default()
+    {
+        var (plan, _) = Plan($"vrrp.routers.web {{ {Right}, virtual-mac = true, more-addresses = [\"2001:db8::9/64\"] }}");
+        Assert.True(plan!.Routers[0].Source.NotifiesBackupOnStop);
+        Assert.All(plan.Routers[0].Settings.Addresses, one => Assert.False(one.KeepsPrefix || one.IsPreferred));
+    }
+
+    [Theory]
+    [InlineData("10.0.0.9/24 brd fe80::1", "has an invalid broadcast address")]
+    [InlineData("fe80::9/64 brd 10.0.0.255", "has an invalid broadcast address")]
+    [InlineData("fe80::9/64 preferred_lft 30", "has an invalid preferred_lft")]
+    [InlineData("10.0.0.9/24 preferred_lft forever", "has an invalid preferred_lft")]
+    [InlineData("10.0.0.9/24 dev eth0 dev eth1", "is not a valid address")]
+    [InlineData("10.0.0.9/24 brd", "is not a valid address")]
+    [InlineData("fe80::9/64 preferred_lft forever", "the transport is unicast and an address has preferred_lft")]
+    public void A_wrong_option_of_an_address_is_refused(string address, string error) => Assert.Contains(
+        Plan($"vrrp.routers.web {{ vrid = 51, interface = eth0, addresses = [\"{address}\"], members.a {{ }}\n"
+            + "transport = unicast, peers = [\"fe80::2\"] }").Mistakes,
+        mistake => mistake.Contains(error, StringComparison.Ordinal));
+
     [Fact]
     public void Unicast_peers_are_the_other_members_and_the_foreign_ones_which_know_no_ranks()
     {
