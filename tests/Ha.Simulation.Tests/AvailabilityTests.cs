@@ -96,7 +96,7 @@ public sealed class AvailabilityTests
         }
 
         Run(cluster, 5);
-        var (kept, other) = cluster["n1"].Truth.Running.Any() ? ("n1", "n2") : ("n2", "n1");
+        var (kept, other) = cluster["n1"].Truth.Running.Count > 0 ? ("n1", "n2") : ("n2", "n1");
         var boots = cluster[kept].Truth.Boots;
         cluster.KillDaemon(kept);
         Run(cluster, 120);
