@@ -115,8 +115,11 @@ public sealed class RunningRouterTests
 
         public Output(string program, params string[] words)
         {
-            Process = Process.Start(
-                new ProcessStartInfo(program, words) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            // Under nohup, the program would inherit SIGHUP as ignored.
+            Process = Process.Start(new ProcessStartInfo("/usr/bin/env", ["--default-signal=HUP", program, .. words])
+            {
+                RedirectStandardOutput = true, RedirectStandardError = true,
+            })!;
             Process.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data);
             Process.ErrorDataReceived += (_, line) => _lines.Enqueue(line.Data);
             Process.BeginOutputReadLine();

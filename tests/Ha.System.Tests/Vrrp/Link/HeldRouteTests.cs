@@ -91,6 +91,9 @@ public sealed class HeldRouteTests
             .Split('\n').Concat((await OwnNamespace.Say(Ip, "rule")).Split('\n'))
             .Concat((await OwnNamespace.Say(Ip, "-6", "rule")).Split('\n'))
             .Concat((await OwnNamespace.Say(Ip, "-6", "route")).Split('\n'))
+
+            // The kernel adds these whenever duplicate address detection ends.
+            .Where(line => !line.StartsWith("local fe80:", StringComparison.Ordinal))
             .Select(line => string.Join(' ', line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))),
     ];
 
