@@ -19,7 +19,6 @@ internal sealed class LiveHolds
     private readonly HashSet<(string Key, string Node)> _recurring = [];
     private readonly List<PolicyNode> _pendingNodes = [];
     private readonly Dictionary<PolicyNode, List<PolicyAction>> _firstProbes = [];
-    private readonly Dictionary<PolicyNode, List<PolicyAction>> _orphanStops = [];
     private readonly Dictionary<string, List<PolicyAction>> _probes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _reprobed = new(StringComparer.Ordinal);
     private readonly List<PolicyAction> _cloneStarts = [];
@@ -99,21 +98,12 @@ internal sealed class LiveHolds
 
         AddMigrationHolds(action, resource, node, holds);
         AddBackOff(action, resource, node, holds);
-        if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote)) && resource.ActiveOn.Count == 1 && !IsOrphan(resource)
+        if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote)) && resource.ActiveOn.Count == 1
             && _firstProbes.TryGetValue(node, out var probes))
         {
             // A newly started daemon probes resources one after another. A resource that has not been probed yet may be
             // one that this resource depends on.
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), probes));
-        }
-
-        if (action.Is(Tasks.Monitor) && action.IntervalMs == 0 && !resource.IsRemoved
-            && _orphanStops.TryGetValue(node, out var stops))
-        {
-            // A renamed resource would find the service running, and its monitor would then count the stop of the old
-            // name as a failure.
-            var text = $"{stops[0].Resource!.HistoryId} was removed from the configuration, and must stop on {node.Name} first";
-            holds.Add(new Hold(new Why(Cause.Running, text), stops));
         }
 
         if (action.Is(Tasks.Promote))
@@ -244,19 +234,12 @@ internal sealed class LiveHolds
                 (CollectionsMarshal.GetValueRefOrAddDefault(_firstProbes, node, out _) ??= []).Add(action);
             }
         }
-        else if (action.Is(Tasks.Stop) && !action.IsPseudo && IsOrphan(resource))
-        {
-            (CollectionsMarshal.GetValueRefOrAddDefault(_orphanStops, node, out _) ??= []).Add(action);
-        }
         else if (action.Is(Tasks.Start) && resource.IsPrimitive && resource.Top().Kind == ResourceKind.Clone
             && InProgress(resource.HistoryId, node.Name) is { Operation: Tasks.Start })
         {
             _cloneStarts.Add(action);
         }
     }
-
-    // A surplus instance of a clone is removed too, but the clone's constraints still order its stop.
-    private static bool IsOrphan(PolicyResource resource) => resource is { IsRemoved: true, Parent: null };
 
     // Returns a pending node (one whose daemon has not joined) with a promoted instance, if another promotion would
     // exceed promoted-max; otherwise null. That instance cannot be demoted yet but still counts. The "demote before

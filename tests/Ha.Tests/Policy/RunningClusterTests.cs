@@ -1,5 +1,6 @@
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Tests.Policy;
 
@@ -104,9 +105,36 @@ public sealed class RunningClusterTests
     public void A_renamed_resource_is_probed_only_after_its_old_name_has_stopped()
     {
         Begin(App);
+        Do("pass 30");
         Configure("resources.aaa { agent = \"ocf:lab:app\" }");
         var log = Do("answer monitor aaa on n1 rc 0", "settle").Split('\n').ToList();
         Assert.InRange(log.IndexOf("stop app n1"), 0, log.FindIndex(line => line.StartsWith("probe aaa n1", StringComparison.Ordinal)) - 1);
+    }
+
+    [Fact]
+    public void A_new_resource_with_another_agent_does_not_wait_for_a_removed_one()
+    {
+        Begin(App);
+        Do("pass 30");
+        Configure("resources.other { agent = \"ocf:lab:other\" }");
+        var ready = PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Ready();
+        Assert.Equal(3, ready.Count(action => action is { ResourceId: "other", Task: "monitor" }));
+    }
+
+    [Fact]
+    public void The_dependents_of_a_renamed_resource_stop_before_it()
+    {
+        static string Group(string first) => $$"""
+            resources { {{first}} { agent = "ocf:lab:mount" }, user { agent = "ocf:lab:user" } }
+            groups.g.members = [{{first}}, user]
+            constraints.location.home { rsc = g, node = n1, score = 10 }
+            """;
+        Begin(Group("old"));
+        Do("pass 30");
+        Configure(Group("new"));
+        Assert.Equal(
+            ["stop user n1", "stop old n1", "start new n1", "start user n1"],
+            Do("settle").Split('\n').Where(line => line.Split(' ') is ["start" or "stop", not "power", _]));
     }
 
     [Fact]

@@ -1,0 +1,62 @@
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Live;
+
+/// <summary>Orders the actions of a renamed resource: its dependents stop, the old name stops, and only then is the new
+/// name probed.</summary>
+/// <remarks>The scheduler sees an unrelated removed resource and a new one. The probe would find the service running,
+/// and the monitor would then count the stop of the old name as a failure. A file system would also be unmounted under
+/// its users. A new resource counts as renamed if a removed one with the same agent type stops on its node.</remarks>
+internal static class RenameOrders
+{
+    /// <summary>Returns the graph with the additional orderings.</summary>
+    public static List<Synapse> AddTo(List<Synapse> synapses, long now)
+    {
+        // A surplus instance of a clone is removed too, but the clone's constraints still order its stop. Just after a
+        // daemon has started, its stops wait for its probes (LiveHolds), so the reverse order would be a deadlock.
+        var orphanStops = synapses.Select(synapse => synapse.Action)
+            .Where(action => action is { IsPseudo: false, Resource: { IsRemoved: true, Parent: null } }
+                && action.Is(Tasks.Stop) && !(now < action.Node?.State?.ProcessSince + LiveInput.DaemonGraceSeconds))
+            .ToLookup(stop => (stop.Node, stop.Resource!.Agent?.Type));
+        if (orphanStops.Count == 0)
+        {
+            return synapses;
+        }
+
+        var probes = synapses.Select(synapse => synapse.Action)
+            .Where(action => action is { IntervalMs: 0, Resource: { IsRemoved: false } added }
+                && action.Is(Tasks.Monitor) && orphanStops.Contains((action.Node, added.Agent?.Type)))
+            .ToHashSet();
+        var renamed = probes.SelectMany(probe => orphanStops[(probe.Node, probe.Resource!.Agent?.Type)]).ToHashSet();
+        var dependents = StopsAfter(probes, synapses).Except(renamed).ToHashSet();
+        return synapses.ConvertAll(synapse => synapse with
+        {
+            Inputs = probes.Contains(synapse.Action)
+                ? [.. synapse.Inputs, .. orphanStops[(synapse.Action.Node, synapse.Action.Resource!.Agent?.Type)]]
+                : renamed.Contains(synapse.Action)
+                ? [.. synapse.Inputs, .. dependents.Where(stop => !stop.IsPseudo && stop.Node == synapse.Action.Node)]
+                : dependents.Contains(synapse.Action) ? [.. synapse.Inputs.Where(input => !probes.Contains(input))]
+                : synapse.Inputs,
+        });
+    }
+
+    // The stops and demotions that the scheduler orders after the probes, because they depend on the probed resources.
+    private static HashSet<PolicyAction> StopsAfter(HashSet<PolicyAction> probes, List<Synapse> synapses)
+    {
+        var waiting = synapses
+            .Where(synapse => synapse.Action.Task is Tasks.Stop or Tasks.Stopped or Tasks.Demote or Tasks.Demoted)
+            .SelectMany(synapse => synapse.Inputs, (synapse, input) => (Input: input, synapse.Action))
+            .ToLookup(edge => edge.Input, edge => edge.Action);
+        var (found, open) = (new HashSet<PolicyAction>(), new Queue<PolicyAction>(probes));
+        while (open.TryDequeue(out var next))
+        {
+            foreach (var stop in waiting[next].Where(found.Add))
+            {
+                open.Enqueue(stop);
+            }
+        }
+
+        return found;
+    }
+}
