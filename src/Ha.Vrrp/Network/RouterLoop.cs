@@ -167,11 +167,11 @@ internal sealed unsafe class RouterLoop : IDisposable
             Wait(due);
             Volatile.Write(ref _heartbeat, LinkClock.Now);
 
-            // Process queued packets before timers, so that a late wake-up does not expire the down timer although an
-            // advertisement arrived in time.
+            // Packets precede timers, or a late wake-up would expire the down timer despite a timely advertisement.
+            // Commands precede kernel events, because the start command has the link state from before those events.
             TakeFrames();
-            TakeKernelEvents();
             TakeCommands();
+            TakeKernelEvents();
             RunTimers(due);
         }
 
