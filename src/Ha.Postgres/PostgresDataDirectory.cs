@@ -45,6 +45,9 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         : int.TryParse(ReadText("PG_VERSION").Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var major)
             ? major : 0;
 
+    /// <summary>True if the data is a base backup that no server has recovered yet.</summary>
+    public bool IsBackup => account.Impersonate(() => File.Exists(PathOf("backup_label")));
+
     /// <summary>The directory of the PostgreSQL binaries for this data's version.</summary>
     public string BinDirectory => settings.BinDirectory ?? PostgresVersions.BinDirectoryOf(Version);
 

@@ -44,6 +44,10 @@ internal sealed class PostgresFollower(PostgresServer server)
     public Divergence? FailedRestore => _wasRestored && _wasLaunched
         ? new Divergence($"the backup from clone_command does not start ({server.DataDirectory.ReadLastError()})") : null;
 
+    // Data that the administrator has chosen must not receive the WAL of another node. That would undo a restore, or
+    // overwrite WAL that the data has of its own.
+    private bool IsChosen => server.Facts.AcceptedLoss?.Node == server.Facts.Cluster.Self;
+
     /// <summary>Resets the timers and findings. Called after a start or a demotion.</summary>
     public void Reset()
     {
@@ -165,7 +169,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         var (facts, self) = (server.Facts, server.Facts.Cluster.Self);
         var primary = facts.Record?.Primary;
         server.SetPrimary(
-            primary is null || primary == self ? null : facts.Cluster.AddressOf(primary),
+            primary is null || primary == self || IsChosen ? null : facts.Cluster.AddressOf(primary),
             ("primary_slot_name", ServerConfiguration.SlotOf(self)),
             // Set in the file rather than on the command line, because pg_rewind starts the server itself and requires
             // this setting.
@@ -242,15 +246,15 @@ internal sealed class PostgresFollower(PostgresServer server)
         Repoint();
         server.ClearStatus();
 
-        // Data that the administrator has chosen stays on its timeline, whatever a WAL archive has.
         var own = server.Facts.UncheckedAfter is null ? 0 : server.DataDirectory.LatestTimeline();
         if (own > 0)
         {
             server.DataDirectory.ForgetTimelinesAfter(own);
         }
 
-        var isChosen = server.Facts.AcceptedLoss?.Node == server.Facts.Cluster.Self;
-        var error = await server.Programs.Start(isChosen && own > 0 ? own : null, cancel);
+        // Chosen data stays on its timeline, and reads the WAL archive only if it is a backup that needs recovery.
+        var error = await server.Programs.Start(
+            IsChosen && own > 0 ? own : null, cancel, readsArchive: !IsChosen || server.DataDirectory.IsBackup);
         _streamedAt = server.Time.GetTimestamp();
         return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
             : $"the server exited during startup: {server.DataDirectory.ReadLastError()}";

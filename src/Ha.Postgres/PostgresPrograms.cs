@@ -44,8 +44,10 @@ internal sealed class PostgresPrograms(
     /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
     /// the daemon.</summary>
     /// <param name="timeline">The timeline to recover along; null for the latest.</param>
+    /// <param name="cancel">Cancels the preparations.</param>
+    /// <param name="readsArchive">False to ignore <c>restore_command</c>.</param>
     /// <returns>An error message, or empty on success.</returns>
-    public async Task<string> Start(int? timeline, CancellationToken cancel)
+    public async Task<string> Start(int? timeline, CancellationToken cancel, bool readsArchive = true)
     {
         account.CreateDirectory(settings.SocketDirectory, ForAll);
         if (PostgresVersions.NeedsStatsDirectory(dataDirectory.Version ?? 0)
@@ -64,7 +66,10 @@ internal sealed class PostgresPrograms(
 
         var commit = settings.Rule.Needed == 0 ? null : CommitChecks.SafeValue(_commit.Value);
         string[] arguments =
-            [.. ServerConfiguration.StartArguments(settings, node, commit, timeline), .. await RaisedLimits(cancel)];
+        [
+            .. ServerConfiguration.StartArguments(settings, node, commit, timeline), .. await RaisedLimits(cancel),
+            .. readsArchive ? Array.Empty<string>() : ["-c", "restore_command="],
+        ];
 
         // The launch is not cancelable after this point: the server would keep starting while the agent cannot yet find
         // its process.
@@ -188,13 +193,13 @@ internal sealed class PostgresPrograms(
             .Select(file => (file.FullName, File.ReadAllBytes(file.FullName), file.UnixFileMode)),
     ];
 
-    // The configured values are cached like synchronous_commit.
+    // The configured values are cached like synchronous_commit, unless one could not be read.
     private async Task<IEnumerable<string>> RaisedLimits(CancellationToken cancel)
     {
         var altered = dataDirectory.Settings;
         var version = (dataDirectory.ConfiguredAt,
             string.Join(' ', StandbyLimits.Names.Select(name => ServerConfiguration.ValueOf(altered, name))));
-        if (_limits?.Version != version)
+        if (_limits?.Version != version || _limits!.Value.Values.Contains(""))
         {
             _limits = (version, await Task.WhenAll(StandbyLimits.Names.Select(name => Setting(name, cancel))));
         }

@@ -197,6 +197,24 @@ public sealed class PostgresExistingDataTests
         Assert.Equal(before, await farm.Ask("n2", "show max_locks_per_transaction"));
     }
 
+    [Fact, Requires(Need.Postgres)]
+    public async Task Adopted_data_receives_nothing_from_the_last_primary()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Ask("n1", "create table t as select 1 as i; select 1");
+        await farm.Done("n2", "stop");
+        await farm.Ask("n1", "set synchronous_commit = local; delete from t; select 1");
+        await farm.Done("n1", "stop");
+
+        farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n2");
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+        Assert.Equal("", await farm.Ask("n2", "show primary_conninfo"));
+        await farm.Done("n2", "promote");
+        Assert.Equal("1", await farm.Ask("n2", "select count(*) from t"));
+    }
+
     private static async Task StartAll(ServerFarm farm)
     {
         await farm.Done("n1", "start");

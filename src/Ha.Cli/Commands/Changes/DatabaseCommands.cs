@@ -76,10 +76,15 @@ internal static class DatabaseCommands
                 (reason, _) => new CibChange.SetAttribute(
                     node, database.NameOf(DatabaseNames.Request), request, false, reason),
                 cleansUp ? call with { Out = TextWriter.Null, Interactive = false } : call);
-            return !cleansUp || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.NotAchieved) ? code
-                : await ChangeRun.Submit(
-                    parsed, flags, cancel, named: null, _ => null,
-                    (reason, _) => new CibChange.Cleanup(database.Id, node, reason));
+            if (!cleansUp || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.NotAchieved))
+            {
+                return code;
+            }
+
+            call.Note($"Requested a reclone of the database on {node}.");
+            return await ChangeRun.Submit(
+                parsed, flags, cancel, named: null, _ => null,
+                (reason, _) => new CibChange.Cleanup(database.Id, node, reason));
         });
         return command;
     }
