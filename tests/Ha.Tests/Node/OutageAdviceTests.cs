@@ -1,3 +1,4 @@
+using Ha.Actors.Execution;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
@@ -75,6 +76,19 @@ public sealed class OutageAdviceTests
             StringComparison.Ordinal);
         Assert.Null(DatabaseCommands.Refusal(database, "n3", "reclone"));
         Assert.StartsWith("db is not running on n3", DatabaseCommands.Refusal(database, "n3", "restart"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_node_with_only_unmanaged_resources_records_its_shutdown_before_it_exits()
+    {
+        Do("meta web maintenance true", "meta db-clone maintenance true", "settle");
+        LeaveStep Next(Cib cib) => LeaveMachine.Next(
+            new LeaveRequest(KeepsResources: false, TimeSpan.FromMinutes(2), TimeSpan.Zero),
+            new LeaveInputs(Active() with { Self = "n1", Cib = cib }, null, false, default, default, _world.Now));
+
+        Assert.IsType<LeaveStep.RequestShutdown>(Next(_world.Cib));
+        var shutdown = new CibChange.SetAttribute("n1", LeaveMachine.Attribute, "1", false, "");
+        Assert.IsType<LeaveStep.End>(Next(CibChanges.Apply(_world.Cib, shutdown).Cib));
     }
 
     [Theory]
