@@ -23,6 +23,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     private IServerCopy? _copy;
     private long? _promotedAt;
     private long _point;
+    private ulong _highestNumber;
+    private bool _wasLogReset;
     private long _hadCopyAt;
     private long? _waitingSince;
     private (string Release, long Point, ulong Number)? _stuck;
@@ -33,6 +35,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     public void Reset(bool isPromoted)
     {
         _notAckingSince.Clear();
+        (_highestNumber, _wasLogReset) = (0, false);
         (_stuck, _waitingSince, _hadCopyAt) = (null, null, server.Time.GetTimestamp());
         (_promotedAt, _point) = (isPromoted ? server.Time.GetTimestamp() : null, 0);
     }
@@ -45,6 +48,15 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         if (facts.Record is not { } record || record.Primary != facts.Cluster.Self)
         {
             return "";
+        }
+
+        // The replicas' positions are then beyond the primary's, and would wrongly show that they have every commit.
+        _wasLogReset |= status.Number < _highestNumber;
+        _highestNumber = Math.Max(_highestNumber, status.Number);
+        if (_wasLogReset)
+        {
+            return "the binary log was reset, so the replicas receive nothing and commits are blocked. "
+                + "Switch over with 'ha move', then re-clone this node with 'ha db reclone'";
         }
 
         var lineageError = await server.Lineage.PublishLineage(record, status, cancel);

@@ -42,6 +42,18 @@ public sealed class MariadbExistingDataTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task A_reset_of_the_primarys_binlog_is_reported()
+    {
+        using var farm = await MariadbFarm.Make("n1", "n2");
+        await farm.StartAll();
+        await farm.Ask("n1", "insert into d.t values (1)");
+        await farm.Rows("n2", "1");
+        await farm.Healthy("n1", "n2");
+        await farm.Rule("n1", "reset master");
+        await farm.Reports("n1", "the binary log was reset");
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_running_primary_and_its_replica_are_adopted_without_a_copy()
     {
         using var farm = await MariadbFarm.Make("n1", "n2");
