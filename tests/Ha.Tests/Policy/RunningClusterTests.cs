@@ -138,6 +138,20 @@ public sealed class RunningClusterTests
     }
 
     [Fact]
+    public void The_members_of_a_removed_group_stop_in_reverse_order()
+    {
+        Begin("""
+            resources { a { agent = "ocf:lab:mount" }, b { agent = "ocf:lab:user" } }
+            groups.g.members = [a, b]
+            """);
+        Do("pass 30");
+        Configure("");
+        var ready = PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Ready();
+        Assert.Equal("b", Assert.Single(ready, action => action.Task == "stop").ResourceId);
+        Assert.Contains("stop a ", Do("settle"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_resource_that_keeps_failing_is_delayed_and_then_moves()
     {
         Begin(App);
