@@ -12,6 +12,10 @@ namespace Ha.Engine.Transport;
 /// authenticates with its join token, and the cluster node with the cluster key.</summary>
 public static class JoinProtocol
 {
+    /// <summary>The time for sending the join data after the handshake. It is generous, because the token is already
+    /// used up by then and the host cannot try again.</summary>
+    internal static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(30);
+
     private const byte Ack = 6;
     private const int MaxAttempts = 5;
 
@@ -42,11 +46,9 @@ public static class JoinProtocol
         var why = "";
         foreach (var endpoint in token.Endpoints)
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            limit.CancelAfter(Handshake.Timeout * 2);
             try
             {
-                return await JoinThrough(token, endpoint, keep, limit.Token);
+                return await JoinThrough(token, endpoint, keep, cancel);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
@@ -79,14 +81,17 @@ public static class JoinProtocol
     {
         using var key = ClusterKey.Of(token.Secret) ?? throw new InvalidDataException("no secret");
         using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(endpoint, cancel);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(Handshake.Timeout * 2);
+        await socket.ConnectAsync(endpoint, limit.Token);
         await using var stream = new SslStream(new NetworkStream(socket));
         await Handshake.Secure(
             stream, key.Context,
             shown => CryptographicOperations.FixedTimeEquals(JoinToken.FingerprintOf(shown), token.Fingerprint),
-            cancel);
+            limit.Token);
         JoinData? data = null;
         using var read = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        read.CancelAfter(TransferTimeout);
         try
         {
             await Frames.Read(

@@ -124,7 +124,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
                     stream, settings.Key, settings.Invitations.IsInvited, settings.OnRequest is not null, limit.Token)
                     is { } guest)
                 {
-                    await ServeJoin(stream, guest, from, limit.Token);
+                    await ServeJoin(stream, guest, from, cancel);
                     return;
                 }
 
@@ -191,7 +191,9 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
     {
         if (settings.Invitations.ReadJoinData() is { } data && settings.Invitations.TryUse(joinerKey, from))
         {
-            await JoinProtocol.SendJoinData(stream, data, cancel);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(JoinProtocol.TransferTimeout);
+            await JoinProtocol.SendJoinData(stream, data, limit.Token);
         }
     }
 
