@@ -13,6 +13,7 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
     private const long MaxLogBytes = 16L << 20;
     private const string MarkerFile = "ha-mark";
     private const string LineageFile = "ha-lineage";
+    private const string ReachedFile = "ha-reached";
     private const string Seed = "ha-seed";
     private const string Complete = "ha-complete";
     private const string Moving = "ha-moving";
@@ -116,6 +117,23 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
             _lineage = lineage;
         }
     }
+
+    /// <summary>Returns the number that <see cref="WriteReached"/> stored for a promotion, or 0.</summary>
+    public ulong ReadReached(string promotion) => account.Impersonate(() =>
+        File.Exists(PathOf(ReachedFile))
+        && File.ReadAllText(PathOf(ReachedFile)).TrimEnd().Split(' ', 2) is [var digits, var id]
+        && id == promotion && ulong.TryParse(digits, CultureInfo.InvariantCulture, out var number) ? number : 0);
+
+    /// <summary>Stores the highest transaction number of a primary, for the next daemon. The file is not synced,
+    /// because a server that restarts is promoted anew.</summary>
+    public void WriteReached(string promotion, ulong number) => account.Impersonate(() =>
+    {
+        // Overwriting in place needs no new block on a full disk, and does not make the file system flush the file.
+        using var file = File.OpenHandle(PathOf(ReachedFile), FileMode.OpenOrCreate, FileAccess.Write);
+        var bytes = Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{number:D20} {promotion}\n"));
+        RandomAccess.Write(file, bytes, 0);
+        RandomAccess.SetLength(file, bytes.Length);
+    });
 
     /// <summary>Writes the server's init file: the given statements, followed by those of the <c>init-file</c> in the
     /// server's configuration, if any.</summary>
@@ -237,6 +255,6 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
     private static partial Regex LogName();
 
     [GeneratedRegex(@"\A(#|ib_|ibdata|ibtmp|undo_?\d|aria_log|ddl_recovery|xtrabackup_|mariadb_backup_|(multi-)?master.*\.info\z"
-        + @"|relay-log.*\.info\z|(auto|mysqld-auto|backup-my)\.cnf\z|tc\.log\z|ha-(mark|lineage)\z|(.*\.)?ha-stamp\z|.*\.ib[du]\z)")]
+        + @"|relay-log.*\.info\z|(auto|mysqld-auto|backup-my)\.cnf\z|tc\.log\z|ha-(mark|lineage|reached)\z|(.*\.)?ha-stamp\z|.*\.ib[du]\z)")]
     private static partial Regex ServerFile();
 }

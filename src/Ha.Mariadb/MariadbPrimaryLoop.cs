@@ -23,8 +23,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     private IServerCopy? _copy;
     private long? _promotedAt;
     private long _point;
-    private ulong _highestNumber;
-    private bool _wasLogReset;
+    private ulong? _highestNumber;
     private long _hadCopyAt;
     private long? _waitingSince;
     private (string Release, long Point, ulong Number)? _stuck;
@@ -35,7 +34,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     public void Reset(bool isPromoted)
     {
         _notAckingSince.Clear();
-        (_highestNumber, _wasLogReset) = (0, false);
+        _highestNumber = isPromoted ? 0 : null;
         (_stuck, _waitingSince, _hadCopyAt) = (null, null, server.Time.GetTimestamp());
         (_promotedAt, _point) = (isPromoted ? server.Time.GetTimestamp() : null, 0);
     }
@@ -51,9 +50,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
 
         // The replicas' positions are then beyond the primary's, and would wrongly show that they have every commit.
-        _wasLogReset |= status.Number < _highestNumber;
-        _highestNumber = Math.Max(_highestNumber, status.Number);
-        if (_wasLogReset)
+        if (WasLogReset(record, status))
         {
             return "the binary log was reset, so the replicas receive nothing and commits are blocked. "
                 + "Switch over with 'ha move', then re-clone this node with 'ha db reclone'";
@@ -75,6 +72,26 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
                 : status.IsReadOnly ? "the primary was made read-only outside the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
+    }
+
+    // After a reset, the highest number stays at the maximum, because new transactions can pass the old number.
+    private bool WasLogReset(SyncRecord record, MariadbStatus status)
+    {
+        var before = _highestNumber ?? server.DataDirectory.ReadReached(record.PromotionId);
+        _highestNumber = status.Number < before ? ulong.MaxValue : status.Number;
+        try
+        {
+            if (_highestNumber != before)
+            {
+                server.DataDirectory.WriteReached(record.PromotionId, _highestNumber.Value);
+            }
+        }
+        catch (IOException)
+        {
+            // The disk is full. Only a reset that coincides with a daemon restart would be missed.
+        }
+
+        return _highestNumber == ulong.MaxValue;
     }
 
     // Commits wait for a replica unless the committed record says that they need not.

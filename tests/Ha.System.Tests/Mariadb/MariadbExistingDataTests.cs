@@ -51,6 +51,10 @@ public sealed class MariadbExistingDataTests
         await farm.Healthy("n1", "n2");
         await farm.Rule("n1", "reset master");
         await farm.Reports("n1", "the binary log was reset");
+
+        farm.Begin("n1");
+        farm.Cluster.SetAttribute("n1", "mariadb-note-db", "from the previous daemon");
+        await farm.Reports("n1", "the binary log was reset");
     }
 
     [Fact, Requires(Need.Mariadb)]

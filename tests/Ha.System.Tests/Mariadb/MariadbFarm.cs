@@ -222,7 +222,20 @@ internal sealed class MariadbFarm : IDisposable
 
     /// <summary>Waits until a node has these rows.</summary>
     public Task Rows(string node, string rows) => Eventually.EqualAsync(
-        rows, () => Ask(node, "select group_concat(i order by i) from d.t"), () => $"on {node}\n{Log}");
+        rows,
+        async () =>
+        {
+            try
+            {
+                return await Ask(node, "select group_concat(i order by i) from d.t");
+            }
+            catch (Exception e) when (e is MySqlException or IOException)
+            {
+                // The account or the table may not have been replicated yet.
+                return e.Message;
+            }
+        },
+        () => $"on {node}\n{Log}");
 
     /// <summary>Waits until these nodes and no others count as having each row.</summary>
     public Task Voters(params string[] nodes) =>
