@@ -19,7 +19,7 @@ internal sealed class DataCopy
     [
         "base", "global", "log", "backup_label", "backup_label.old", "backup_manifest", "tablespace_map", "tablespace_map.old",
         "current_logfiles", "postmaster.pid", "postmaster.opts", "postgresql.conf", "postgresql.auto.conf", "standby.signal",
-        "recovery.signal", VersionFile,
+        "recovery.signal", LastRoleFile.Name, VersionFile,
     ];
 
     private readonly string _data;

@@ -32,6 +32,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     public DatabasePolicy Policy => new()
     {
         RecordsOldTimeline = true,
+        ReportsOwnLog = true,
         MaxLoss = server.Settings.MaxLoss,
         Rejoin = server.Settings.Rejoin,
         SilenceTimeout = server.Settings.SilenceTimeout,
@@ -99,12 +100,11 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             MayFindMoreLog = !status.IsPrimary,
             IsReplicating = isReplicating,
 
-            // A diverged standby also streams for a moment, but never reaches the primary's timeline. The receiver
-            // fetches that timeline's history file before its first message.
-            MayStillDiverge = status.ReceivedTimeline != timeline,
+            MayStillDiverge = server.Facts.UncheckedAfter is not null && !IsOnPrimarysTimeline(status, timeline),
+            OwnLog = server.OwnLog,
             IsAcknowledging = true,
             Progress = status.IsPrimary ? default : status.Progress,
-            Divergence = status.IsStreaming ? null : _follower.Divergence,
+            Divergence = IsFollowing(status) ? null : _follower.Divergence,
             Problem = status.IsStreaming ? "" : _follower.Error,
             DiskWarning = disk,
             Drifts = DriftsOf(role, status, overrides, isReplicating).ToValueList(),
@@ -135,7 +135,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     {
         if (server.LastStatus is { } status)
         {
-            await _follower.Follow(status, cancel);
+            await _follower.Follow(status with { IsStreaming = IsFollowing(status) }, cancel);
             _promotion.PresetSyncList(status);
         }
     }
@@ -204,6 +204,16 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         }
     }
 
+    // PostgreSQL retries a diverged standby's connection every few seconds, and reports it as streaming each time.
+    private bool IsFollowing(PostgresStatus status) => status.IsStreaming && (_follower.Divergence is null
+        || IsOnPrimarysTimeline(status, server.DataDirectory.LatestTimeline()));
+
+    // A diverged standby also streams for a moment, but never reaches the primary's timeline. Right after a promotion,
+    // it may also still be connected to the previous primary.
+    private bool IsOnPrimarysTimeline(PostgresStatus status, int timeline) => status.ReceivedTimeline == timeline
+        && server.Facts.Record is { } record && status.Sender == server.Facts.Cluster.AddressOf(record.Primary)
+        && !server.DataDirectory.KnowsTimelineAfter(timeline);
+
     private ServerView ObserveFiles()
     {
         var (files, record) = (server.DataDirectory, server.Facts.Record);
@@ -215,6 +225,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             Identity = state == DataState.Empty ? 0 : control?.SystemId ?? 0,
             CanStart = state != DataState.Empty,
             NeedsFirstCopy = state == DataState.Empty,
+            OwnLog = state == DataState.Empty ? "" : server.OwnLog,
             Divergence = _follower.Divergence ?? _follower.FailedRestore ?? divergence,
             WaitReason = wait,
             Problem = files.ReadLastError(),

@@ -97,6 +97,12 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
     }
 
+    /// <summary>True if there is a history file for the timeline after the given one. A standby fetches its primary's
+    /// history files before any WAL.</summary>
+    public bool KnowsTimelineAfter(long timeline) => account.Impersonate(
+        () => Directory.EnumerateFiles(PathOf("pg_wal"), "*.history").Any(
+            path => string.CompareOrdinal(System.IO.Path.GetFileName(path), $"{timeline:X8}.history") > 0));
+
     /// <summary>Returns the LSN at which a timeline forked from its parent. Returns null for the first timeline, or if
     /// the history file is not available.</summary>
     public ulong? ForkOf(int timeline)
@@ -314,8 +320,8 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
 
     private string PathOf(string name) => System.IO.Path.Combine(settings.Data, name);
 
-    // Returns empty if the file does not exist.
-    private string ReadText(string name) => account.Impersonate(() =>
+    /// <summary>Returns a file's contents, or empty if it does not exist.</summary>
+    public string ReadText(string name) => account.Impersonate(() =>
     {
         try
         {

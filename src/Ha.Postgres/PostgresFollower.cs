@@ -44,10 +44,6 @@ internal sealed class PostgresFollower(PostgresServer server)
     public Divergence? FailedRestore => _wasRestored && _wasLaunched
         ? new Divergence($"the backup from clone_command does not start ({server.DataDirectory.ReadLastError()})") : null;
 
-    // Data that the administrator has chosen must not receive the WAL of another node. That would undo a restore, or
-    // overwrite WAL that the data has of its own.
-    private bool IsChosen => server.Facts.AcceptedLoss?.Node == server.Facts.Cluster.Self;
-
     /// <summary>Resets the timers and findings. Called after a start or a demotion.</summary>
     public void Reset()
     {
@@ -87,6 +83,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         if (status.IsStreaming)
         {
             (_diverged, _damaged, _wasRestored, Error) = (null, null, false, "");
+            server.LastRole.RecordStandby();
         }
 
         if (status.IsStreaming || facts.Record is not { } record
@@ -169,7 +166,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         var (facts, self) = (server.Facts, server.Facts.Cluster.Self);
         var primary = facts.Record?.Primary;
         server.SetPrimary(
-            primary is null || primary == self || IsChosen ? null : facts.Cluster.AddressOf(primary),
+            primary is null || primary == self ? null : facts.Cluster.AddressOf(primary),
             ("primary_slot_name", ServerConfiguration.SlotOf(self)),
             // Set in the file rather than on the command line, because pg_rewind starts the server itself and requires
             // this setting.
@@ -240,6 +237,11 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         _wasLaunched = true;
+        if (server.HasOwnLog)
+        {
+            server.LastRole.RecordOutside();
+        }
+
         server.DataDirectory.MarkStandby();
         server.DataDirectory.ReleaseTimelines();
         _configuredPrimary = server.Facts.Record?.Primary;
@@ -252,9 +254,11 @@ internal sealed class PostgresFollower(PostgresServer server)
             server.DataDirectory.ForgetTimelinesAfter(own);
         }
 
-        // Chosen data stays on its timeline, and reads the WAL archive only if it is a backup that needs recovery.
+        // Chosen data and data with WAL of its own stay on their timeline, and read the WAL archive only if they are a
+        // backup that needs recovery.
+        var isIsolated = server.IsChosen || server.HasOwnLog;
         var error = await server.Programs.Start(
-            IsChosen && own > 0 ? own : null, cancel, readsArchive: !IsChosen || server.DataDirectory.IsBackup);
+            isIsolated && own > 0 ? own : null, cancel, readsArchive: !isIsolated || server.DataDirectory.IsBackup);
         _streamedAt = server.Time.GetTimestamp();
         return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
             : $"the server exited during startup: {server.DataDirectory.ReadLastError()}";

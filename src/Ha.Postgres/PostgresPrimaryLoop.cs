@@ -83,7 +83,12 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     private async Task PublishReadiness(int timeline, CancellationToken cancel)
     {
         var fork = server.DataDirectory.ForkOf(timeline);
-        _checkpoint ??= Checkpoint();
+        if (_checkpoint is null)
+        {
+            server.LastRole.RecordPrimary(isDurable: true);
+            _checkpoint = Checkpoint();
+        }
+
         await server.Facts.PublishPrimary(fork, _checkpoint.IsCompletedSuccessfully, cancel);
         if (_checkpoint.IsFaulted)
         {

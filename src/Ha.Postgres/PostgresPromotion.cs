@@ -150,6 +150,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
     /// <summary>Ends recovery. Returns an error message, or empty on success.</summary>
     public async Task<string> Promote(TimeSpan limit, CancellationToken cancel)
     {
+        server.LastRole.RecordPrimary(isDurable: false);
         server.DataDirectory.ReserveTimelines(_usedTimelines.Current, _usedTimelines.Last);
         if (await server.Session(cancel) is not { } session)
         {

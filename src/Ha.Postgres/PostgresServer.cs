@@ -24,6 +24,25 @@ internal sealed class PostgresServer : DatabaseServer
 
     public PostgresPrograms Programs { get; private set; }
 
+    public LastRoleFile LastRole { get; private set; }
+
+    /// <summary>True if the administrator has chosen this node's data with <c>ha db adopt</c>.</summary>
+    public bool IsChosen => Facts.AcceptedLoss?.Node == Facts.Cluster.Self;
+
+    /// <summary>See <see cref="DataReport.OwnLog"/>. Before the first promotion and for adopted data, the cluster
+    /// knows nothing about the data's past, so any run as a primary counts.</summary>
+    public string OwnLog => Facts.Record is not { } record || IsChosen
+        ? LastRole.WasPrimary ? LastRole.LogIdentity : ""
+        : record.Primary != Facts.Cluster.Self && LastRole.WasPrimaryOutside && LastRole.LogIdentity is var log
+            && (log == LastRole.UniqueIdentity || log != Facts.Option(DatabaseNames.Origin)) ? log : "";
+
+    public bool HasOwnLog => OwnLog.Length > 0;
+
+    // Streaming overwrites the current WAL segment from its start, which destroys data that has a different history.
+    // It would also undo the restore of an adopted backup.
+    private bool MayStream => Facts.AcceptedLoss?.Node is null && Facts.UncheckedAfter != UncheckedNodes.Incomparable
+        && !HasOwnLog;
+
     /// <summary>The configured nodes that may be synchronous standbys.</summary>
     public ValueList<string> EligibleNodes =>
         Facts.Cluster.Nodes.Where(node => !Facts.IsMarked(node, DatabaseNames.NoSync)).ToValueList();
@@ -35,14 +54,15 @@ internal sealed class PostgresServer : DatabaseServer
     public override string DiskWarning() => DataDirectory.DiskWarning();
 
     /// <summary>Switches to new settings, which must have the same data directory and account.</summary>
-    [MemberNotNull(nameof(Settings), nameof(DataDirectory), nameof(Programs))]
+    [MemberNotNull(nameof(Settings), nameof(DataDirectory), nameof(Programs), nameof(LastRole))]
     public void UpdateSettings(PostgresSettings settings)
     {
-        if (Settings != settings || DataDirectory is null || Programs is null)
+        if (Settings != settings || DataDirectory is null || Programs is null || LastRole is null)
         {
             Settings = settings;
             DataDirectory = new PostgresDataDirectory(settings, Account);
             Programs = new PostgresPrograms(settings, Account, DataDirectory, Facts.Cluster.Self);
+            LastRole = new LastRoleFile(DataDirectory, Account, Facts.Cluster.Self);
         }
     }
 
@@ -143,13 +163,14 @@ internal sealed class PostgresServer : DatabaseServer
         }
     }
 
-    /// <summary>Points the standby at the given address, or disconnects it if the address is null, and applies any
-    /// additional settings.</summary>
+    /// <summary>Points the standby at the given address, or disconnects it if the address is null or streaming could
+    /// damage its data, and applies any additional settings.</summary>
     public void SetPrimary(string? address, params IReadOnlyList<(string Name, string? Value)> more)
     {
         DataDirectory.WritePasswordFile();
         Configure([.. ServerConfiguration.StandbySettings(
-            DataDirectory.Settings, Settings, Facts.Cluster.Self, address), .. more]);
+            DataDirectory.Settings, Settings, Facts.Cluster.Self, address is not null && MayStream ? address : null),
+            .. more]);
     }
 
     /// <summary>Returns this node's WAL position for a promotion poll, or null if it cannot be determined at the
@@ -161,7 +182,7 @@ internal sealed class PostgresServer : DatabaseServer
         {
             return await QueryStatus(cancel) is { } status
                 ? new DataReport(self, status.SystemId, new WalPosition(DataDirectory.LatestTimeline(), status.Lsn),
-                    !status.IsPrimary)
+                    !status.IsPrimary) { OwnLog = OwnLog }
                 : null;
         }
 
@@ -170,7 +191,7 @@ internal sealed class PostgresServer : DatabaseServer
             DataState.Empty => new DataReport(self, 0, default, IsAtRest: true),
             DataState.PrimaryAtRest when DataDirectory.Control().Control is { } control =>
                 new DataReport(self, control.SystemId, new WalPosition(control.Timeline, control.Checkpoint),
-                    IsAtRest: true),
+                    IsAtRest: true) { OwnLog = OwnLog },
             _ => null,
         };
     }

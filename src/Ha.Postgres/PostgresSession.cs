@@ -22,6 +22,9 @@ internal sealed record PostgresStatus(
 
     /// <summary>The timeline that the WAL receiver is on; 0 until its connection has delivered a message.</summary>
     public long ReceivedTimeline { get; init; }
+
+    /// <summary>The host that the WAL receiver is connected to; empty if there is none.</summary>
+    public string Sender { get; init; } = "";
 }
 
 /// <summary>An SQL connection to the local PostgreSQL server. It runs one statement at a time.</summary>
@@ -38,7 +41,8 @@ internal sealed class PostgresSession : IDisposable
         + "coalesce(pg_last_wal_replay_lsn(), '0/0')::text, "
         // A new WAL receiver sets both times to its start time. They differ once the primary has sent a message.
         + "coalesce((select received_tli from pg_stat_wal_receiver where latest_end_lsn is not null "
-        + "and last_msg_send_time <> last_msg_receipt_time), 0)::bigint";
+        + "and last_msg_send_time <> last_msg_receipt_time), 0)::bigint, "
+        + "coalesce((select sender_host from pg_stat_wal_receiver), '')";
 
     private readonly NpgsqlConnection _connection;
     private readonly SemaphoreSlim _mutex = new(1, 1);
@@ -83,6 +87,7 @@ internal sealed class PostgresSession : IDisposable
         {
             Progress = (LsnOf(reader.GetString(7)), LsnOf(reader.GetString(8))),
             ReceivedTimeline = reader.GetInt64(9),
+            Sender = reader.GetString(10),
         };
     }
 

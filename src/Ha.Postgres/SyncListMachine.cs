@@ -127,21 +127,22 @@ public static class SyncListMachine
 
         // A change that strengthens the guarantee (fewer standbys may acknowledge, or more must) is committed only once
         // the listed standbys have all previously acknowledged transactions.
+        var connected = view.Standbys.Count(standby => standby.IsStreaming && wanted.Standbys.Contains(standby.Node));
         if (record.SyncStandbys != wanted.Standbys || record.Needed != wanted.Needed)
         {
             return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
                 ? Write(view, wanted.Standbys, wanted.Needed)
-                : new SyncStep.Idle("waiting for standbys to catch up");
+                : new SyncStep.Idle(connected < wanted.Needed ? Blocked(wanted, connected) : "waiting for standbys to catch up");
         }
 
-        var connected = view.Standbys.Count(standby => standby.IsStreaming && wanted.Standbys.Contains(standby.Node));
         return new SyncStep.Idle(
             wanted.Needed < view.Rule.Needed
                 ? $"commits wait for {wanted.Needed} standbys instead of {view.Rule.Needed}, because too few are connected"
-                : connected < wanted.Needed
-                    ? $"commits are blocked: they need {wanted.Needed} of {string.Join(", ", wanted.Standbys)}, and {connected} are connected"
-                    : "");
+                : connected < wanted.Needed ? Blocked(wanted, connected) : "");
     }
+
+    private static string Blocked(SyncList list, int connected) =>
+        $"commits are blocked: they need {list.Needed} of {string.Join(", ", list.Standbys)}, and {connected} are connected";
 
     /// <summary>Returns the initial list for a newly promoted server. It names all other nodes, so that no transaction
     /// is acknowledged with fewer copies than before, whichever standby reconnects first.</summary>

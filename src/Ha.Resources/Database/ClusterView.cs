@@ -100,16 +100,24 @@ public sealed record FinalPosition(long Serial, WalPosition Position)
 /// position may have the only copy of acknowledged transactions.</summary>
 public static class UncheckedNodes
 {
+    /// <summary>The entry's position if the promoted data had a log of its own, so that positions say nothing about
+    /// what the node has in common with it.</summary>
+    public static readonly WalPosition Incomparable = new(0, ulong.MaxValue);
+
     /// <summary>Returns the position in a node's entry, or null if the node is not listed.</summary>
     public static WalPosition? PositionOf(string list, string node) => Entries(list)
         .Where(entry => IsFor(entry, node))
         .Select(entry => WalPosition.TryParse(entry[(node.Length + 1)..], out var at) ? at : default(WalPosition?))
         .FirstOrDefault();
 
-    /// <summary>Adds nodes to the list. A node that is already listed keeps its earlier entry.</summary>
-    public static string With(string list, IEnumerable<string> nodes, WalPosition position) => string.Join(
-        ',',
-        Entries(list).Concat(nodes.Where(node => PositionOf(list, node) is null).Select(node => $"{node}={position}")));
+    /// <summary>Adds nodes to the list. A node that is already listed keeps its earlier entry, unless the new one is
+    /// <see cref="Incomparable"/>.</summary>
+    public static string With(string list, IEnumerable<string> nodes, WalPosition position)
+    {
+        var kept = position == Incomparable ? nodes.Aggregate(list, Without) : list;
+        var added = nodes.Where(node => PositionOf(kept, node) is null).Select(node => $"{node}={position}");
+        return string.Join(',', Entries(kept).Concat(added));
+    }
 
     /// <summary>Removes a node from the list.</summary>
     public static string Without(string list, string node) =>

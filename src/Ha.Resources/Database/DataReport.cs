@@ -23,9 +23,18 @@ public enum DataTrust
 public sealed record DataReport(string Node, ulong SystemId, WalPosition Position, bool IsAtRest)
 {
     private const string PartialPrefix = "partial-";
+    private const string OwnPrefix = "own-";
 
     /// <summary>How far the position can be relied on.</summary>
     public DataTrust Trust { get; init; }
+
+    /// <summary>Identifies the log if the data ran as a primary outside the cluster, and the server cannot detect
+    /// whether its log differs from another node's at the same position; otherwise empty. Such data replicates only
+    /// from a primary that began with the same log.</summary>
+    public string OwnLog { get; init; } = "";
+
+    /// <summary>True if <see cref="OwnLog"/> is set.</summary>
+    public bool HasOwnLog => OwnLog.Length > 0;
 
     /// <summary>The report as an attribute value, such as "7301234567890 3:0/5000148 rest".</summary>
     /// <remarks>Earlier releases know only complete reports. A partial one therefore has the identifier 0, which they
@@ -34,7 +43,7 @@ public sealed record DataReport(string Node, ulong SystemId, WalPosition Positio
         ? string.Create(CultureInfo.InvariantCulture, $"0 {Position} {PartialPrefix}{SystemId}")
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"{SystemId} {Position} {(!IsAtRest ? "primary" : Trust == DataTrust.Restarted ? "restarted" : "rest")}");
+            $"{SystemId} {Position} {(HasOwnLog ? OwnPrefix + OwnLog : !IsAtRest ? "primary" : Trust == DataTrust.Restarted ? "restarted" : "rest")}");
 
     /// <summary>Parses the format of <see cref="Text"/>. Returns null if the text is invalid.</summary>
     public static DataReport? Parse(string node, string text)
@@ -49,6 +58,7 @@ public sealed record DataReport(string Node, ulong SystemId, WalPosition Positio
         return !ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? null
             : new DataReport(node, id, position, isPartial || word is "rest" or "restarted")
             {
+                OwnLog = word.StartsWith(OwnPrefix, StringComparison.Ordinal) ? word[OwnPrefix.Length..] : "",
                 Trust = isPartial ? DataTrust.Partial : word == "restarted" ? DataTrust.Restarted : DataTrust.Complete,
             };
     }

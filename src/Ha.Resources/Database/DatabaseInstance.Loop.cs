@@ -90,8 +90,9 @@ internal sealed partial class DatabaseInstance
 
     private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(CancellationToken cancel)
     {
-        var server = await Adapter.Observe(_state.Role, cancel);
+        var observed = await Adapter.Observe(_state.Role, cancel);
         var cluster = View();
+        var server = DatabaseMachine.Qualify(observed, cluster);
         if (cluster.IsPrimaryUp && !cluster.IsLastPrimary && (server.NeedsFirstCopy || server.Divergence is not null
             || cluster.Request == DatabaseNames.RecloneRequest))
         {
@@ -174,17 +175,31 @@ internal sealed partial class DatabaseInstance
                 await _server.Kill(StopOutcome.Aborted, s_killTimeout);
                 break;
             case DatabaseAction.Adopt when await Adapter.GetDataReport(cancel) is { } own:
-                // The record promises nothing at first. The primary strengthens it as its standbys connect.
-                var record = new SyncRecord(1, own.SystemId, own.Node, [], Needed: 0, own.Position);
-                if ((await _facts.CommitRecord(null, record, cancel)).Length == 0)
-                {
-                    await Announce("the running server was adopted as the primary without a restart", cancel);
-                }
-
+                await AdoptRunning(own, cancel);
                 break;
         }
 
         return "";
+    }
+
+    // The record promises nothing at first. The primary strengthens it as its standbys connect.
+    private async Task AdoptRunning(DataReport own, CancellationToken cancel)
+    {
+        var record = new SyncRecord(1, own.SystemId, own.Node, [], Needed: 0, own.Position);
+        var error = _facts.AcceptedLoss is null ? "" : await MarkUnchecked(own, _facts.Cluster.Nodes, cancel);
+        if (error.Length == 0 && (await _facts.CommitRecord(null, record, cancel)).Length == 0)
+        {
+            await Announce("the running server was adopted as the primary without a restart", cancel);
+        }
+    }
+
+    private async Task<string> MarkUnchecked(DataReport own, IEnumerable<string> nodes, CancellationToken cancel)
+    {
+        var position = own.HasOwnLog ? UncheckedNodes.Incomparable : own.Position;
+        var error = own.HasOwnLog ? await _facts.UpdateOption(DatabaseNames.Origin, _ => own.OwnLog, cancel) : "";
+        return error.Length > 0 ? error : await _facts.UpdateOption(
+            DatabaseNames.Unchecked,
+            list => UncheckedNodes.Without(UncheckedNodes.With(list, nodes, position), own.Node), cancel);
     }
 
     private async Task Repair(DatabaseDecision decision, CancellationToken cancel)

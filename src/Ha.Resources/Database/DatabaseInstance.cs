@@ -301,10 +301,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         var seen = _facts.Record;
         (var record, error) = await Adapter.PreparePromotion(
             DatabaseMachine.BaseRecord(seen, own, answer), own, limit, cancel);
-        error = record is null ? error : await _facts.UpdateOption(
-            DatabaseNames.Unchecked,
-            list => UncheckedNodes.With(UncheckedNodes.Without(list, own.Node), answer.Unchecked, own.Position),
-            cancel);
+        error = record is null ? error : await MarkUnchecked(own, answer.Unchecked, cancel);
         if (record is null || error.Length > 0)
         {
             return error;

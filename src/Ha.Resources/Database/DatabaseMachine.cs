@@ -77,6 +77,18 @@ public static class DatabaseMachine
         : cluster.Final is not { } final ? own with { Trust = DataTrust.Restarted }
         : own.Position < final ? own with { Trust = DataTrust.Partial } : own;
 
+    /// <summary>Adds to an observation what only the cluster knows: data with a log of its own has diverged from the
+    /// primary, unless the administrator has chosen it. A rewind would discard that log.</summary>
+    public static ServerView Qualify(ServerView server, ClusterView cluster) =>
+        server.OwnLog.Length == 0 || cluster.Record is null || cluster.IsLastPrimary
+            || cluster.Accepted?.Node == cluster.Self ? server : server with
+            {
+                Divergence = new Divergence("the data has run as a primary outside the cluster, and may have transactions that no other node has")
+                {
+                    HasOwnWrites = true,
+                },
+            };
+
     /// <summary>Returns the record from which the adapter derives the record of a promotion. After an accepted loss,
     /// the former standbys no longer hold the acknowledged transactions.</summary>
     public static SyncRecord? BaseRecord(SyncRecord? record, DataReport own, PromotionAnswer.Yes allowed) =>
@@ -87,6 +99,7 @@ public static class DatabaseMachine
         new DataReport(cluster.Self, server.Identity, server.Position ?? default, !server.IsWritable)
         {
             Trust = server.IsComplete ? DataTrust.Complete : DataTrust.Partial,
+            OwnLog = server.OwnLog,
         },
         cluster);
 
@@ -172,27 +185,33 @@ public static class DatabaseMachine
             return Hold("the data belongs to a different database than the cluster's", cluster);
         }
 
-        if (cluster.UncheckedAfter is { } promotedAt)
+        if (cluster.UncheckedAfter is { } promotedAt && AsUnchecked(cluster, server, promotedAt) is { } decision)
         {
-            var isKnown = server is { Phase: ServerPhase.Up, MayFindMoreLog: false, Position: not null };
-            if (server is { IsReplicating: true, MayStillDiverge: false }
-                || (isKnown && !server.Position!.Value.MayExceed(promotedAt)))
-            {
-                return new DatabaseDecision(DatabaseAction.MarkChecked, "the server is joining as a replica");
-            }
-
-            if (isKnown || server.Divergence is not null)
-            {
-                return Hold(
-                    "this node may have acknowledged transactions that the new primary lacks, because the promotion did not check this node's data",
-                    cluster);
-            }
+            return decision;
         }
 
         return server.Divergence is { } divergence ? RepairRules.Repair(policy, state, cluster, server, divergence, now)
             : server is { Phase: ServerPhase.Down, WaitReason: { Length: > 0 } reason }
                 ? new DatabaseDecision(DatabaseAction.Wait, reason)
             : Run(state, server, DatabaseAction.Follow, now);
+    }
+
+    // Returns null while it is not known whether the data has something that the primary lacks. The list of unchecked
+    // nodes is committed before the record, so until the new primary is up, a server may replicate from the old one.
+    private static DatabaseDecision? AsUnchecked(ClusterView cluster, ServerView server, WalPosition promotedAt)
+    {
+        var isComparable = promotedAt != UncheckedNodes.Incomparable;
+        var isKnown = server.Phase == ServerPhase.Up
+            && (!isComparable || server is { MayFindMoreLog: false, Position: not null });
+        if (isComparable && ((cluster.IsPrimaryUp && server is { IsReplicating: true, MayStillDiverge: false })
+            || (isKnown && !server.Position!.Value.MayExceed(promotedAt))))
+        {
+            return new DatabaseDecision(DatabaseAction.MarkChecked, "the server is joining as a replica");
+        }
+
+        return !isKnown && server.Divergence is null ? null : Hold(
+            "this node may have acknowledged transactions that the new primary lacks, because the promotion did not check this node's data",
+            cluster);
     }
 
     /// <summary>The decision of a node that cannot continue until there is a primary.</summary>

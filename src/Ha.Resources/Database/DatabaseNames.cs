@@ -16,6 +16,9 @@ public static class DatabaseNames
     /// <summary>Cluster option: the <see cref="UncheckedNodes"/>.</summary>
     public const string Unchecked = "unchecked";
 
+    /// <summary>Cluster option: the <see cref="DataReport.OwnLog"/> of the data that was last adopted.</summary>
+    public const string Origin = "origin";
+
     /// <summary>Node attribute: set while the node's server is the primary.</summary>
     public const string Primary = "primary";
 

@@ -50,7 +50,9 @@ public abstract record PromotionAnswer
 /// <para>The last primary is compared with its standbys too, because its disk may have been emptied, replaced or
 /// rolled back. It does not wait for absent standbys, or one lost host would prolong every power failure. Those
 /// standbys are recorded as unchecked instead, which protects their data.</para>
-/// <para>The first promotion needs a report from every configured node, because any of them may have the data.</para>
+/// <para>The first promotion needs a report from every configured node, because any of them may have the data. Data
+/// with a log of its own cannot follow another node, so its node must be the first primary. If several nodes have
+/// different logs, the administrator must choose.</para>
 /// </remarks>
 public static class PromotionChecks
 {
@@ -128,7 +130,7 @@ public static class PromotionChecks
         var (cluster, own, policy) = (view.Cluster, view.Own, view.Policy);
         var orAccept = $"To continue with the most up-to-date copy, run '{cluster.AcceptLossCommand}'";
         if (own.Trust == DataTrust.Restarted && !policy.IsVolatile && MoreAdvanced(view, record) is { } ahead
-            && ahead.Position.Timeline == own.Position.Timeline)
+            && ahead.Position.Timeline == own.Position.Timeline && !ahead.HasOwnLog)
         {
             // This also happens without a rollback: a standby can receive the first part of a record that the primary
             // never finished writing.
@@ -281,9 +283,20 @@ public static class PromotionChecks
                 $"Start the resource on all nodes, or choose the node that has the data with '{cluster.AdoptCommand}'");
         }
 
-        return Best(filled) is { } best && best.Position > own.Position
-            ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
-            : new PromotionAnswer.Yes("this is the first promotion, and no other node has newer data");
+        var choose = $"To choose the data that the cluster will serve, run '{cluster.AdoptCommand}'";
+        var former = filled.Append(own).Where(report => report.HasOwnLog).ToList();
+        if (former.Exists(report => report.OwnLog != own.OwnLog))
+        {
+            var names = Names(former.Select(report => report.Node));
+            return former.Exists(report => report.OwnLog != former[0].OwnLog)
+                ? new PromotionAnswer.No($"{names} have each run as a primary, so their data may differ", choose)
+                : new PromotionAnswer.No($"the data of the former primary is on {names}", $"Wait for its promotion. {choose}");
+        }
+
+        return Best(filled.Where(report => !report.HasOwnLog)) is not { } best || best.Position <= own.Position
+            ? new PromotionAnswer.Yes("this is the first promotion, and no other node has newer data")
+            : own.HasOwnLog ? new PromotionAnswer.No($"{best.Node} has newer data than the former primary {own.Node}", choose)
+            : new PromotionAnswer.AfterCatchUp(best.Node, best.Position);
     }
 
     private static PromotionAnswer.Yes AcceptLoss(string reason, IEnumerable<string> nodes) =>

@@ -128,13 +128,16 @@ public static class ReadinessRules
         return (score, isBlocked && PromotionChecks.Decide(view) is PromotionAnswer.No no ? no.Text : "");
     }
 
-    // A node with data need not wait for the reports of other members, because the promotion asks for them.
+    // A node with data need not wait for the reports of other members, because the promotion asks for them. It waits if
+    // one of them could turn out to have a log of its own, because the promotion would then fail.
     private static int? RankFirst(PromotionView view)
     {
         var (cluster, own) = (view.Cluster, view.Own);
         var mayTry = own.SystemId == 0 ? PromotionChecks.Decide(view) is PromotionAnswer.Yes
             : own.Trust == DataTrust.Complete && cluster.Nodes.All(cluster.Members.Contains)
-                && cluster.Reports.All(report => report.SystemId == 0 || report.SystemId == own.SystemId);
+                && cluster.Reports.All(report => report.SystemId == 0
+                    || (report.SystemId == own.SystemId && (!report.HasOwnLog || report.OwnLog == own.OwnLog)))
+                && (!view.Policy.ReportsOwnLog || cluster.Reports.Count == cluster.Nodes.Count - 1);
         return mayTry ? Compute(view) : null;
     }
 

@@ -68,6 +68,9 @@ public sealed record ServerView(ServerPhase Phase)
     /// data.</summary>
     public bool MayStillDiverge { get; init; }
 
+    /// <summary>See <see cref="DataReport.OwnLog"/>.</summary>
+    public string OwnLog { get; init; } = "";
+
     /// <summary>True if the server acknowledges what it receives.</summary>
     public bool IsAcknowledging { get; init; }
 
@@ -121,6 +124,9 @@ public sealed record DatabasePolicy
     /// <summary>True if <see cref="SyncRecord.Reached"/> has the timeline that the promotion ended, as for PostgreSQL,
     /// rather than the one that it began.</summary>
     public bool RecordsOldTimeline { get; init; }
+
+    /// <summary>True if the reports say which data has a log of its own (<see cref="DataReport.OwnLog"/>).</summary>
+    public bool ReportsOwnLog { get; init; }
 
     /// <summary>The number of bytes that may be lost under asynchronous replication; null for none.</summary>
     public ulong? MaxLoss { get; init; }

@@ -215,6 +215,82 @@ public sealed class PostgresExistingDataTests
         Assert.Equal("1", await farm.Ask("n2", "select count(*) from t"));
     }
 
+    [Fact, Requires(Need.Postgres)]
+    public async Task Copies_that_have_each_run_as_a_primary_stay_untouched_until_one_is_adopted()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await ServerFarm.As("/bin/cp", "-a", farm.DataOf("n1"), farm.DataOf("n2"));
+        await RunByHand(farm, "n1", "create table t as select generate_series(1, 5000) as i");
+        await RunByHand(farm, "n2", "create table only_on_n2 as select 1 as i");
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+        await farm.Reports("n1", "n1, n2 have each run as a primary");
+        Assert.Null(farm.Cluster.Attribute("n1", "master-db"));
+
+        farm.Cluster.SetOption("postgresql-accept-loss-db", "0 n1");
+        await farm.Done("n1", "promote");
+        await farm.Reports("n2", "ha db reclone db n2");
+        Assert.Equal("", await farm.Ask("n2", "show primary_conninfo"));
+        Assert.Equal("1", await farm.Ask("n2", "select count(*) from only_on_n2"));
+
+        farm.Cluster.SetAttribute("n2", "postgresql-request-db", "reclone");
+        await farm.Until("the copy", async () => await farm.Ask("n2", "select count(*) from t") == "5000");
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task An_identical_copy_of_a_stopped_primary_becomes_its_standby()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await ServerFarm.As("/bin/cp", "-a", farm.DataOf("n1"), farm.DataOf("n2"));
+        await StartAll(farm);
+        await farm.Healthy("n1", "n2");
+        Assert.DoesNotContain("copying", farm.Log, StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_that_was_run_as_a_primary_by_hand_is_recloned_and_its_data_is_pinned()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Healthy("n1", "n2");
+        await farm.Done("n2", "stop");
+        File.Delete($"{farm.DataOf("n2")}/standby.signal");
+        await RunByHand(farm, "n2", "set synchronous_commit = local; create table only_on_n2 as select 1 as i");
+        await farm.Ask("n1", "set synchronous_commit = local; create table t as select generate_series(1, 5000) as i; select 1");
+
+        await farm.Done("n2", "start");
+        await farm.Until("the copy", async () => await farm.Ask("n2", "select count(*) from t") == "5000");
+        Assert.EndsWith("-pinned", Assert.Single(KeptData.List(farm.DataOf("n2"))), StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task No_server_streams_from_adopted_data_that_was_run_by_hand()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Done("n2", "stop");
+        await farm.Ask("n1", "set synchronous_commit = local; create table only_on_n1 as select 1 as i; select 1");
+        await farm.Done("n1", "stop");
+        File.Delete($"{farm.DataOf("n2")}/standby.signal");
+        await RunByHand(farm, "n2", "set synchronous_commit = local; create table t as select generate_series(1, 5000) as i");
+
+        farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n2");
+        await farm.Done("n2", "start");
+        await farm.Done("n2", "promote");
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "ha db reclone db n1");
+        await farm.Until("the table", async () => await farm.Ask("n1", "select count(*) from only_on_n1") == "1");
+        Assert.Equal("", await farm.Ask("n1", "show primary_conninfo"));
+    }
+
+    private static async Task RunByHand(ServerFarm farm, string node, string statements)
+    {
+        await StartByHand(farm, node);
+        await farm.Ask(node, $"{statements}; select 1");
+        await ServerFarm.As($"{ServerFarm.Programs}/pg_ctl", "stop", "-D", farm.DataOf(node));
+    }
+
     private static async Task StartAll(ServerFarm farm)
     {
         await farm.Done("n1", "start");
@@ -225,7 +301,7 @@ public sealed class PostgresExistingDataTests
 
     private static async Task StartByHand(ServerFarm farm, string node)
     {
-        await ServerFarm.As("/bin/mkdir", $"{farm.Folder}/run-{node}");
+        await ServerFarm.As("/bin/mkdir", "-p", $"{farm.Folder}/run-{node}");
         await ServerFarm.As(
             $"{ServerFarm.Programs}/pg_ctl", "start", "-D", farm.DataOf(node), "-l", $"{farm.DataOf(node)}.log", "-o",
             $"-p {farm.Port} -k {farm.Folder}/run-{node} -c config_file={farm.DataOf(node)}.conf");
