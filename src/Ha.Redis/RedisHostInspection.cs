@@ -110,7 +110,14 @@ public static class RedisHostInspection
         var files = new RedisDataDirectory(settings.Data, account);
         return files.Marker is not null ? "" : files.DataFiles(config) is [_, ..] names
             ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (a file without keys does not count as data)")
+            : IsRunning(settings, account) ? DataPlans.Filled($"the server that runs in {settings.Data}", "no snapshot yet, but may have keys in memory")
             : DataPlans.Empty(settings.Data);
+    }
+
+    private static bool IsRunning(RedisSettings settings, ServerAccount account)
+    {
+        using var process = new ServerProcess(settings.Data, account, RedisServer.ProcessNames);
+        return process.Find();
     }
 
     /// <summary>Returns the problems in a Redis configuration.</summary>

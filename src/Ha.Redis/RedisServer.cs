@@ -25,7 +25,7 @@ internal sealed class RedisServer : DatabaseServer
 
     private const int RunDirectoryMode = 0b111_101_101;
 
-    private static readonly string[] s_processNames =
+    internal static readonly string[] ProcessNames =
         ["redis-server", "redis-check-rdb", "valkey-server", "valkey-check-rdb"];
 
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(10);
@@ -36,7 +36,7 @@ internal sealed class RedisServer : DatabaseServer
     private RedisConfig? _config;
 
     public RedisServer(RedisSettings settings, ServerContext context)
-        : base(context, settings.Data, s_processNames) =>
+        : base(context, settings.Data, ProcessNames) =>
         (Settings, Files) = (settings, new RedisDataDirectory(settings.Data, context.Account));
 
     /// <summary>The timeout for commands that normally take microseconds.</summary>

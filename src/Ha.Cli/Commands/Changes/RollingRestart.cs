@@ -77,9 +77,18 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
         code = code == ExitCode.Ok ? await WaitUntil(now => now.Primary != primary && IsReady(now), "The switchover", cancel) : code;
         code = code == ExitCode.Ok ? await Restart(database, primary, _call, cancel) : code;
-        if (code == ExitCode.Ok)
+        return code == ExitCode.Ok ? await Conclude(cancel) : code;
+    }
+
+    private async Task<int> Conclude(CancellationToken cancel)
+    {
+        var (database, code) = await DatabaseCommands.Read(parsed, resource, cancel);
+        var pending = database?.Servers().Where(server => server.RestartPending.Length > 0).ToList();
+        if (pending is not null)
         {
-            _call.Note("The rolling restart is complete.");
+            _call.Note(pending.Count == 0 ? "The rolling restart is complete."
+                : $"All servers were restarted, but a restart is still pending on {string.Join(", ", pending.Select(server => server.Node))} "
+                    + $"({pending[0].RestartPending}). A PostgreSQL standby cannot start with a lower limit than its primary has. The PostgreSQL guide shows how to lower one.");
         }
 
         return code;
