@@ -16,7 +16,7 @@ internal static class LiveGraph
 
     public static TransitionGraph Of(PolicyRun run, Status status, List<Synapse> synapses, LiveHolds holds)
     {
-        synapses = RenameOrders.AddTo(RemovalOrders.AddTo(synapses), run.Now);
+        synapses = RemovalOrders.AddTo(RenameOrders.AddTo(synapses, run.Now), status);
         var numbers = new Dictionary<PolicyAction, int>(synapses.Count, ReferenceEqualityComparer.Instance);
         foreach (var synapse in synapses)
         {

@@ -222,7 +222,7 @@ internal sealed class PolicyWorld(int seed)
         return Apply(new CibChange.ConfirmOff(node, "ana", "", _now));
     }
 
-    private string Apply(CibChange change)
+    public string Apply(CibChange change)
     {
         var result = CibChanges.Apply(_cib, change);
         _cib = result.Cib;

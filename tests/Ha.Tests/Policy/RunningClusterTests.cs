@@ -1,6 +1,7 @@
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Policy.Live;
 
 namespace Ha.Tests.Policy;
 
@@ -149,6 +150,29 @@ public sealed class RunningClusterTests
         var ready = PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Ready();
         Assert.Equal("b", Assert.Single(ready, action => action.Task == "stop").ResourceId);
         Assert.Contains("stop a ", Do("settle"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("groups.g.members = [a, b, c]")]
+    [InlineData("""
+        constraints.order { ab { first = a, then = b }, bc { first = b, then = c } }
+        constraints.location { la { rsc = a, node = n1, score = 9 }, lb { rsc = b, node = n2, score = 9 } }
+        constraints.location { lc { rsc = c, node = n3, score = 9 } }
+        """)]
+    public void Removed_resources_stop_in_the_order_of_their_former_constraints(string order)
+    {
+        const string Resources = """
+            resources { a { agent = "ocf:lab:mount" }, b { agent = "ocf:lab:db" }, c { agent = "ocf:lab:app" } }
+
+            """;
+        Begin(Resources + order);
+        Do("pass 30");
+        _world.Apply(FormerOrders.Record(_world.Cib, new Configuration(), "n1")!);
+        Configure("");
+        var graph = PolicyEngine.Plan(_world.Cib, _world.Now).Graph;
+        string Before(string id) => string.Concat(
+            graph.Actions.Single(action => action.Key == $"{id}_stop_0").Inputs.Select(input => graph.Actions[input].ResourceId));
+        Assert.Equal(["b", "c", ""], [Before("a"), Before("b"), Before("c")]);
     }
 
     [Fact]
