@@ -28,6 +28,10 @@ public sealed partial class ExecutorActor
                     _self, LeaveMachine.Attribute, Now.ToString(CultureInfo.InvariantCulture), IsPermanent: false,
                     LeavingReason));
                 break;
+            case LeaveStep.EnterMaintenance:
+                Propose(new CibChange.SetAttribute(
+                    _self, "maintenance", "true", IsPermanent: false, "paused resources depend on the remaining ones"));
+                break;
             case LeaveStep.StopLocally:
                 _stopReason = LeavingReason;
                 StopLocally();

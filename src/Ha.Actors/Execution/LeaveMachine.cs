@@ -35,6 +35,9 @@ public abstract record LeaveStep
     /// <summary>Set the shutdown attribute, so that the coordinator moves this node's resources away.</summary>
     public sealed record RequestShutdown : LeaveStep;
 
+    /// <summary>Put the node in maintenance mode until its next daemon joins.</summary>
+    public sealed record EnterMaintenance : LeaveStep;
+
     /// <summary>Stop the resources locally, because there is no epoch in which they could be moved.</summary>
     public sealed record StopLocally : LeaveStep;
 
@@ -63,7 +66,10 @@ public abstract record LeaveStep
 /// start elsewhere only after it is fenced or the daemon has returned. The timeout counts only idle time, so a slow
 /// stop does not cause fencing.</para>
 /// <para>A daemon restart, or a shutdown with only unmanaged resources left, also exits without <c>LeaveNode</c>,
-/// because the resources keep running.</para>
+/// because the resources keep running. So do those that an unmanaged resource depends on. The node enters maintenance
+/// mode for them, because it would otherwise be fenced.</para>
+/// <para>The daemon waits for a fencing that it is executing. Otherwise the agent's result would be lost, and the agent
+/// could reset a node that has rejoined.</para>
 /// <para>Without an epoch, the node waits briefly and then stops its resources on its own. Otherwise the last nodes of
 /// a cluster could not shut down after losing quorum.</para>
 /// </remarks>
@@ -84,9 +90,10 @@ public static class LeaveMachine
     public static LeaveStep Next(LeaveRequest request, LeaveInputs inputs)
     {
         var view = inputs.View;
+        var isFencing = IsFencing(request, inputs);
         if (request.KeepsResources)
         {
-            return inputs.IsBusy && inputs.Now - request.At < s_restartGrace
+            return isFencing || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace)
                 ? new LeaveStep.Wait()
                 : new LeaveStep.End(IsClean: true, "");
         }
@@ -94,7 +101,7 @@ public static class LeaveMachine
         var cib = inputs.LocalCib ?? view.Cib;
         var remaining = Remaining(cib, view.Self);
         var managed = remaining.Where(id => !MaintenanceRules.IsUnmanaged(cib, id, view.Self)).ToList();
-        if (inputs.IsBusy)
+        if (inputs.IsBusy || (isFencing && managed.Count == 0))
         {
             return new LeaveStep.Wait();
         }
@@ -130,10 +137,27 @@ public static class LeaveMachine
             EpochState.Inactive => new LeaveStep.Wait(),
             _ when inputs.LocalCib is not null => new LeaveStep.Wait(),
             _ when !IsShutdownRequested(view) => new LeaveStep.RequestShutdown(),
+            _ when managed.Count < remaining.Count && IsBlockedByUnmanaged(view, inputs.Seconds) =>
+                new LeaveStep.EnterMaintenance(),
             _ when managed.Count > 0 || HasMoreToDo(view.Cib, view.Self, inputs.Seconds) => new LeaveStep.Wait(),
             _ => new LeaveStep.ProposeLeave(),
         };
     }
+
+    // Ignores later requests, so that the retries of a failing device do not prolong the shutdown.
+    private static bool IsFencing(LeaveRequest request, LeaveInputs inputs)
+    {
+        var (view, waited) = (inputs.View, inputs.Now - request.At);
+        return view.IsActive && waited < request.Timeout && view.Cib.Status.Fencing.Any(record =>
+            record.State == FencingState.Pending && record.Executor == view.Self && record.Target != view.Self
+            && record.RequestedAt <= inputs.Seconds - (long)waited.TotalSeconds);
+    }
+
+    // Nothing has failed on this node and nothing is left to do, so only the unmanaged resources can prevent the
+    // remaining stops.
+    private static bool IsBlockedByUnmanaged(ReplicaView view, long seconds) =>
+        PolicyEngine.Plan(view.Cib, seconds) is { IsSettled: true } plan && !plan.Nodes.Any(node => node.IsUnclean)
+        && plan.Resources.All(resource => resource.InFlight.Length == 0 && !resource.FailedOn.Contains(view.Self));
 
     // In maintenance mode, the node withdraws its watchdog promise within a second. Wait for that, because a watchdog
     // that other nodes rely on must stay armed.

@@ -45,7 +45,7 @@ internal sealed class LeaveProgress(LeaveRequest request)
             : LeaveMachine.Next(request, inputs with { BusyAt = _busyAt });
         IsClosed |= step is LeaveStep.ProposeLeave;
         IsOver = step is LeaveStep.End;
-        _isProposing = step is LeaveStep.ProposeLeave or LeaveStep.RequestShutdown;
+        _isProposing = step is LeaveStep.ProposeLeave or LeaveStep.RequestShutdown or LeaveStep.EnterMaintenance;
         return step;
     }
 

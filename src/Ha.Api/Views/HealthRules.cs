@@ -34,8 +34,15 @@ internal static class HealthRules
     /// <summary>Returns the last failed fencing of each node that has neither returned nor been fenced since.</summary>
     public static IEnumerable<FencingRecord> FailedFencing(ReplicaView view, Plan plan) => UnloggedFailures(view)
         .Concat(LastFailures(view.Cib.Status.Fencing).Where(record =>
-            !plan.Nodes.Any(node => node is { IsOnline: true, IsUnclean: false } && node.Name == record.Target)))
+            !plan.Nodes.Any(node => node is { IsOnline: true, IsUnclean: false } && node.Name == record.Target)
+            && !IsOfEarlierAbsence(view.Cib, plan, record)))
         .DistinctBy(record => record.Target);
+
+    // The target's daemon has started or stopped since the failure, and a new attempt has not been made yet.
+    private static bool IsOfEarlierAbsence(Cib cib, Plan plan, FencingRecord failed) =>
+        failed.CompletedAt < cib.Status.Find(failed.Target)?.ProcessSince
+        && (!IsLost(plan, failed.Target)
+            || cib.Status.Fencing.Any(one => one.Target == failed.Target && one.State == FencingState.Pending));
 
     /// <summary>Returns the plan's entry, corrected by this node's uncommitted results and by the failures that the
     /// scheduler ignores in maintenance mode.</summary>

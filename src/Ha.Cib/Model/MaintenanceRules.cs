@@ -26,7 +26,13 @@ public static class MaintenanceRules
     /// <summary>Returns true if the node or the whole cluster is in maintenance mode.</summary>
     public static bool IsNodeInMaintenance(Cib cib, string node) =>
         BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
-        || cib.Configuration.Nodes.Any(known => known.Name == node && BooleanText.IsTrue(FirstValue(known.Attributes, "maintenance")));
+        || cib.Configuration.Nodes.Any(known => known.Name == node && BooleanText.IsTrue(FirstValue(known.Attributes, "maintenance")))
+        || IsInMaintenanceUntilRestart(cib.Status.Find(node));
+
+    /// <summary>Returns true if the node's maintenance attribute is transient, so that it ends when a new daemon
+    /// joins.</summary>
+    public static bool IsInMaintenanceUntilRestart(NodeState? state) =>
+        BooleanText.IsTrue(state?.Attributes.EffectiveValue("maintenance"));
 
     /// <summary>Returns a primitive's meta attribute sets in order of precedence: its own, its template's, those of its
     /// group or clone, and the defaults.</summary>
