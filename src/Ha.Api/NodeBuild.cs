@@ -39,6 +39,15 @@ internal static class NodeBuild
         change is CibChange.SetTicket && FirstReleaseMember(cib) is { } old
             ? $"{old} runs a version of ha that does not support tickets. Upgrade {old} first." : null;
 
+    /// <summary>Returns an error if a change adds a witness while a member runs a release that would start resources on
+    /// it; otherwise null. Witnesses came with the same release as restart requests.</summary>
+    public static string? WitnessError(Cib before, Cib after) =>
+        Witnesses.Of(after.Configuration).Except(Witnesses.Of(before.Configuration)).Any()
+        && before.Status.Nodes.FirstOrDefault(node => node is { IsProcessUp: true, Join: "member" }
+            && node.Attributes.FindFirst(RestartAttribute) is null) is { } old
+            ? $"{old.Name} has only just joined, or runs a version of ha that does not support witnesses. Upgrade it if necessary, and try again."
+            : null;
+
     /// <summary>Returns the name of a member that has published no version, or null if there is none. Such a member
     /// either runs the first release of ha, which never publishes one, or has only just joined.</summary>
     public static string? FirstReleaseMember(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>

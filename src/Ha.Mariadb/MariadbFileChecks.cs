@@ -21,7 +21,7 @@ internal static class MariadbFileChecks
 
             if (primitive.Parameters.FindFirst("when_alone") is not { } alone)
             {
-                if (configuration.Nodes.Count == 2)
+                if (Witnesses.OtherNodes(configuration).Count == 2)
                 {
                     DatabaseFileChecks.Warn(
                         "HA2165", primitive.Origin, $"'{primitive.Id}': with two nodes, every commit is blocked while one of them is down",

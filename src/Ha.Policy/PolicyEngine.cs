@@ -46,12 +46,14 @@ public static class PolicyEngine
         || (one.Status with { Sequence = other.Status.Sequence } == other.Status
             && one.ImportedAttributes == other.ImportedAttributes
             && one.Configuration with { Properties = other.Configuration.Properties } == other.Configuration
-            && OptionReading.HaveSameOptions(one.Configuration.Properties, other.Configuration.Properties));
+            && HaveSameOptions(one.Configuration, other.Configuration));
 
     /// <summary>Returns true if two configurations have the same values for the cluster options that the scheduler
     /// reads.</summary>
     public static bool HaveSameOptions(Configuration one, Configuration other) =>
-        one.Properties == other.Properties || OptionReading.HaveSameOptions(one.Properties, other.Properties);
+        one.Properties == other.Properties
+        || (OptionReading.HaveSameOptions(one.Properties, other.Properties)
+            && Witnesses.Of(one) == Witnesses.Of(other));
 
     // Returns the next time at which the plan can change without a CIB change; null for never.
     private static long? RecheckAt(PolicyRun run, Cib cib, long now)

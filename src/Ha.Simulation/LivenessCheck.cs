@@ -51,8 +51,8 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
 
     // With three hosts, the database may be banned from n2 and also kept apart from the "server" resource. Draining n1
     // or n3 then leaves one candidate host, which "server" may occupy, so the database is not guaranteed to run.
-    private bool IsNeededForDatabase(SimulatedHost host) => cluster.Hosts.Count() == 3 && host.Name != "n2"
-        && host.View!.Cib.Configuration.Constraints.Count(constraint => constraint.Id is "not-there" or "never") == 2;
+    private bool IsNeededForDatabase(SimulatedHost host) => host.Name != "n2"
+        && Witnesses.OtherNodes(host.View!.Cib.Configuration).Count == 3 && host.View!.Cib.Configuration.Constraints.Count(constraint => constraint.Id is "not-there" or "never") == 2;
 
     private void CheckResourceCrash()
     {

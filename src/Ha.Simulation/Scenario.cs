@@ -143,6 +143,24 @@ public static class Scenario
         };
     }
 
+    /// <summary>Returns a configuration whose last node is a witness, with a fence device or with watchdogs
+    /// only.</summary>
+    public static Configuration WithWitness(Random random, int nodes, bool hasDevice)
+    {
+        if (nodes < 3)
+        {
+            return Configuration(random, nodes);
+        }
+
+        var others = Configuration(random, nodes - 1);
+        var all = hasDevice ? Configuration(random, nodes) : WithWatchdogs(random, nodes);
+        return all with
+        {
+            Nodes = all.Nodes.SetItem(nodes - 1, Witnesses.Mark(all.Nodes[^1])),
+            Constraints = others.Constraints,
+        };
+    }
+
     /// <summary>Returns the base configuration plus two virtual routers, one of class "free" and one of class
     /// "fenced".</summary>
     public static Configuration WithRouters(Random random, int nodes)

@@ -49,6 +49,7 @@ public sealed class SeedRun : IDisposable
     // True if the run has a shortened fault phase; see FaultSchedule.FirstBriefSeed.
     private readonly bool _isBrief;
     private readonly long _maxSteps;
+    private readonly string? _witness;
     private (Cib? Cib, long Now, bool IsSettled) _planned;
 
     /// <summary>Prepares a run with the fault schedule of its seed.</summary>
@@ -78,6 +79,7 @@ public sealed class SeedRun : IDisposable
         NodeCount = _isBrief ? SizeOfBrief(shape) : shape.Next(10) == 0 ? 6 + shape.Next(2) : 1 + shape.Next(5);
         _configuration = configuration(streams.Of("configuration"), NodeCount);
         _maxSteps = MaxSteps + (MaxStepsPerHour * (long)duration.TotalHours);
+        _witness = Witnesses.Of(_configuration) is [var name] ? name : null;
         _hasStore = _configuration.Resources.Any(resource => resource.Id == "store-clone");
         _first = isLong ? Scenario.WithRareMonitors(_configuration) : _configuration;
         var knobs = Knobs.Of(streams.Of("knobs"));
@@ -138,6 +140,11 @@ public sealed class SeedRun : IDisposable
             if (Cluster.Scheduler.Steps > _maxSteps)
             {
                 Cluster.Violate($"L6: {_maxSteps} steps without becoming idle: {Describe()}");
+            }
+
+            if (_witness is { } witness && Cluster[witness].Truth.Running.Count > 0)
+            {
+                Cluster.Violate($"S1: a resource runs on the witness: {Describe()}");
             }
 
             return Cluster.World.Violation.Length > 0;

@@ -37,6 +37,11 @@ internal static class Program
             return RunIncidents(int.Parse(start, null), int.Parse(seeds, null));
         }
 
+        if (arguments is ["witnesses", var firstSeed, var seedCount])
+        {
+            return WitnessSeedTests.Print(int.Parse(firstSeed, null), int.Parse(seedCount, null));
+        }
+
         if (arguments is ["watchdogs", var dog, var dogs])
         {
             return WatchdogSeedTests.Print(int.Parse(dog, null), int.Parse(dogs, null));

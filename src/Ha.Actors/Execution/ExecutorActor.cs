@@ -360,8 +360,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 ? 0 : ResultRules.IntendedAt(_view?.Cib, _self, intent.ResourceId, intent.Id),
             Expected = ResultRules.Expected(intent.Entry),
         };
+        var isRefused = !next.IsHarmless && Witnesses.Contains(_view!.Cib.Configuration, _self);
         Context.Run(
-            () => _ports.Agents.Run(request, _ports.End),
+            () => isRefused ? Task.FromResult(ResultRules.OnWitness) : _ports.Agents.Run(request, _ports.End),
             result => new ExecutorMessage.Ended(intent.Id, result),
             fault => new ExecutorMessage.Ended(
                 intent.Id, new AgentResult(OperationStatus.Error, 1, fault.Message, TimeSpan.Zero)));

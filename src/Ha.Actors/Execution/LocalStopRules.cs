@@ -111,7 +111,8 @@ public static class LocalStopRules
     /// <param name="cib">The committed state.</param>
     /// <param name="reachableHosts">The names of the hosts that the engine can reach.</param>
     public static bool MayOthersTakeOver(Cib cib, ValueList<string> reachableHosts) =>
-        !cib.Configuration.IsFencingEnabled && cib.Configuration.Nodes.Any(node => !reachableHosts.Contains(node.Name));
+        !cib.Configuration.IsFencingEnabled
+        && Witnesses.OtherNodes(cib.Configuration).Any(node => !reachableHosts.Contains(node.Name));
 
     /// <summary>Returns true if a node that has left its epoch may keep its resources running, because a new epoch may
     /// still form. The executor and the watchdog must agree on this.</summary>

@@ -35,7 +35,8 @@ public sealed partial class FencerActor
 
     private void BeginForEpoch(string target)
     {
-        if (_jobs.ContainsKey(target) || _busy.Contains(target) || _view is not { } view)
+        if (_jobs.ContainsKey(target) || _busy.Contains(target) || _view is not { } view
+            || Witnesses.Contains(view.Cib.Configuration, _self))
         {
             return;
         }

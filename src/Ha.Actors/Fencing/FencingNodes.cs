@@ -88,12 +88,13 @@ public static class FencingNodes
     ];
 
     // Returns the members, other than the target, that may use all devices of at least one fencing level. If there are
-    // none, returns all members other than the target.
+    // none, returns all members other than the target. A witness has no secrets, so it is never one of them.
     private static List<string> EligibleExecutors(Cib cib, string target, long now)
     {
         var members = cib.Status.Nodes
             .Where(node => node is { IsMember: true, IsProcessUp: true, Join: "member" } && node.Name != target)
             .Select(node => node.Name)
+            .Except(Witnesses.Of(cib.Configuration))
             .ToList();
         var attempts = FencingDevices.Attempts(cib.Configuration, target);
         var able = members.Where(node =>

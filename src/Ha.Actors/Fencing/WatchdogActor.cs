@@ -210,6 +210,11 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
 
     private TimeSpan? DesiredPromise(Cib cib)
     {
+        if (Witnesses.Contains(cib.Configuration, _self))
+        {
+            return null;
+        }
+
         var wanted = WatchdogPromise.Desired(cib, watchdog.Feeder.Timeout, out var whyNot);
         if (whyNot.Length > 0 && whyNot != _whyNot)
         {

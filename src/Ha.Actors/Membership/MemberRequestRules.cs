@@ -16,17 +16,26 @@ public static class MemberRequestRules
 
     /// <summary>Adds a node as a learner with a new ID. This never changes the quorum.</summary>
     public static MemberDecision Add(
-        Cib cib, MemberList list, string name, ValueList<string> addresses, int votes, string reason)
+        Cib cib, MemberList list, string name, ValueList<string> addresses, int votes, string reason,
+        bool isWitness = false)
     {
         if (list.Find(name) is not null)
         {
             return Refuse($"{name} is already a node of this cluster. For a new join token, run 'ha node add {name}'.");
         }
 
-        var learner = new ClusterMember(list.LastId + 1, name, 0, addresses) { WantedVotes = votes };
+        var learner = new ClusterMember(list.LastId + 1, name, 0, addresses)
+        {
+            WantedVotes = votes,
+            IsWitness = isWitness,
+        };
         return Accept(
-            cib, list.With(list.Members.Add(learner)), $"added node {name} ({string.Join(", ", addresses)}) as a learner", reason);
+            cib, list.With(list.Members.Add(learner)), $"added {(isWitness ? "witness" : "node")} {name} ({string.Join(", ", addresses)}) as a learner", reason);
     }
+
+    /// <summary>Turns a member into a witness. <see cref="WitnessRules"/> decides whether that is safe.</summary>
+    public static MemberDecision MakeWitness(Cib cib, MemberList list, ClusterMember member, string reason) =>
+        Accept(cib, list.With(member with { IsWitness = true }), $"made node {member.Name} a witness", reason);
 
     /// <summary>Changes the votes of a member, unless the present nodes would lose their majority.</summary>
     public static MemberDecision SetVotes(

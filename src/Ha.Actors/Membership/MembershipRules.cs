@@ -40,10 +40,11 @@ public static class MembershipRules
                 .FirstOrDefault(change => change is not null);
     }
 
-    /// <summary>Returns true if the node is known to run no resources: it shut down cleanly, was fenced, or has never
-    /// been given any.</summary>
+    /// <summary>Returns true if the node is known to run no resources: it shut down cleanly, was fenced, has never
+    /// been given any, or is an absent witness.</summary>
     public static bool IsDown(Cib cib, string node) =>
         cib.Status.Find(node) is not { } state
+        || (state.IsProcessUp != true && Witnesses.HiddenFrom(cib).Status.Find(node) is null)
         || (state.IsProcessUp != true && state.Expected != "member" && (state.IsMember != true || state.Join == "down"
             || state.History.IsEmpty));
 

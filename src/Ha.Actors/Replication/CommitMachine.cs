@@ -446,12 +446,15 @@ internal static class CommitMachine
     }
 
     // Chooses the coordinator: the node that has been a member the longest according to the adopted log. Ties go to the
-    // lowest node ID.
+    // lowest node ID. Nodes without a vote come later and witnesses last, because they may be small or far away.
     private static uint CoordinatorOf(ReplicaState state, ReplicaPhase.Working working)
     {
-        var status = CibWithUncommitted(state).Status;
+        var cib = CibWithUncommitted(state);
+        var (status, witnesses) = (cib.Status, Witnesses.Of(cib.Configuration));
         return working.Adopted
-            .OrderBy(node => status.Find(state.NameOf(node)) is { IsMember: true, MemberSince: > 0 and var since }
+            .OrderBy(node => witnesses.Contains(state.NameOf(node)))
+            .ThenBy(node => cib.Configuration.Nodes.Any(one => one.Votes == 0 && one.Name == state.NameOf(node)))
+            .ThenBy(node => status.Find(state.NameOf(node)) is { IsMember: true, MemberSince: > 0 and var since }
                 ? since
                 : long.MaxValue)
             .ThenBy(node => node)

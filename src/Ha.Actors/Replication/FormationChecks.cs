@@ -57,6 +57,7 @@ internal static class FormationChecks
         var isHostUp = state.Quorum?.Nodes.Any(host => state.NameOf(host) == node) is true;
         return cib.Status.Fencing.Any(record => record.Target == node && record.State == FencingState.Pending) ? ""
             : !cib.Configuration.IsFencingEnabled ? "fencing is disabled"
+            : Witnesses.Contains(cib.Configuration, node) ? "a witness is never fenced"
             : BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
                 || (isHostUp && MaintenanceRules.IsNodeInMaintenance(cib, node))
                 ? "maintenance mode is on"

@@ -39,6 +39,9 @@ internal static class AlertChecks
         CibChange.ConfirmOff confirm => [new AlertEvent("fencing", confirm.Node, Map(
             ("task", "off"), ("rc", "0"), ("desc", TextOf(confirm))))],
         CibChange.RecordResult result when !IsExpectedMonitor(result) => [OfResult(result)],
+        CibChange.SetProperty { Name: PatchLock.Option } set
+            when PatchLock.Parse(set.Value) is { Phase: PatchPhase.Failed } failed => [new AlertEvent(
+                "node", failed.Node, Map(("desc", "patch-failed"), (OutageEvents.TextDetail, failed.FailureText)))],
         // Attributes whose names start with # are internal.
         CibChange.SetAttribute set when !set.Name.StartsWith('#') => [new AlertEvent("attribute", set.Node, Map(
             ("attribute_name", set.Name), ("attribute_value", set.Value ?? "")))],

@@ -16,8 +16,8 @@ internal static class FenceView
     /// null.</summary>
     public static FenceTargetsReply Targets(Configuration configuration, string? only)
     {
-        var targets = configuration.Nodes.Select(node => node.Name).Where(name => only is null || name == only)
-            .Select(name => Target(configuration, name)).ToList();
+        var targets = Witnesses.OtherNodes(configuration).Select(node => node.Name)
+            .Where(name => only is null || name == only).Select(name => Target(configuration, name)).ToList();
         return new FenceTargetsReply
         {
             Targets = targets,

@@ -5,8 +5,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api.Views;
 
-/// <summary>Adds what the scheduler does not know to a status: learners, members that have not joined yet, and
-/// configured nodes that are not members.</summary>
+/// <summary>Adds what the scheduler does not know to a status: witnesses, learners, members that have not joined yet,
+/// configured nodes that are not members, and a failed patch.</summary>
 internal static class MemberStatusView
 {
     public static StatusReply With(StatusReply status, ReplicaView view)
@@ -15,6 +15,7 @@ internal static class MemberStatusView
         var attention = new List<AttentionReply>();
         var nodes = status.Nodes.ToList();
         var list = MemberList.Of(cib.Configuration);
+        var online = AddWitnesses(view, nodes, attention);
         foreach (var member in list?.Members ?? [])
         {
             var hasJoined = cib.Status.Find(member.Name) is { Expected: not null };
@@ -52,13 +53,52 @@ internal static class MemberStatusView
         }
 
         attention.AddRange(Unlisted(view, list));
+        if (PatchLock.Of(cib) is { Phase: PatchPhase.Failed } failed)
+        {
+            attention.Add(new AttentionReply(failed.FailureText, failed.Advice));
+        }
+
         return attention.Count == 0 && nodes.SequenceEqual(status.Nodes) ? status : status with
         {
             State = status.State == "HEALTHY" && attention.Count > 0 ? "DEGRADED" : status.State,
             Attention = [.. status.Attention, .. attention],
             Nodes = nodes,
+            NodesOnline = status.NodesOnline + online,
             NodesTotal = nodes.Count,
         };
+    }
+
+    /// <summary>True if a witness's daemon is connected to this node.</summary>
+    public static bool IsOnline(ReplicaView view, string witness) => view.Epoch is EpochState.Active active
+        ? active.Members.Contains(witness) : view.LinkMembers.Contains(witness);
+
+    // Returns the number of online witnesses that were added.
+    private static int AddWitnesses(ReplicaView view, List<NodeReply> nodes, List<AttentionReply> attention)
+    {
+        var online = 0;
+        foreach (var name in Witnesses.Of(view.Cib.Configuration).Where(name => !nodes.Exists(one => one.Name == name)))
+        {
+            var isOnline = IsOnline(view, name);
+            online += isOnline ? 1 : 0;
+            nodes.Add(new NodeReply
+            {
+                Name = name,
+                State = isOnline ? "online" : view.IsActive ? "offline" : "unseen",
+                Coordinator = view.Epoch is EpochState.Active active && active.Coordinator == name,
+                Tasks = 0,
+                Note = "witness",
+                Version = NodeBuild.Of(view.Cib.Status.Find(name)),
+            });
+            if (!isOnline && view.IsActive && view.Cib.Status.Find(name) is { Expected: not null })
+            {
+                attention.Add(new AttentionReply(
+                    $"The witness {name} is offline. No resource is affected"
+                        + (NodeExplanations.SpareVotes(view) <= 2 ? ", but the cluster can lose quorum if another node fails." : "."),
+                    $"Power on {name} if it is off, and run 'systemctl start ha' there."));
+            }
+        }
+
+        return online;
     }
 
     private static IEnumerable<AttentionReply> Unlisted(ReplicaView view, MemberList? list)

@@ -165,7 +165,8 @@ internal static class StatusView
                 : node.IsMaintenance && cib.Status.Find(node.Name) is { IsProcessUp: not true } state
                 ? new AttentionReply(
                     $"{(state.IsMember == true ? $"ha is not running on {node.Name}" : $"{node.Name} is offline")}."
-                        + (state.Expected == "member" ? " It will be fenced when maintenance mode ends." : ""),
+                        + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " Its resources are unmanaged until ha is started there."
+                            : state.Expected == "member" ? " It will be fenced when maintenance mode ends." : ""),
                     $"Run 'systemctl start ha' on {node.Name}.")
                 : new AttentionReply(
                     $"{node.Name} is {(node.IsMaintenance ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}",
@@ -180,7 +181,7 @@ internal static class StatusView
         }
 
         if (cib.Configuration is { IsFencingEnabled: true, Nodes.Count: > 1, Resources.IsEmpty: false }
-            && cib.Configuration.Nodes.Select(node => node.Name)
+            && Witnesses.OtherNodes(cib.Configuration).Select(node => node.Name)
                 .Where(name => FencingDevices.Attempts(cib.Configuration, name).IsEmpty).ToList() is [_, ..] uncovered)
         {
             yield return new AttentionReply(

@@ -42,8 +42,18 @@ internal static class WhyView
         }
 
         return plan.Nodes.FirstOrDefault(node => node.Name == name) is { } known ? OfNode(view, plan, known, events)
-            : null;
+            : Witnesses.Contains(view.Cib.Configuration, name) ? OfWitness(view, name) : null;
     }
+
+    private static WhyReply OfWitness(ReplicaView view, string name) => new()
+    {
+        Resource = name,
+        Answer = $"{name} is a witness, and is {(MemberStatusView.IsOnline(view, name) ? "online" : "offline")}. A witness only votes. It runs no resources and is never fenced.",
+        Causes = [],
+        Scores = [],
+        History = [],
+        Next = [],
+    };
 
     /// <summary>Adds to a reply the next time at which one of the resource's time-based rules becomes true or
     /// false.</summary>

@@ -172,6 +172,7 @@ public static class ClusterFileReader
             Utilization = body.Sets("utilization", $"nodes-{name}-utilization", null),
             Origin = body.At,
         };
+        node = body.Boolean("witness") == true ? Witnesses.Mark(node) : node;
         body.RejectUnknownKeys(SchemaCatalog.Node);
         return node;
     }

@@ -68,7 +68,9 @@ public sealed record ClusterNodes(Configuration Committed, MemberList Members, b
             {
                 Votes = VotesOf(node),
                 Addresses = hasAddresses && node.Addresses.IsEmpty ? AddressesOf(node.Name) : node.Addresses,
-            });
+            })
+            .Select(node => Members.Find(node.Name) is { IsWitness: true } && !Witnesses.IsMarked(node)
+                ? Witnesses.Mark(node) : node);
         return file with { Nodes = WithIds(nodes.ToValueList()) };
     }
 

@@ -203,7 +203,7 @@ internal static class ConfigurationChecks
         }
 
         var covered = lists.SelectMany(targets => targets).ToHashSet(StringComparer.Ordinal);
-        foreach (var node in configuration.Nodes.Where(node => !covered.Contains(node.Name)))
+        foreach (var node in Witnesses.OtherNodes(configuration).Where(node => !covered.Contains(node.Name)))
         {
             // A node that comes from the cluster has no place in the file.
             diagnostics.Warning(

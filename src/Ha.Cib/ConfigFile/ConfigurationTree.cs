@@ -56,7 +56,8 @@ public static class ConfigurationTree
         .Text("id", node.Id)
         .Names("addresses", node.Addresses)
         .Text("votes", node.Votes == 1 ? null : node.Votes.ToString(CultureInfo.InvariantCulture))
-        .Sets("attributes", $"nodes-{node.Name}", node.Attributes)
+        .Text("witness", Witnesses.IsMarked(node) ? "true" : null)
+        .Sets("attributes", $"nodes-{node.Name}", node.Attributes.Where(set => !Witnesses.IsMark(set)).ToValueList())
         .Sets("utilization", $"nodes-{node.Name}-utilization", node.Utilization);
 
     private static TreeFields PrimitiveOf(

@@ -55,6 +55,7 @@ public static class SchemaCatalog
         Text("id", "The node's ID (default: its ID in nodes.conf, or in corosync.conf if you use corosync)"),
         List("addresses", "One address for each cluster network (default: those in nodes.conf)"),
         new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. To change them in a running cluster, run 'ha node add NAME --votes N'"),
+        new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node that was added with 'ha node add --witness' needs no such setting"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
         Object("attributes-sets", "Named sets of attributes, each of which applies while its rule matches"),
         Object("utilization", "The node's capacity, such as cpu = 8. See placement-strategy"),

@@ -31,7 +31,7 @@ internal static class WatchdogOptionChecks
         {
             diagnostics.Warning(
                 "HA2146", at, $"{option.Name} has no effect: watchdog fencing needs at least three voting nodes, "
-                + "so that quorum survives the failure of any one", "add a voting node (it need not run resources), or configure a fence device");
+                + "so that quorum survives the failure of any one", "add a third host with 'ha node add NAME=ADDRESS --witness', or configure a fence device");
             return false;
         }
 

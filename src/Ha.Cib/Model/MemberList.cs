@@ -19,6 +19,9 @@ public sealed record ClusterMember(uint Id, string Name, int Votes, ValueList<st
     /// whichever node issued them.</summary>
     public int TokenSerial { get; init; }
 
+    /// <summary>True if the node only votes; see <see cref="Witnesses"/>.</summary>
+    public bool IsWitness { get; init; }
+
     /// <summary>True if the node is waiting for its first vote.</summary>
     public bool IsLearner => Votes == 0 && WantedVotes is not null;
 }
@@ -35,6 +38,9 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
 {
     /// <summary>The name of the cluster option that holds the list.</summary>
     public const string Option = "cluster-members";
+
+    /// <summary>The field that marks a witness in the stored text.</summary>
+    internal const string WitnessWord = "witness";
 
     private const string Leaving = "leaving";
     private const string Unchanged = "-";
@@ -93,11 +99,12 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
     }
 
     /// <summary>Returns the stored text: "REVISION LAST-ID", then "; ID NAME VOTES PENDING SERIAL ADDRESSES" for each
-    /// node.</summary>
+    /// node, followed by "witness" if it is one.</summary>
     public override string ToString() => string.Join(
         "; ",
         Members.Select(member => FormattableString.Invariant(
-            $"{member.Id} {member.Name} {member.Votes} {PendingOf(member)} {member.TokenSerial} {string.Join(',', member.Addresses)}"))
+            $"{member.Id} {member.Name} {member.Votes} {PendingOf(member)} {member.TokenSerial} {string.Join(',', member.Addresses)}")
+            + (member.IsWitness ? $" {WitnessWord}" : ""))
             .Prepend(FormattableString.Invariant($"{Revision} {LastId}")));
 
     /// <summary>Returns the named node, or null.</summary>
@@ -141,6 +148,7 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
                 WantedVotes = (int?)Number(pending),
                 IsLeaving = pending == Leaving,
                 TokenSerial = (int)serial,
+                IsWitness = fields.Skip(6).Contains(WitnessWord),
             }
             : null;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
@@ -11,6 +12,7 @@ using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
 using Ha.Policy;
+using Ha.Policy.Live;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
@@ -249,6 +251,19 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         var view = node.View;
         var applied = CibChanges.Apply(view.Cib, change);
         PolicyEngine.Plan(applied.Cib, now(), withReasons: change is CibChange.SetConfiguration);
+        var why = WitnessRules.Refusal(view.Cib, applied.Cib, now()) ?? NodeBuild.WitnessError(view.Cib, applied.Cib);
+        if (why is not null)
+        {
+            return new ChangeOutcome.Fail(why);
+        }
+
+        if (view.IsActive && !applied.IsRefused && change is CibChange.SetConfiguration set
+            && FormerOrders.Record(view.Cib, set.Configuration, view.Self) is { } orders
+            && await node.Propose(orders, principal, ApiLimits.ChangeDeadline, cancel) is not ChangeOutcome.Ok)
+        {
+            return new ChangeOutcome.Fail("The cluster did not respond, so the configuration was not changed. Try again.");
+        }
+
         return view.IsActive && applied.IsRefused
             ? new ChangeOutcome.Fail(applied.Refusal)
             : NodeBuild.VersionError(change, view.Cib) is { } old ? new ChangeOutcome.Fail(old)

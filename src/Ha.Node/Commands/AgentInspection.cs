@@ -36,6 +36,12 @@ internal static class AgentInspection
             .SelectMany(primitive => CheckParameters(primitive, known[primitive.Agent!]).Concat(
                 MissingSecrets(primitive, secrets)))
             .ToList();
+        if (Witnesses.Contains(configuration, settings.Name))
+        {
+            // A witness needs no agents and has no secrets.
+            found.RemoveAll(item => item.Severity != Severity.Error);
+        }
+
         found.AddRange(await InspectHost(configuration, primitives, secrets, settings.Name, cancel));
         found.AddRange(MissingAlerts(configuration, settings.Name));
         found.AddRange(Alerts.AlertProgramChecks.Check(configuration));
@@ -60,7 +66,7 @@ internal static class AgentInspection
         CancellationToken cancel)
     {
         var diagnostics = new DiagnosticList();
-        var nodes = configuration.Nodes
+        var nodes = Witnesses.OtherNodes(configuration)
             .Select(node => (node.Name, node.Addresses is [var first, ..] ? first : node.Name)).ToList();
         if (!Environment.IsPrivilegedProcess || !nodes.Any(node => node.Name == self))
         {

@@ -27,7 +27,8 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
     public async Task<FenceTestReply> Run(
         Configuration configuration, string? only, string self, IReadOnlyList<string> online, CancellationToken cancel)
     {
-        var nodes = configuration.Nodes.Select(node => node.Name).Where(name => only is null || name == only).ToList();
+        var nodes = Witnesses.OtherNodes(configuration).Select(node => node.Name)
+            .Where(name => only is null || name == only).ToList();
         var uses = nodes.ToDictionary(
             name => name, name => FencingDevices.Attempts(configuration, name), StringComparer.Ordinal);
         var devices = uses.Values.SelectMany(attempts => attempts).SelectMany(devices => devices)

@@ -18,13 +18,17 @@ internal static class MembershipCommands
     {
         var node = new Argument<string>("node") { Description = "The host name or NAME=ADDRESS of a new node, or the NAME of a member that needs a new join token" };
         var votes = new Option<int?>("--votes") { Description = "Set the node's votes (default for a new node: 1)" };
-        var command = new Command("add", "Add a node to the cluster and print its join command") { node, votes };
+        var witness = new Option<bool>("--witness") { Description = "Make the node a witness, which only votes. It runs no resources and is never fenced" };
+        var command = new Command("add", "Add a node to the cluster and print its join command") { node, votes, witness };
         return AdminRelay.Wrap(MemberSession.Run(command, (session, parsed) =>
         {
             var text = parsed.GetRequiredValue(node);
             return parsed.GetValue(votes) is < 0 or > 255
                 ? Task.FromResult(session.Call.Fail(ExitCode.Usage, "--votes must be between 0 and 255."))
-                : session.Members.Find(text) is null ? AddNew(session, text, parsed.GetValue(votes))
+                : parsed.GetValue(witness) && session.Members.Find(text.Split('=')[0]) is { IsWitness: false } member
+                    ? MakeWitness(session, member.Name)
+                : session.Members.Find(text) is null
+                    ? AddNew(session, text, parsed.GetValue(votes), parsed.GetValue(witness))
                 : parsed.GetValue(votes) is { } wanted ? SetVotes(session, text, wanted)
                 : InviteAgain(session, text);
         }));
@@ -74,6 +78,7 @@ internal static class MembershipCommands
                 return AddAgain(session, old);
             }
 
+            var wasWitness = Witnesses.Contains(session.Cib.Configuration, name);
             var code = await Remove(session, name);
             if (code != ExitCode.Ok || session.IsDryRun)
             {
@@ -82,7 +87,7 @@ internal static class MembershipCommands
             }
 
             session.Call.Note($"Removed the old {name}. After the new host has joined, run 'ha apply' to restore the node's attributes.");
-            return await AddLearner(session, node, old.WantedVotes ?? old.Votes);
+            return await AddLearner(session, node, old.WantedVotes ?? old.Votes, wasWitness);
         }));
     }
 
@@ -166,11 +171,20 @@ internal static class MembershipCommands
             : ExitCode.Ok;
     }
 
-    private static async Task<int> AddNew(MemberSession session, string text, int? votes)
+    private static async Task<int> MakeWitness(MemberSession session, string name)
+    {
+        var code = await session.Commit(() => session.Members.Find(name) is { } member
+            ? MemberRequestRules.MakeWitness(session.Cib, session.Members, member, session.Reason)
+            : new MemberDecision(null, $"{name} has been removed."));
+        return code != ExitCode.Ok ? code
+            : session.Done(session.IsDryRun ? $"Would make {name} a witness." : $"{name} is now a witness.");
+    }
+
+    private static async Task<int> AddNew(MemberSession session, string text, int? votes, bool isWitness)
     {
         var (node, error) = NodeArgument.Parse(text);
         return node is null ? session.Call.Fail(ExitCode.Usage, error)
-            : session.Members.Find(node.Name) is not { } member ? await AddLearner(session, node, votes ?? 1)
+            : session.Members.Find(node.Name) is not { } member ? await AddLearner(session, node, votes ?? 1, isWitness)
             : member.Addresses != TextsOf(node) ? session.Call.Fail(
                 ExitCode.Usage, $"{node.Name} is already a node, at {string.Join(", ", member.Addresses)}. "
                     + "To change that, use 'ha node set-address' or 'ha node replace'.")
@@ -193,7 +207,7 @@ internal static class MembershipCommands
         return Invite(session, member.Name, isRepeat: true);
     }
 
-    private static async Task<int> AddLearner(MemberSession session, EngineNode node, int votes)
+    private static async Task<int> AddLearner(MemberSession session, EngineNode node, int votes, bool isWitness)
     {
         var before = session.NodeList;
         var after =
@@ -209,7 +223,8 @@ internal static class MembershipCommands
             await session.Commit(() => session.Members.Members.Any(member => member.Addresses.Any(addresses.Contains))
             || session.Members.Members.Count >= NodeList.MaxNodes
                 ? new MemberDecision(null, "Another node was added at the same time. Check 'ha status' and try again.")
-                : MemberRequestRules.Add(session.Cib, session.Members, node.Name, addresses, votes, session.Reason));
+                : MemberRequestRules.Add(
+                    session.Cib, session.Members, node.Name, addresses, votes, session.Reason, isWitness));
         if (code != ExitCode.Ok || session.IsDryRun)
         {
             return code != ExitCode.Ok ? code

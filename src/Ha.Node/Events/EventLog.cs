@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Actors.Replication;
+using Ha.Api;
 using Ha.Api.Alerts;
 using Ha.Api.Replies;
 using Ha.Hocon;
@@ -174,7 +175,7 @@ internal sealed class EventLog
         CibChange.SetMeta set =>
             [New("config", $"{committed.Principal} set {set.Name} of {set.ResourceId} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")
                 with { Resource = set.ResourceId }],
-        CibChange.SetProperty { Name: MemberList.Option } set =>
+        CibChange.SetProperty { Name: MemberList.Option or PatchLock.Option } set =>
             set.Reason.Length == 0 ? [] : [New("config", $"{committed.Principal} {set.Reason}")],
         CibChange.SetProperty set =>
             [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")],

@@ -18,7 +18,8 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
     public bool IsActive => node.View.IsActive;
 
     /// <inheritdoc/>
-    public ValueList<string> Members => node.View.Epoch is EpochState.Active active ? active.Members : [];
+    public ValueList<string> Members => node.View is { Epoch: EpochState.Active active } view
+        ? active.Members.Except(Witnesses.Of(view.Cib.Configuration)).ToValueList() : [];
 
     /// <inheritdoc/>
     public bool IsHostUp(string name) => node.View.Cib.Status.Find(name) is { IsMember: true };
@@ -28,7 +29,7 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
         node.View.Cib.Status.Find(name) is { Expected: "down", Join: "down", IsProcessUp: not true };
 
     /// <inheritdoc/>
-    public ValueList<string> Nodes => node.View.Cib.Configuration.Nodes
+    public ValueList<string> Nodes => Witnesses.OtherNodes(node.View.Cib.Configuration)
         .Where(one => one.Kind == NodeKind.Member).Select(one => one.Name).Order(StringComparer.Ordinal).ToValueList();
 
     /// <inheritdoc/>

@@ -19,7 +19,7 @@ internal static class HostWatchdog
         var settings = RegularFile.Read(NodeFile.DefaultPath, HoconDocument.MaxBytes, out var file).Length == 0
             ? NodeFile.Read(NodeFile.DefaultPath, file!.Bytes, defaults).Settings : defaults;
         if (settings is null || !WatchdogPromise.IsUsable(configuration)
-            || !configuration.Nodes.Any(node => node.Name == settings.Name))
+            || !Witnesses.OtherNodes(configuration).Any(node => node.Name == settings.Name))
         {
             return diagnostics.Items;
         }

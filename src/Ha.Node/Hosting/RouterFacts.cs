@@ -50,7 +50,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
     public bool IsFencingEnabled => _node.View.Cib.Configuration.IsFencingEnabled;
 
     /// <inheritdoc/>
-    public ValueList<string> Nodes => _node.View.Cib.Configuration.Nodes
+    public ValueList<string> Nodes => Witnesses.OtherNodes(_node.View.Cib.Configuration)
         .Where(one => one.Kind == NodeKind.Member).Select(one => one.Name).Order(StringComparer.Ordinal).ToValueList();
 
     /// <inheritdoc/>

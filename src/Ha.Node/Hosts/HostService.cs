@@ -29,7 +29,7 @@ internal sealed class HostService : IDisposable
     private readonly CancellationTokenSource _ended = new();
     private readonly SemaphoreSlim _reportSlot = new(1);
 
-    /// <summary>Creates the service and starts sharing secrets.</summary>
+    /// <summary>Creates the service and starts sharing secrets and following patches.</summary>
     /// <param name="settings">This node's settings.</param>
     /// <param name="node">This node.</param>
     /// <param name="reloadKey">Makes the engine read the key file, and returns an error message.</param>
@@ -40,8 +40,10 @@ internal sealed class HostService : IDisposable
     {
         (_settings, _node, _peers, _keys) = (settings, node, new PeerClient(settings), new(settings, reloadKey));
         Shutdown = new JointShutdown(settings, node, leave);
-        Secrets = new SecretSharing(settings, () => node.View.LinkMembers, warn);
+        Secrets = new SecretSharing(
+            settings, () => node.View.LinkMembers, name => Witnesses.Contains(node.View.Cib.Configuration, name), warn);
         _ = Secrets.Run(_ended.Token);
+        _ = new PatchWatcher(settings, node).Run(_ended.Token);
     }
 
     public SecretSharing Secrets { get; }

@@ -10,8 +10,10 @@ namespace Ha.Node.Hosts;
 /// when the membership changes and when a secret is set. The values never enter the log.</summary>
 /// <param name="settings">This node's settings.</param>
 /// <param name="connected">Returns the nodes whose daemon is connected to this one.</param>
+/// <param name="isWitness">Returns true for a node that must not get the secrets.</param>
 /// <param name="warn">Logs a warning.</param>
-internal sealed class SecretSharing(NodeSettings settings, Func<IEnumerable<string>> connected, Action<string> warn)
+internal sealed class SecretSharing(
+    NodeSettings settings, Func<IEnumerable<string>> connected, Func<string, bool> isWitness, Action<string> warn)
 {
     // Keeps the TLS handshakes out of the first moments of a failover.
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(2);
@@ -64,6 +66,12 @@ internal sealed class SecretSharing(NodeSettings settings, Func<IEnumerable<stri
     /// secret that the request names.</summary>
     public HostAnswer Serve(HostRequest request)
     {
+        // A new witness asks before it has received the log that makes it one.
+        if (request.Nodes.Append(settings.Name).Any(isWitness))
+        {
+            return new HostAnswer(settings.Name, HostAnswer.Ok);
+        }
+
         var isChanged = _file.Merge(SharedSecretFile.Decode(request.Data));
         return AnswerOf(request.Name, isChanged) with { Data = SharedSecretFile.Encode(_file.All()) };
     }
@@ -90,7 +98,13 @@ internal sealed class SecretSharing(NodeSettings settings, Func<IEnumerable<stri
             ];
         }
 
+        if (isWitness(settings.Name))
+        {
+            return [new HostAnswer(settings.Name, HostAnswer.Failed, "A witness holds no secrets. Run this command on another node.")];
+        }
+
         // Fetch first, so that the new version is above every reachable one, whatever the clocks say.
+        nodes = [.. nodes.Where(node => !isWitness(node))];
         var seen = request.IsDryRun
             ? await _peers.Ask(
                 nodes.Where(node => node != settings.Name),
@@ -153,9 +167,11 @@ internal sealed class SecretSharing(NodeSettings settings, Func<IEnumerable<stri
         var request = new HostRequest(HostRequestKind.ExchangeSecrets)
         {
             Name = name,
+            Nodes = [settings.Name],
             Data = SharedSecretFile.Encode(_file.All()),
         };
-        return Task.WhenAll(nodes.Where(node => node != settings.Name).Select(async node =>
+        var peers = nodes.Where(node => node != settings.Name && !isWitness(node) && !isWitness(settings.Name));
+        return Task.WhenAll(peers.Select(async node =>
         {
             var answer = (await _peers.Ask([node], request, cancel))[0];
             if (answer.Data is not null)

@@ -21,7 +21,7 @@ internal static class LiveInput
     /// <summary>Returns the CIB in the form that <see cref="Scheduler"/> expects.</summary>
     public static Cib Of(Cib cib, long now)
     {
-        cib = MemberList.WithStartupFencingDefault(cib);
+        cib = Witnesses.HiddenFrom(MemberList.WithStartupFencingDefault(cib));
         var isStartupFencing = IsStartupFencing(cib.Configuration);
         var nodes = new List<NodeState>(cib.Status.Nodes.Count);
         foreach (var state in cib.Status.Nodes)

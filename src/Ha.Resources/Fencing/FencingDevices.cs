@@ -54,13 +54,18 @@ public static class FencingDevices
 
     // An explicitly configured watchdog device limits watchdog fencing to the nodes that it lists.
     private static Primitive? WatchdogOf(Configuration configuration, string target) =>
-        !WatchdogPromise.IsUsable(configuration) ? null
+        !WatchdogPromise.IsUsable(configuration) || Witnesses.Contains(configuration, target) ? null
         : All(configuration).Where(IsWatchdog).ToList() is { Count: > 0 } own
             ? own.Find(device => CanFence(device, target))
         : s_watchdog;
 
     private static ValueList<ValueList<Primitive>> DeviceAttempts(Configuration configuration, string target)
     {
+        if (Witnesses.Contains(configuration, target))
+        {
+            return [];
+        }
+
         var isCounted = WatchdogPromise.IsUsable(configuration);
         var devices = All(configuration).Where(device => isCounted || !IsWatchdog(device))
             .ToDictionary(device => device.Id, StringComparer.Ordinal);

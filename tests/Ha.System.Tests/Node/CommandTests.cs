@@ -413,12 +413,13 @@ public sealed class CommandTests : IAsyncLifetime
     private string[] ArgumentsOf(string path) =>
     [
         .. Find(path).Arguments
-            .Where(argument => argument.Arity.MinimumNumberOfValues > 0 || argument.Name == "file")
+            .Where(argument => argument.Arity.MinimumNumberOfValues > 0 || argument.Name == "file" || path == "node patch")
             .Select(argument => argument.Name switch
             {
                 "name" or "resource" => "a",
                 "node" => path == "cluster make" ? "n1=" : "n1", // A bare name would be looked up in DNS.
                 "router" => "a",
+                "command" when path == "node patch" => "true",
                 "mark" => "no-reads",
                 // With a valid file, it would wait for the interface.
                 "file" when path == "vrrp run" => "/nonexistent/vrrp.conf",

@@ -91,6 +91,51 @@ public sealed class OutageAdviceTests
         Assert.IsType<LeaveStep.End>(Next(CibChanges.Apply(_world.Cib, shutdown).Cib));
     }
 
+    [Fact]
+    public void A_shutdown_leaves_running_what_a_paused_resource_depends_on()
+    {
+        Assert.Equal("ok", _world.Do("cluster", Base + """
+            resources { ip { agent = "ocf:lab:ip" }, fs { agent = "ocf:lab:fs" } }
+            groups.g.members = [fs, ip, web]
+            """));
+        Do("settle", "meta web maintenance true", "settle");
+        _world.Apply(new CibChange.SetAttribute("n1", LeaveMachine.Attribute, "1", false, ""));
+        Do("settle");
+        LeaveStep Next() => LeaveMachine.Next(
+            new LeaveRequest(KeepsResources: false, TimeSpan.FromMinutes(2), TimeSpan.Zero),
+            new LeaveInputs(Active(), null, false, default, default, _world.Now));
+
+        Assert.IsType<LeaveStep.EnterMaintenance>(Next());
+        _world.Apply(new CibChange.SetAttribute("n1", "maintenance", "true", false, ""));
+        Assert.True(Assert.IsType<LeaveStep.End>(Next()).IsClean);
+
+        var members = _world.Cib.Status.Nodes.Where(state => state.Name != "n1")
+            .Select(state => new EpochMember(state.Name, state.Incarnation)).ToValueList();
+        _world.Apply(new CibChange.StartEpoch(99, members, ["n1", "n2", "n3"], "n2", [], _world.Now));
+        Do("pass 300");
+        Assert.DoesNotContain(
+            PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Actions,
+            action => action.Kind == ActionKind.Fence || (action.Task == "start" && action.ResourceId is "fs" or "ip"));
+        Assert.Contains(Status(Active()).Attention, item => item.Text.Contains("unmanaged until ha is started", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_daemon_restart_waits_for_the_fencing_that_the_daemon_executes()
+    {
+        _world.Apply(new CibChange.RequestFencing(new FencingRecord
+        {
+            Id = "f1", Target = "n2", Action = "reboot", Executor = "n1", Origin = "root", Reason = "", RequestedAt = _world.Now,
+        }));
+        LeaveStep After(int seconds) => LeaveMachine.Next(
+            new LeaveRequest(KeepsResources: true, TimeSpan.FromMinutes(2), TimeSpan.Zero),
+            new LeaveInputs(Active(), null, false, default, TimeSpan.FromSeconds(seconds), _world.Now + seconds));
+
+        Assert.IsType<LeaveStep.Wait>(After(20));
+        Assert.IsType<LeaveStep.End>(After(120));
+        _world.Apply(new CibChange.RecordFencing("f1", FencingState.Succeeded, "power", "", _world.Now));
+        Assert.IsType<LeaveStep.End>(After(20));
+    }
+
     [Theory]
     [InlineData(null, true)]
     [InlineData("true", false)]

@@ -15,6 +15,7 @@ internal static class NodeCommands
             Attribute("drain", "Move all resources off a node (standby)", "standby", "on"),
             Attribute("undrain", "Allow a drained node to run resources again", "standby", null),
             Maintenance(),
+            PatchCommand.Make(),
             Fence(),
             ConfirmOff(),
         };

@@ -180,6 +180,8 @@ internal static class CommandManual
             ("Let n1 run resources again", "ha node undrain n1"),
             ("Put n1 in maintenance mode", "ha node maintenance n1"),
             ("Add a node", "ha node add n3=10.0.0.13"),
+            ("Add a third host that only votes", "ha node add w=10.0.0.19 --witness"),
+            ("Upgrade this host's packages and reboot it when no other node is being patched", "ha node patch --reboot -- apt-get -y upgrade"),
             ("Replace a failed host with a new one of the same name", "ha node replace n3"),
             ("Allow a failover after fencing failed and you powered n2 off yourself", "ha node confirm-off n2")),
         new("db", Resources, """

@@ -109,7 +109,8 @@ internal sealed class InitCommand
             ?? (listed.Count > 0 ? listed.Select(node => node.Name) : cib.Status.Nodes.Select(node => node.Name));
         var given = Parameters(parsed, _parameters);
         return new RecipeRequest(
-            recipe, cib.Configuration.ClusterName is { Length: > 0 } name ? name : recipe.Name, [.. names])
+            recipe, cib.Configuration.ClusterName is { Length: > 0 } name ? name : recipe.Name,
+            [.. names.Except(Witnesses.Of(cib.Configuration))])
         {
             ListedNodes = listed,
             Address = parsed.GetValue(_address),

@@ -1,0 +1,30 @@
+using Ha.InformationBase.Model;
+using Ha.Policy;
+
+namespace Ha.Actors.Membership;
+
+/// <summary>Decides whether a node may become a witness.</summary>
+public static class WitnessRules
+{
+    /// <summary>Returns why the change from one state to the other must be refused, or null. The scheduler stops
+    /// probing a witness, so a resource that still ran there would be started a second time.</summary>
+    public static string? Refusal(Cib before, Cib after, long now)
+    {
+        var added = Witnesses.Of(after.Configuration).Except(Witnesses.Of(before.Configuration)).ToList();
+        if (added.Count > 0 && after.Configuration.Nodes.Count > 0 && Witnesses.OtherNodes(after.Configuration).IsEmpty)
+        {
+            return "At least one node must not be a witness.";
+        }
+
+        return added.Find(node => !RunsNothing(before, node, now)) is { } busy
+            ? $"{busy} cannot become a witness while it may run resources. Run 'ha node drain {busy} --wait' first, or stop ha there."
+            : null;
+    }
+
+    private static bool RunsNothing(Cib cib, string node, long now) => MembershipRules.IsDown(cib, node)
+        || cib.Configuration.Resources.IsEmpty
+        || (cib.Status.Find(node) is { IsProcessUp: true, Join: "member" } state
+            && !ActivityChecks.PossiblyRunning(state).Any() && PolicyEngine.Plan(cib, now) is var plan
+            && plan.Nodes.Any(one => one.Name == node && one.IsStandby)
+            && plan.Graph.Actions.All(action => action.Node != node));
+}

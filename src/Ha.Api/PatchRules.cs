@@ -1,0 +1,66 @@
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api;
+
+/// <summary>The decisions of <c>ha node patch</c>, as pure functions.</summary>
+/// <remarks>The command takes the lock, drains the node and runs the administrator's command. The daemon does the rest,
+/// because a reboot ends the command. The coordinator enforces the deadline, because the host may never
+/// return.</remarks>
+internal static class PatchRules
+{
+    // Under load, a replica that keeps up can show this much lag.
+    private const int MaxLagSeconds = 1;
+
+    /// <summary>Returns why the cluster cannot spare a node now, or null if it can.</summary>
+    public static string? WhyNotReady(StatusReply status) =>
+        status.State != "HEALTHY" ? $"the cluster is {status.State}"
+        : status.Transition != "settled" ? "resources are being started or stopped"
+        : status.Databases?.FirstOrDefault(server => server is { Role: "replica", LagSeconds: null or > MaxLagSeconds })
+            is { } behind ? $"the replica of {behind.Resource} on {behind.Node} is behind its primary" : null;
+
+    /// <summary>Returns the change that drains or undrains a node.</summary>
+    public static CibChange Drain(string node, bool isOn) =>
+        new CibChange.SetAttribute(node, "standby", isOn ? "on" : null, IsPermanent: true, "ha node patch");
+
+    /// <summary>Returns the daemon's next change, or null if there is none.</summary>
+    /// <param name="view">This node's state.</param>
+    /// <param name="hasRebooted">True if the host has booted since the command requested a reboot.</param>
+    /// <param name="isReady">True if <see cref="WhyNotReady"/> has found nothing for several seconds.</param>
+    /// <param name="now">The Unix time.</param>
+    public static CibChange? Next(ReplicaView view, bool hasRebooted, bool isReady, long now)
+    {
+        if (!view.IsActive || PatchLock.Of(view.Cib) is not { Phase: not PatchPhase.Failed } held)
+        {
+            return null;
+        }
+
+        if (view.IsCoordinator && now > held.Deadline)
+        {
+            return held.Fail(view.Cib, held.Phase switch
+            {
+                PatchPhase.Running => "its command did not finish in time",
+                PatchPhase.Rebooting => "it did not return from its reboot in time",
+                _ => "the cluster did not become healthy in time",
+            });
+        }
+
+        var isDrained = view.Cib.Configuration.Nodes.Any(node => node.Name == held.Node
+            && node.Attributes.Any(set => set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
+                && set.Values.Any(pair => pair.Name == "standby")));
+        return held.Node != view.Self ? null : held.Phase switch
+        {
+            PatchPhase.Rebooting when hasRebooted =>
+                PatchLock.Replace(view.Cib, held with { Phase = PatchPhase.Returning }, "has rebooted after its patch"),
+            PatchPhase.Returning when isDrained => Drain(held.Node, isOn: false),
+            PatchPhase.Returning when isReady => PatchLock.Replace(view.Cib, null, "has been patched"),
+            _ => null,
+        };
+    }
+
+    /// <summary>Returns the file that exists between the request for a reboot and the reboot. It is beside the API
+    /// socket, in /run.</summary>
+    public static string RebootMarkerOf(string socket) =>
+        Path.Combine(Path.GetDirectoryName(socket) ?? "/run/ha", "reboot-pending");
+}

@@ -1,0 +1,279 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+
+namespace Ha.Cli.Commands.Changes;
+
+/// <summary>The <c>ha node patch</c> command: takes the cluster-wide lock, drains this node, runs a command, and hands
+/// over to the daemon (<see cref="PatchRules"/>).</summary>
+internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan limit, CancellationToken cancel)
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_defaultLimit = TimeSpan.FromHours(1);
+
+    // How long the command waits for a degraded cluster when no other node is being patched.
+    private static readonly TimeSpan s_readyTimeout = TimeSpan.FromSeconds(30);
+
+    private Cib _cib = Cib.Empty;
+    private StatusReply _status = null!;
+    private ErrorReply? _error;
+
+    private static long Now => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+
+    private PatchLock? Held => PatchLock.Of(_cib);
+
+    private string Self => _status.Node;
+
+    private bool IsRunningHere => Held is { Phase: PatchPhase.Running } held && held.Node == Self;
+
+    public static Command Make()
+    {
+        var words = new Argument<string[]>("command") { Description = "The program and its arguments, after --", Arity = ArgumentArity.ZeroOrMore };
+        var reboot = new Option<bool>("--reboot") { Description = "Reboot the host after the command has succeeded" };
+        var unlock = new Option<bool>("--unlock") { Description = "Release the lock of a patch that failed or was interrupted" };
+        var within = Arguments.DurationOption("--within", "Allow this long from the drain until the cluster is healthy again (default: 1h)");
+        var dryRun = Arguments.DryRun();
+        var command = new Command("patch", "Drain this node, run a command and return the node to service, one node at a time")
+        {
+            words, reboot, unlock, within, dryRun,
+        };
+        command.SetAction(async (parsed, cancel) =>
+        {
+            var (call, program) = (CommandRoot.InvocationOf(parsed), parsed.GetValue(words) ?? []);
+            if (parsed.GetValue(unlock) == (program.Length > 0 || parsed.GetValue(reboot)))
+            {
+                return call.Fail(ExitCode.Usage, "Give a command after --, or --reboot, or both. Use --unlock only on its own.");
+            }
+
+            using var client = call.ConnectForChange();
+            var limit = Arguments.Duration(parsed.GetValue(within)) ?? s_defaultLimit;
+            var run = new PatchCommand(call, client, limit, cancel);
+            return !await run.Refresh() ? call.Fail(run._error!)
+                : parsed.GetValue(unlock) ? await run.Unlock(parsed.GetValue(dryRun))
+                : parsed.GetValue(dryRun) ? run.Preview(parsed.GetValue(reboot))
+                : await run.Patch(program, parsed.GetValue(reboot));
+        });
+        return command;
+    }
+
+    private int Preview(bool reboots)
+    {
+        var obstacle = Held is { } held ? $"{held.Node} holds the patch lock" : PatchRules.WhyNotReady(_status);
+        call.Note((obstacle is null ? "" : $"Patching cannot begin now, because {obstacle}. ")
+            + $"Would drain {Self}, run the command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.");
+        return ExitCode.Ok;
+    }
+
+    private async Task<int> Unlock(bool isDryRun)
+    {
+        if (Held is not { } held || isDryRun)
+        {
+            call.Note($"{(Held is null ? "No node is being patched." : $"Would release the patch lock of {Held.Node}.")} Nothing was changed.");
+            return ExitCode.Ok;
+        }
+
+        if (!await Commit(PatchLock.Replace(_cib, null, $"released the patch lock of {held.Node}")))
+        {
+            return call.Fail(_error!);
+        }
+
+        call.Note($"Released the patch lock. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
+        return ExitCode.Ok;
+    }
+
+    private async Task<int> Patch(string[] program, bool reboots)
+    {
+        if (await TakeLock() is var code and not ExitCode.Ok)
+        {
+            return code;
+        }
+
+        call.Note($"Draining {Self}.");
+        var error = await Drain();
+        error ??= program.Length == 0 ? null : await Execute(program);
+        error ??= await HandOver(reboots);
+        if (error is null && reboots)
+        {
+            call.Note($"Rebooting. The ha daemon will undrain {Self} and release the lock when the cluster is healthy.");
+            error = await Execute(["systemctl", "reboot"]);
+        }
+
+        if (error is not null)
+        {
+            await Commit(() => Held is { Phase: not PatchPhase.Failed } held && held.Node == Self
+                ? held.Fail(_cib, error) : null);
+            var failed = new PatchLock(Self, PatchPhase.Failed, 0, error);
+            return call.Fail(ExitCode.Failed, $"{failed.FailureText} {failed.Advice}");
+        }
+
+        return reboots ? ExitCode.Ok : await WaitForRelease();
+    }
+
+    // Another node's patch ends by its deadline, so the wait for it needs no limit of its own.
+    private async Task<int> TakeLock()
+    {
+        var (freeSince, waitingFor) = (Now, "");
+        for (; ; await Pause())
+        {
+            if (Held is { } held && (held.Phase == PatchPhase.Failed) != (held.Node == Self))
+            {
+                return call.Fail(ExitCode.Refused, held.Phase == PatchPhase.Failed ? $"{held.FailureText} {held.Advice}"
+                    : $"{Self} is already being patched. If that command was interrupted, run 'ha node undrain {Self}' and 'ha node patch --unlock'.");
+            }
+
+            var isOthers = Held is { } other && other.Node != Self;
+            if (isOthers && _error is null && _status.Quorate)
+            {
+                if (waitingFor != Held!.Node)
+                {
+                    call.Note($"Waiting until {waitingFor = Held.Node} has been patched.");
+                }
+
+                freeSince = Now;
+                continue;
+            }
+
+            // After its own failure, this node is usually still drained, which makes the cluster degraded.
+            var isRetry = Held is not null && _status.State != "DOWN"
+                && _status.Nodes.All(node => node.State == "online" || node.Name == Self);
+            var obstacle = _error?.Text.TrimEnd('.') ?? (isOthers ? "this node has no quorum" : isRetry ? null : PatchRules.WhyNotReady(_status));
+            var own = new PatchLock(Self, PatchPhase.Running, Now + (long)limit.TotalSeconds);
+            if (obstacle is null && await Commit(PatchLock.Replace(_cib, own, $"began to patch {Self}")))
+            {
+                return ExitCode.Ok;
+            }
+
+            if (_error is { Code: ExitCode.NotPermitted } || Now - freeSince >= s_readyTimeout.TotalSeconds)
+            {
+                return obstacle is null ? call.Fail(_error!)
+                    : call.Fail(ExitCode.Refused, $"{Self} was not patched, because {obstacle}. Run 'ha status' for details.");
+            }
+        }
+    }
+
+    // The methods below return the reason for a failure, or null.
+    private async Task<string?> Drain()
+    {
+        if (!await Commit(() => PatchRules.Drain(Self, isOn: true)))
+        {
+            return "the node could not be drained";
+        }
+
+        const int confirmations = 2;
+        for (var seen = 0; seen < confirmations && IsRunningHere && Now <= Held!.Deadline; await Pause())
+        {
+            seen = _error is null && _status.Transition == "settled" ? seen + 1 : 0;
+        }
+
+        if (!IsRunningHere || _status.Transition != "settled")
+        {
+            return "the drain did not finish";
+        }
+
+        if (_status.State != "DOWN" && _status.Nodes.Any(node => node.Name == Self && node.Tasks == 0))
+        {
+            return null;
+        }
+
+        await Commit(() => PatchRules.Drain(Self, isOn: false));
+        return "some of its resources cannot run on another node, so the drain was undone";
+    }
+
+    private async Task<string?> Execute(string[] program)
+    {
+        try
+        {
+            using var process = Process.Start(program[0], program[1..]);
+
+            // Ctrl-C reaches the program too. A package manager must be allowed to end in its own way.
+            await process.WaitForExitAsync(CancellationToken.None);
+            return process.ExitCode == 0 ? null : $"{Path.GetFileName(program[0])} exited with status {process.ExitCode}";
+        }
+        catch (Win32Exception e)
+        {
+            return $"{program[0]} could not be started ({new Win32Exception(e.NativeErrorCode).Message})";
+        }
+    }
+
+    private async Task<string?> HandOver(bool reboots)
+    {
+        try
+        {
+            if (reboots)
+            {
+                await File.WriteAllTextAsync(PatchRules.RebootMarkerOf(call.Socket), "", cancel);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return $"the reboot could not be prepared ({e.Message})";
+        }
+
+        var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
+        return await Commit(() => IsRunningHere
+            ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the patch command on {Self}") : null)
+            ? null : "it lost the patch lock or its connection to the cluster";
+    }
+
+    private async Task<int> WaitForRelease()
+    {
+        call.Note("Waiting until the cluster is healthy.");
+        while (Held is { Phase: not PatchPhase.Failed } held && held.Node == Self
+            && Now <= held.Deadline + s_readyTimeout.TotalSeconds)
+        {
+            await Pause();
+        }
+
+        if (Held is { } last && last.Node == Self)
+        {
+            return call.Fail(ExitCode.NotAchieved, last.Phase == PatchPhase.Failed ? $"{last.FailureText} {last.Advice}"
+                : $"{Self} has not returned to service in time. Run 'ha status' for details.");
+        }
+
+        call.Note($"{Self} has been patched, and the cluster is healthy.");
+        return ExitCode.Ok;
+    }
+
+    // Retries, because the administrator's command may have restarted the daemon.
+    private async Task<bool> Commit(Func<CibChange?> decide)
+    {
+        await Refresh();
+        for (var began = Now; Now - began <= s_readyTimeout.TotalSeconds; await Pause())
+        {
+            if (_error is null && decide() is var change && (change is null || await Commit(change)))
+            {
+                return change is not null;
+            }
+        }
+
+        return false;
+    }
+
+    private async Task<bool> Commit(CibChange change)
+    {
+        var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
+        var error = sent.Error
+            ?? (sent.Value!.Outcome == "ok" ? null : new ErrorReply { Code = ExitCode.Failed, Text = sent.Value.Text });
+        await Refresh();
+        _error = error ?? _error;
+        return error is null;
+    }
+
+    private async Task Pause()
+    {
+        await Task.Delay(s_interval, TimeProvider.System, cancel);
+        await Refresh();
+    }
+
+    // The lock is read last, so that a status is never newer than it.
+    private async Task<bool> Refresh()
+    {
+        var status = await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel);
+        var (_, cib, error) = await client.ReadCib(cancel);
+        (_status, _cib, _error) = (status.Value ?? _status, cib ?? _cib, status.Error ?? error);
+        return _error is null;
+    }
+}

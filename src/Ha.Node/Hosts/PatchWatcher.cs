@@ -1,0 +1,42 @@
+using Ha.Api;
+using Ha.Api.Views;
+using Ha.Node.Api;
+using Ha.Node.Settings;
+using Ha.Policy;
+
+namespace Ha.Node.Hosts;
+
+/// <summary>Carries out the daemon's part of <c>ha node patch</c>; see <see cref="PatchRules"/>.</summary>
+internal sealed class PatchWatcher(NodeSettings settings, INodeGateway node)
+{
+    // A service that fails right after its start must not let the next node begin.
+    private const int ReadySamples = 5;
+
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Runs until it is canceled. It is idle while no node is being patched.</summary>
+    public async Task Run(CancellationToken cancel)
+    {
+        var time = TimeProvider.System;
+        for (var ready = 0; ; await Task.Delay(s_interval, time, cancel))
+        {
+            var (next, view, now) = (node.NextChange(cancel), node.View, time.GetUtcNow().ToUnixTimeSeconds());
+            if (PatchLock.Of(view.Cib) is not { Phase: not PatchPhase.Failed } held)
+            {
+                ready = 0;
+                await next;
+                continue;
+            }
+
+            var isReady = held is { Phase: PatchPhase.Returning } && held.Node == view.Self
+                && StatusView.Of(view, PolicyEngine.Plan(view.Cib, now), now, node.Local) is var status
+                && PatchRules.WhyNotReady(status) is null;
+            ready = isReady ? ready + 1 : 0;
+            var hasRebooted = !File.Exists(PatchRules.RebootMarkerOf(settings.Socket));
+            if (PatchRules.Next(view, hasRebooted, ready >= ReadySamples, now) is { } change)
+            {
+                await node.Propose(change, settings.Name, ApiLimits.ChangeDeadline, cancel);
+            }
+        }
+    }
+}

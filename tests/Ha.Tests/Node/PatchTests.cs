@@ -1,0 +1,76 @@
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Alerts;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+using Ha.Tests.Policy;
+
+namespace Ha.Tests.Node;
+
+/// <summary>The daemon's part of <c>ha node patch</c>.</summary>
+public sealed class PatchTests
+{
+    private readonly PolicyWorld _world = new(0);
+
+    public PatchTests()
+    {
+        Assert.Equal("ok", _world.Do("cluster", """
+            cluster { name = t }
+            nodes { n1 { id = 1 }, n2 { id = 2 }, n3 { id = 3 } }
+            fencing { power { agent = fence_lab, targets = [n1, n2, n3] } }
+            resources { web { agent = "ocf:lab:web" } }
+            """));
+        _world.Do("join n1 n2 n3", "");
+        _world.Apply(PatchRules.Drain("n2", isOn: true));
+        _world.Apply(PatchLock.Replace(_world.Cib, new PatchLock("n2", PatchPhase.Rebooting, _world.Now + 600), ""));
+        _world.Do("settle", "");
+    }
+
+    [Fact]
+    public void A_node_returns_only_after_its_reboot_and_releases_the_lock_only_when_the_cluster_is_ready()
+    {
+        Assert.Null(PatchRules.Next(ViewOf("n2"), hasRebooted: false, isReady: true, _world.Now));
+        Assert.Null(PatchRules.Next(ViewOf("n3"), hasRebooted: true, isReady: true, _world.Now));
+        Assert.Equal("the cluster is DEGRADED", PatchRules.WhyNotReady(Status()));
+
+        while (PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: false, _world.Now) is { } change)
+        {
+            _world.Apply(change);
+        }
+
+        _world.Do("settle", "");
+        Assert.Null(PatchRules.WhyNotReady(Status()));
+        Assert.Equal(PatchPhase.Returning, PatchLock.Of(_world.Cib)?.Phase);
+        _world.Apply(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: true, _world.Now)!);
+        Assert.Null(PatchLock.Of(_world.Cib));
+    }
+
+    [Fact]
+    public void A_host_that_does_not_return_halts_the_round_and_raises_an_alert()
+    {
+        var before = _world.Cib.Status;
+        var change = PatchRules.Next(ViewOf("n1"), hasRebooted: true, isReady: false, _world.Now + 601)!;
+        _world.Apply(change);
+
+        Assert.Equal("patch-failed", Assert.Single(AlertChecks.Of(change, before, _world.Cib.Status)).Details["desc"]);
+        Assert.Contains(Status().Attention, item => item.Text.Contains("did not return from its reboot", StringComparison.Ordinal));
+        Assert.Null(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: true, _world.Now + 602));
+    }
+
+    [Fact]
+    public void Only_one_of_two_nodes_that_saw_the_lock_free_gets_it()
+    {
+        _world.Apply(PatchLock.Replace(_world.Cib, null, ""));
+        var free = _world.Cib;
+        _world.Apply(PatchLock.Replace(free, new PatchLock("n1", PatchPhase.Running, 1), ""));
+        _world.Apply(PatchLock.Replace(free, new PatchLock("n3", PatchPhase.Running, 1), ""));
+        Assert.Equal("n1", PatchLock.Of(_world.Cib)?.Node);
+    }
+
+    private ReplicaView ViewOf(string node) =>
+        new(node, _world.Cib, new EpochState.Active(1, ["n1", "n2", "n3"], "n1"), 9, ["n1", "n2", "n3"]);
+
+    private StatusReply Status() => StatusView.Of(ViewOf("n1"), PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now);
+}
