@@ -182,6 +182,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var access = new AccessLog(
             Logging.GetLogger(_system.EventStream, "api").Write, TimeProvider.System);
         _ = _engine?.Supervise(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
+        HostService.FollowPatches();
         var routes = new ApiRoutes(this, access, _plans, _metrics);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);
         _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), LogInfoOrWarning);

@@ -29,7 +29,7 @@ internal sealed class HostService : IDisposable
     private readonly CancellationTokenSource _ended = new();
     private readonly SemaphoreSlim _reportSlot = new(1);
 
-    /// <summary>Creates the service and starts sharing secrets and following patches.</summary>
+    /// <summary>Creates the service and starts sharing secrets.</summary>
     /// <param name="settings">This node's settings.</param>
     /// <param name="node">This node.</param>
     /// <param name="reloadKey">Makes the engine read the key file, and returns an error message.</param>
@@ -43,7 +43,6 @@ internal sealed class HostService : IDisposable
         Secrets = new SecretSharing(
             settings, () => node.View.LinkMembers, name => Witnesses.Contains(node.View.Cib.Configuration, name), warn);
         _ = Secrets.Run(_ended.Token);
-        _ = new PatchWatcher(settings, node).Run(_ended.Token);
     }
 
     public SecretSharing Secrets { get; }
@@ -80,6 +79,9 @@ internal sealed class HostService : IDisposable
             [await CarryOut(JsonSerializer.Deserialize(bytes, ReplyJson.Default.HostRequest)!, cancel)]);
         return JsonSerializer.SerializeToUtf8Bytes(answers[0], ReplyJson.Default.HostAnswer);
     }
+
+    /// <summary>Begins the daemon's part of <c>ha node patch</c>. The node must have loaded its state.</summary>
+    public void FollowPatches() => _ = new PatchWatcher(_settings, _node).Run(_ended.Token);
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();

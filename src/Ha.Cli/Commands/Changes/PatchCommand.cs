@@ -62,8 +62,24 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     private int Preview(bool reboots)
     {
         var obstacle = Held is { } held ? $"{held.Node} holds the patch lock" : PatchRules.WhyNotReady(_status);
-        call.Note((obstacle is null ? "" : $"Patching cannot begin now, because {obstacle}. ")
-            + $"Would drain {Self}, run the command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.");
+        return Done(
+            (obstacle is null ? "" : $"Patching cannot begin now, because {obstacle}. ")
+                + $"Would drain {Self}, run the command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
+            isChanged: false);
+    }
+
+    private int Done(string text, bool isChanged = true)
+    {
+        var reply = new ChangeReply
+        {
+            Outcome = "ok",
+            Text = text,
+            Epoch = _status.Epoch,
+            Index = 0,
+            Revision = _cib.Revision,
+            Changed = isChanged,
+        };
+        call.Print(reply, ReplyJson.Default.ChangeReply, done => done.Text + "\n");
         return ExitCode.Ok;
     }
 
@@ -71,8 +87,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (Held is not { } held || isDryRun)
         {
-            call.Note($"{(Held is null ? "No node is being patched." : $"Would release the patch lock of {Held.Node}.")} Nothing was changed.");
-            return ExitCode.Ok;
+            return Done($"{(Held is null ? "No node is being patched." : $"Would release the patch lock of {Held.Node}.")} Nothing was changed.", isChanged: false);
         }
 
         if (!await Commit(PatchLock.Replace(_cib, null, $"released the patch lock of {held.Node}")))
@@ -80,8 +95,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(_error!);
         }
 
-        call.Note($"Released the patch lock. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
-        return ExitCode.Ok;
+        return Done($"Released the patch lock. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
     }
 
     private async Task<int> Patch(string[] program, bool reboots)
@@ -97,7 +111,6 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         error ??= await HandOver(reboots);
         if (error is null && reboots)
         {
-            call.Note($"Rebooting. The ha daemon will undrain {Self} and release the lock when the cluster is healthy.");
             error = await Execute(["systemctl", "reboot"]);
         }
 
@@ -109,7 +122,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(ExitCode.Failed, $"{failed.FailureText} {failed.Advice}");
         }
 
-        return reboots ? ExitCode.Ok : await WaitForRelease();
+        return reboots ? Done($"Rebooting. The ha daemon will undrain {Self} and release the lock when the cluster is healthy.")
+            : await WaitForRelease();
     }
 
     // Another node's patch ends by its deadline, so the wait for it needs no limit of its own.
@@ -233,8 +247,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
                 : $"{Self} has not returned to service in time. Run 'ha status' for details.");
         }
 
-        call.Note($"{Self} has been patched, and the cluster is healthy.");
-        return ExitCode.Ok;
+        return Done($"{Self} has been patched, and the cluster is healthy.");
     }
 
     // Retries, because the administrator's command may have restarted the daemon.
