@@ -10,7 +10,7 @@ public sealed class MistakeTests
     [Theory]
     [InlineData("sttaus", "Unknown command 'ha sttaus'. Did you mean status?")]
     [InlineData("node drian n1", "Unknown command 'ha node drian'. Did you mean drain?")]
-    [InlineData("node", "'ha node' requires a subcommand: drain, undrain, maintenance, fence, confirm-off")]
+    [InlineData("node", "'ha node' requires a subcommand: drain, undrain, maintenance, patch, fence, confirm-off")]
     [InlineData("xyzzy", "Unknown command 'ha xyzzy'")]
     [InlineData("standby n1", "Unknown command 'ha standby'. Use 'ha node drain NODE' instead.")]
     [InlineData("crm_mon", "Unknown command 'ha crm_mon'. Use 'ha status' instead.")]
