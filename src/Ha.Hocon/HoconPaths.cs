@@ -120,7 +120,7 @@ internal static class HoconPaths
         {
             (0, false) => ($"a {what} may not begin with a dot", "write \"\" for an empty name"),
             ( > 0, true) => ($"a {what} may not end with a dot", "remove the dot"),
-            ( > 0, false) => ($"a {what} has an empty part", "write \"\" for an empty name"),
+            ( > 0, false) => ($"a {what} may not contain two dots in a row", "write \"\" for an empty name"),
             _ when text.IsEnd || text.Here is '\n' or '}' => ($"a {what} is expected", ""),
             _ => ($"a {what} is expected, not '{HoconText.Show(text.Here)}'", text.Here == '*' ? "put it in quotes"
                 : ""),

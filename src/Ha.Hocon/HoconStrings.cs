@@ -47,7 +47,7 @@ internal static class HoconStrings
         {
             diagnostics.Warning(
                 "HA1103", at, "${...} in quotes is plain text, and is not substituted",
-                "end the quotes before it: \"a\"${b}\"c\"");
+                "to substitute it, put it outside the quotes: \"a\"${b}\"c\"");
         }
 
         return result;
@@ -115,7 +115,7 @@ internal static class HoconStrings
         if (letter is '=' or ':' && (!isFirst || before.Length == 0 || before.Any(HoconText.IsBlank)))
         {
             diagnostics.Error(
-                "HA1016", at, $"a second '{letter}' for one key",
+                "HA1016", at, $"unexpected '{letter}' inside an unquoted value",
                     "separate the settings with a comma or a new line, or put the value in quotes");
             return;
         }

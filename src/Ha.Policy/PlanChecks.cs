@@ -15,19 +15,19 @@ public static class PlanChecks
             var action = actions[index];
             if (action.Id != index)
             {
-                violations.Add($"{action.Key}: its number is {action.Id} and its place {index}");
+                violations.Add($"{action.Key}: the action has the ID {action.Id}, but is at index {index} of the graph");
             }
 
             if (action.Inputs.Any(input => input < 0 || input >= actions.Count))
             {
-                violations.Add($"{action.Key} on {action.Node} waits for an action that is not there");
+                violations.Add($"{action.Key} on {action.Node} waits for an action that is not in the graph");
                 return violations;
             }
         }
 
         if (HasLoop(actions))
         {
-            violations.Add("actions wait for each other");
+            violations.Add("the actions in the graph wait for each other in a cycle");
             return violations;
         }
 
@@ -48,7 +48,7 @@ public static class PlanChecks
             .Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
         violations.AddRange(plan.Graph.Actions
             .Where(action => action.Kind == ActionKind.Operation && !online.Contains(action.Node))
-            .Select(action => $"{action.Key} is to run on {action.Node}, which is not online"));
+            .Select(action => $"{action.Key} is scheduled on {action.Node}, which is not online"));
         violations.AddRange(plan.Graph.Actions
             .Where(action => action.Kind == ActionKind.Operation && action.Task is OperationName.Start
                 or OperationName.Stop)
@@ -67,7 +67,7 @@ public static class PlanChecks
         var resource = plan.Resources.FirstOrDefault(item => item.Id == id);
         if (resource is null)
         {
-            violations.Add($"{start.Key} starts what is not configured");
+            violations.Add($"{start.Key} starts a resource that is not in the configuration");
             return;
         }
 
@@ -83,7 +83,7 @@ public static class PlanChecks
                 || (actions[id].Kind == ActionKind.Fence && actions[id].Node == node));
             if (!isCleared)
             {
-                violations.Add($"{start.Key} on {start.Node} does not wait for {start.ResourceId} to end on {node}");
+                violations.Add($"{start.Key} on {start.Node} does not wait for {start.ResourceId} to stop on {node}");
             }
         }
 
@@ -91,7 +91,7 @@ public static class PlanChecks
             && actions.Any(action => action.Task == OperationName.Start && action.ResourceId == start.ResourceId
             && action.Id != start.Id))
         {
-            violations.Add($"{start.ResourceId} is to be started twice");
+            violations.Add($"{start.ResourceId} is scheduled to start twice");
         }
     }
 

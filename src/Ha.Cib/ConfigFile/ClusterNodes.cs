@@ -42,7 +42,7 @@ public sealed record ClusterNodes(Configuration Committed, MemberList Members, b
                 && Members.Find(node.Name)?.WantedVotes != node.Votes)
             {
                 diagnostics.Error(
-                    "HA2048", at, $"the file sets votes = {node.Votes} for '{node.Name}', but the cluster has {VotesOf(node)}",
+                    "HA2048", at, $"the file sets votes = {node.Votes} for '{node.Name}', but that node's vote count in the running cluster is {VotesOf(node)}",
                     $"remove the setting, or run 'ha node add {node.Name} --votes {node.Votes}' first");
             }
         }

@@ -128,7 +128,7 @@ internal static class ConfigurationChecks
                     "HA2034", PlaceOf(loop[^1].Origin),
                     "these ordering constraints form a cycle: "
                         + string.Join(" -> ", loop.Select(order => order.First).Append(loop[^1].Then)),
-                    "remove one of them, or write kind = Optional");
+                    "remove one of these constraints, or write kind = Optional in one");
                 return;
             }
         }

@@ -30,7 +30,7 @@ internal static class FencingChecks
             if (s_noOpAgents.Contains(device.Agent?.Type) && LacksRealDevice(configuration, device))
             {
                 Warn(
-                    "HA2136", device.Origin, $"'{device.Id}': {device.Agent!.Type} reports success without fencing the node",
+                    "HA2136", device.Origin, $"'{device.Id}': {device.Agent!.Type} reports success without powering off or isolating the node, so two nodes could write to the same data",
                     "use it only in a fencing level that also has a real fence device", diagnostics);
             }
         }

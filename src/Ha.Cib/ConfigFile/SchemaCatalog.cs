@@ -22,7 +22,7 @@ public static class SchemaCatalog
         Object("cluster", "Name and options of the cluster"),
         Object("nodes", "Attributes of the cluster's nodes, by name; optional"),
         Object("quorum", "A copy of corosync's quorum settings; needed only if the cluster uses corosync"),
-        Object("totem", "A copy of corosync's totem settings; not needed with the embedded engine"),
+        Object("totem", "A copy of corosync's totem settings; needed only if the cluster uses corosync"),
         Object("rsc-defaults", "Default meta attributes for all resources"),
         Object("rsc-defaults-sets", "Named sets of rsc-defaults, each of which applies while its rule matches"),
         Object("op-defaults", "Default settings for all operations"),
@@ -69,7 +69,7 @@ public static class SchemaCatalog
             "The resource agent, such as \"ocf:PROVIDER:TYPE\", \"systemd:UNIT\" or \"ha:vip\"; required unless the template sets it"),
         Text("template", "The id of an entry in templates that supplies the settings that are not set here"),
         .. BlocksOf("params", "Parameters of the agent"),
-        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages it. The keys are listed under rsc-defaults"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. The keys are listed under rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
         Object("limits", "Memory and process limits, which take effect at the resource's next start"),
         Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or any name with name = ACTION. The settings are listed under op-defaults"),
@@ -84,7 +84,7 @@ public static class SchemaCatalog
         new("groups.ID", "Resources that run on the same node, start in order and stop in reverse order",
     [
         List("members", "The ids of the resources, in start order; required"),
-        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages it. The keys are listed under rsc-defaults"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the group. The keys are listed under rsc-defaults"),
     ]);
 
     /// <summary>The schema of a clone.</summary>
@@ -103,7 +103,7 @@ public static class SchemaCatalog
         new("delay-base", ValueKind.Duration, "0", "Fixed delay before fencing, so that two nodes do not fence each other at the same time"),
         new("delay-max", ValueKind.Duration, "0", "Upper limit of a random delay before fencing"),
         .. BlocksOf("params", "Parameters of the agent"),
-        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages it. The keys are listed under rsc-defaults"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the device. The keys are listed under rsc-defaults"),
         Object("op", "Operations, such as monitor { interval = 60s } to check the device regularly"),
     ]);
 

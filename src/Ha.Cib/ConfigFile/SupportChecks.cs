@@ -57,7 +57,7 @@ internal static class SupportChecks
 
         CheckNames(configuration.Properties, s_options, PropertyCatalog.Cluster, "the option ", diagnostics);
         CheckNames(
-            configuration.ResourceDefaults, s_metaAttributes, PropertyCatalog.Meta, "the default of ", diagnostics);
+            configuration.ResourceDefaults, s_metaAttributes, PropertyCatalog.Meta, "the rsc-defaults setting ", diagnostics);
         foreach (var resource in configuration.Resources.SelectMany(ResourceTree.Of))
         {
             CheckNames(resource.Meta, s_metaAttributes, PropertyCatalog.Meta, $"'{resource.Id}': the meta attribute ",

@@ -18,7 +18,7 @@ public static class AgentMetadataChecks
         var diagnostics = new DiagnosticList();
         if (metadata is null)
         {
-            var where = elsewhere.IsEmpty ? "" : $", only on {string.Join(", ", elsewhere)}";
+            var where = elsewhere.IsEmpty ? "" : $" (it is installed on {string.Join(", ", elsewhere)})";
             diagnostics.Warning(
                 "HA2120", PlaceOf(primitive.Origin),
                 $"'{primitive.Id}': its agent {primitive.Agent} is not installed on this host{where}",

@@ -39,7 +39,7 @@ public static class CibCodec
         if (bytes.Length > MaxChangeBytes)
         {
             change = null;
-            error = $"the change has {bytes.Length} bytes, but the limit is {MaxChangeBytes}";
+            error = $"the change to the CIB has {bytes.Length} bytes, but the limit is {MaxChangeBytes}";
             return false;
         }
 

@@ -68,7 +68,7 @@ public sealed class ValueCollectionConverters : JsonConverterFactory
             JsonSerializer.Deserialize<T[]>(ref reader, options) is { } items
                 && !Array.Exists(items, item => item is null)
                 ? new(items)
-                : throw new JsonException("a list, or an item of it, is null");
+                : throw new JsonException("a JSON array is null or contains a null item");
 
         public override void Write(Utf8JsonWriter writer, ValueList<T> value, JsonSerializerOptions options)
         {
@@ -88,7 +88,7 @@ public sealed class ValueCollectionConverters : JsonConverterFactory
         {
             if (reader.TokenType != JsonTokenType.StartObject)
             {
-                throw new JsonException("a map must be an object");
+                throw new JsonException("a set of names and values must be a JSON object");
             }
 
             var entries = new List<KeyValuePair<string, T>>();
@@ -99,7 +99,7 @@ public sealed class ValueCollectionConverters : JsonConverterFactory
                 entries.Add(new KeyValuePair<string, T>(
                     name,
                     JsonSerializer.Deserialize<T>(ref reader, options)
-                        ?? throw new JsonException($"'{name}' is null")));
+                        ?? throw new JsonException($"the JSON field '{name}' is null")));
             }
 
             return ValueMap<T>.Of(entries);

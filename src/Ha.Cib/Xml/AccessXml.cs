@@ -59,7 +59,8 @@ internal static class AccessXml
             : Kind.None;
         if (kind == Kind.Viewer && rules.Exists(rule => rule["kind"] == "write"))
         {
-            scope.Warning("HA4004", role, "only its read permission is imported", "list the users who may move, start and stop resources in the cluster option access-operators");
+            scope.Warning("HA4004", role, "this role is imported as read-only, because write access to parts of the CIB is not supported",
+                "list the users who may move, start and stop resources in the cluster option access-operators");
         }
 
         return kind;

@@ -35,7 +35,7 @@ internal static class CibSizeChecks
     public static void ReportTooManyElements(CibElement element, DiagnosticList diagnostics) => Refuse(
         diagnostics, element.Origin, element.ToString()!,
         $"the configuration exceeds the limit of {MaxElements} elements here",
-        "split the configuration into smaller ones");
+        "remove unused entries, or divide the resources among several clusters");
 
     private static bool AreResourcesWithin(
         Configuration configuration, List<Resource> resources, DiagnosticList diagnostics)
@@ -48,7 +48,7 @@ internal static class CibSizeChecks
             {
                 return Refuse(diagnostics, resource.Origin, Named(resource),
                     $"the number of resources times the number of nodes exceeds the limit of {MaxResourceNodePairs} here",
-                    "split the configuration into smaller ones");
+                    "divide the resources among several clusters");
             }
 
             if (resource is Group { Members.Count: > MaxMembers } group)
@@ -83,8 +83,8 @@ internal static class CibSizeChecks
             if (pairs > MaxPairs || matches > MaxMatches)
             {
                 return Refuse(diagnostics, constraint.Origin, $"constraint '{constraint.Id}'", pairs > MaxPairs
-                    ? $"the resource sets exceed the limit of {MaxPairs} resource pairs here"
-                    : $"the resource patterns exceed the limit of {MaxMatches} comparisons with resource IDs here",
+                    ? $"the constraints with resource sets expand to more than the limit of {MaxPairs} pairs of resources"
+                    : $"the number of rsc-pattern constraints times the number of resources exceeds the limit of {MaxMatches}",
                     "use groups instead of large sets, or relate both sets to one intermediate resource");
             }
         }

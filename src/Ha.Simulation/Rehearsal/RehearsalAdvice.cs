@@ -81,7 +81,7 @@ public static class RehearsalAdvice
             yield return new Advice(
                 "single-fencing-device", device.Key,
                 $"{device.Key} is a single point of failure for fencing {string.Join(", ", device)}. While it is unreachable, the resources of a failed node cannot fail over",
-                "Add a second level with a different kind of device for each node, in fencing-levels");
+                "In fencing-levels, give each node a second fencing level that uses a different kind of device");
         }
     }
 
@@ -224,8 +224,8 @@ public static class RehearsalAdvice
         if (subject.DetectionTime > s_longDetection)
         {
             yield return new Advice(
-                "late-detection", "the cluster", $"Detecting a node failure takes {subject.DetectionTime.TotalSeconds:0} s (the token and consensus timeouts)",
-                "Reduce the token timeout in totem { token }");
+                "late-detection", "the cluster", $"Detecting a node failure takes {subject.DetectionTime.TotalSeconds:0} s, and failover cannot begin before then",
+                "Reduce lost-after in nodes.conf, or the token timeout if the cluster uses corosync");
         }
     }
 

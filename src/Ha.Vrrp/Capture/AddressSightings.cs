@@ -53,7 +53,7 @@ public sealed class AddressSightings(VrrpAddress? address)
         }
 
         _isUnanswered = true;
-        return [new Sighting(now, "unanswered", $"{address}", asked.By, $"No reply to a request for {address} from {asked.By}")];
+        return [new Sighting(now, "unanswered", $"{address}", asked.By, $"No host answered the ARP request for {address} that {asked.By} sent")];
     }
 
     private List<Sighting> TakeArp(ReadOnlySpan<byte> arp, TimeSpan now)
@@ -88,7 +88,7 @@ public sealed class AddressSightings(VrrpAddress? address)
         _claims[shown] = claim;
         return news switch
         {
-            ClaimChange.First => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: is at {mac} (from {how})")],
+            ClaimChange.First => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: is at {mac} (learned from {how})")],
             ClaimChange.Moved => [new Sighting(
                 now, "moved", $"{shown}", mac, string.Create(
                     CultureInfo.InvariantCulture,

@@ -103,7 +103,7 @@ internal sealed class RouterInstance : IDisposable
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "class = fenced requires a promotion by the cluster, and none is recorded");
+                return (OcfExit.Failed, "with class = fenced only the cluster may promote the router, and the CIB has no record of this promotion");
             }
         }
 
@@ -188,7 +188,7 @@ internal sealed class RouterInstance : IDisposable
 
         if (!_isWanted)
         {
-            _log(status.Role == VirtualRouterRole.Active ? "Reconnected to the running VRRP process, which is active." : "Reconnected to the running VRRP process.");
+            _log(status.Role == VirtualRouterRole.Active ? "Reconnected to the running VRRP process, whose router is active (MASTER)." : "Reconnected to the running VRRP process.");
             _reconciler.Adopt(_router!, status);
             _isWanted = true;
         }
@@ -207,7 +207,7 @@ internal sealed class RouterInstance : IDisposable
         }
 
         var isFault = role == VirtualRouterRole.Fault;
-        var reason = isFault ? $"unfit: {DescribeRole(role)}" : "";
+        var reason = isFault ? $"the router cannot become active and is in state {DescribeRole(role)}" : "";
         if (_router!.Class != "fenced")
         {
             return expected == OcfExit.RunningPromoted
@@ -242,7 +242,7 @@ internal sealed class RouterInstance : IDisposable
         {
             if (_time.GetElapsedTime(began) > limit)
             {
-                return (OcfExit.Failed, "a virtual IP is still configured on this host");
+                return (OcfExit.Failed, "a virtual IP of the router was not removed from this host in time");
             }
 
             await Task.Delay(s_goneInterval, _time, cancel);

@@ -26,12 +26,13 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "interface", IsRequired = true, ShortDescription = "Interface on which advertisements are sent and received" },
             new AgentParameter { Name = "addresses", IsRequired = true, ShortDescription = "Virtual IP addresses, comma-separated, such as 192.0.2.1/24 or 192.0.2.1/24 dev eth1" },
             new AgentParameter { Name = "more_addresses", ShortDescription = "Additional virtual IP addresses that are not listed in advertisements" },
-            Select("class", "Which node may become active (master). free: any that VRRP elects; bound: one that runs bound_to; fenced: only the one that the cluster promotes", "free", "free", "bound", "fenced"),
+            Select("class", "Which node may become active (master). free: any node that VRRP elects; bound: only a node that runs the bound_to resource; fenced: only the node that the cluster promotes",
+                "free", "free", "bound", "fenced"),
             new AgentParameter { Name = "bound_to", ShortDescription = "With class = bound, the resource that must run on the active node" },
             new AgentParameter
             {
                 Name = "track_resources",
-                ShortDescription = "Resources that must run on the active node; with RESOURCE:-50, a node without the resource only loses 50 points",
+                ShortDescription = "Resources that must run on the active node; with RESOURCE:-50, a node without the resource can still become active, but its score is 50 lower",
             },
             new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up on the active node" },
             Select("version", "VRRP version", "3", "2", "3"),
@@ -46,7 +47,7 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
             Select("without_quorum", "With class = free, whether the active node keeps or releases the addresses when it loses quorum", "keep", "keep", "yield"),
-            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long a node stays active if the cluster does not renew its permission, 1s to 120s" },
+            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long a node stays active after the ha daemon last confirmed its promotion, 1s to 120s" },
             new AgentParameter
             {
                 Name = "announcements", Type = "integer", Default = "5",
@@ -174,7 +175,7 @@ public static class VirtualRouterParameters
     {
         if (router.Class == "bound" && router.BoundTo.Length == 0)
         {
-            from.AddError("class", "this class requires bound_to", "set bound_to = RESOURCE");
+            from.AddError("class", "a router of this class is active only where a given resource runs, but no resource is named", "set bound_to = RESOURCE");
         }
 
         if (router.Class == "free" && router.BoundTo.Length > 0)

@@ -46,7 +46,7 @@ public static class VrrpConfigResolver
             var known = section.Routers.SelectMany(router => router.Members).Select(member => member.Node)
                 .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
             errors.Add($"this host ('{node}') is not a member of any virtual router; the members are "
-                + $"{string.Join(", ", known)}; select one with --name");
+                + $"{string.Join(", ", known)}; use --name to run as one of these members");
         }
 
         CheckDuplicateVrids(routers, errors);
@@ -180,7 +180,7 @@ public static class VrrpConfigResolver
             && settings.Addresses.Any(address => address.IsPreferred))
         {
             errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address', because the "
-                + "transport is unicast and an address has preferred_lft");
+                + "transport is unicast and a virtual IP with preferred_lft could otherwise become the source of advertisements");
         }
     }
 

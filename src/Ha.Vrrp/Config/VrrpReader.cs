@@ -299,7 +299,7 @@ public static class VrrpReader
         if (alerts.Webhook.Length > 0 && !(Uri.TryCreate(alerts.Webhook, UriKind.Absolute, out var address)
             && address.Scheme is "http" or "https"))
         {
-            ReportError(scope, "webhook", $"{scope.Join("webhook")} is '{alerts.Webhook}'", "use a URL that starts with http:// or https://");
+            ReportError(scope, "webhook", $"{scope.Join("webhook")} is '{alerts.Webhook}', which is not a valid URL", "use a URL that starts with http:// or https://");
         }
 
         if (alerts.SmtpServer.Length > 0 && (alerts.SmtpFrom.Length == 0 || alerts.SmtpTo.IsEmpty))
@@ -358,7 +358,7 @@ public static class VrrpReader
         }
 
         scope.Diagnostics.Error(
-            "HA2011", scope.PlaceOf(name), $"{scope.Join(name)} is '{number}'", $"use a number from {min} to {max}");
+            "HA2011", scope.PlaceOf(name), $"{scope.Join(name)} is '{number}', which is out of range", $"use a number from {min} to {max}");
         return null;
     }
 

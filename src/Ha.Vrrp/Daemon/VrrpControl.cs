@@ -156,7 +156,7 @@ internal sealed class VrrpControl : IDisposable
     {
         if (_watchers.Count >= MaxWatchers)
         {
-            writer.WriteLine(Text(new VrrpAnswer(false, "Too many clients are already watching this socket.")));
+            writer.WriteLine(Text(new VrrpAnswer(false, "Too many clients are already watching the events of this VRRP process. Close one of them and try again.")));
             return;
         }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime;
+using System.Runtime.InteropServices;
 using Akka.Event;
 using Ha.Resources.Linux;
 using Ha.Vrrp.Config;
@@ -287,7 +288,8 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 break;
             case VrrpLinkEventKind.Discarded when ShouldLog(what):
                 _log.Write(
-                    LogLevel.WarningLevel, id, $"Discarded an advertisement from {what.Address} (reason: {((VrrpDiscard)what.Number).ToString().ToLowerInvariant()}).");
+                    LogLevel.WarningLevel, id,
+                    $"Discarded an advertisement from {what.Address}, because it failed the '{((VrrpDiscard)what.Number).ToString().ToLowerInvariant()}' check. Compare the VRRP settings of both hosts.");
                 break;
             case VrrpLinkEventKind.Conflict:
                 _log.Write(LogLevel.WarningLevel, id, $"Another host claims {what.Address}. Sent a gratuitous ARP or neighbor advertisement to reclaim it.");
@@ -298,18 +300,18 @@ internal sealed class VrrpProcess : IAsyncDisposable
             case VrrpLinkEventKind.Refused:
                 _log.Write(
                     LogLevel.ErrorLevel, id, string.Create(
-                        CultureInfo.InvariantCulture, $"Cannot add or remove the address {what.Address} (errno {what.Number})."));
+                        CultureInfo.InvariantCulture, $"Cannot add or remove the address {what.Address}: {Marshal.GetPInvokeErrorMessage(what.Number)}."));
                 break;
             case VrrpLinkEventKind.RouteRefused:
                 _log.Write(
                     LogLevel.ErrorLevel, id, string.Create(
                         CultureInfo.InvariantCulture,
-                        $"Cannot add or remove the route or rule '{_config.Routers[what.Router].Settings.RouteTexts[(int)what.Length]}' (errno {what.Number})."));
+                        $"Cannot add or remove the route or rule '{_config.Routers[what.Router].Settings.RouteTexts[(int)what.Length]}': {Marshal.GetPInvokeErrorMessage(what.Number)}."));
                 break;
             case VrrpLinkEventKind.Link:
                 _log.Write(
                     LogLevel.WarningLevel, "link", string.Create(
-                        CultureInfo.InvariantCulture, $"Interface number {what.Router} is {(what.Number == 1 ? "up" : "down")}."));
+                        CultureInfo.InvariantCulture, $"The network interface with index {what.Router} (see 'ip link') is {(what.Number == 1 ? "up" : "down")}."));
                 break;
             case VrrpLinkEventKind.Addresses:
                 _link.RefreshSourceAddresses();
@@ -317,7 +319,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             case VrrpLinkEventKind.SendFailed when ShouldLog(what):
                 _log.Write(
                     LogLevel.WarningLevel, id, string.Create(
-                        CultureInfo.InvariantCulture, $"Cannot send an advertisement (errno {what.Number})."));
+                        CultureInfo.InvariantCulture, $"Cannot send an advertisement: {Marshal.GetPInvokeErrorMessage(what.Number)}."));
                 break;
         }
     }
@@ -392,9 +394,9 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.SecondOwner => "another router also advertises as the address owner (priority 255)",
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
         VirtualRouterNote.ActiveBesideGrant => "another router is active although the cluster promoted this node",
-        VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over",
-        VirtualRouterNote.OldGrant => "ignored an outdated permission to become active",
-        VirtualRouterNote.PriorityChanged => "the priority changed",
+        VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; check quorum, the bound_to resource and, with class = fenced, which node is promoted",
+        VirtualRouterNote.OldGrant => "ignored an outdated promotion from the cluster",
+        VirtualRouterNote.PriorityChanged => "this router's priority changed",
         VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",
         _ => "",
     };

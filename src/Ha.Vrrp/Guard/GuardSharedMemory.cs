@@ -108,7 +108,7 @@ public sealed unsafe class GuardSharedMemory : IDisposable
             || !int.TryParse(process, NumberStyles.None, CultureInfo.InvariantCulture, out var guard)
             || !int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var descriptor))
         {
-            throw new LinkException($"'{name}' does not identify a VRRP guard process.");
+            throw new LinkException($"'{name}' is not a valid value for --guarded. This option is for internal use; omit it.");
         }
 
         try
@@ -124,14 +124,14 @@ public sealed unsafe class GuardSharedMemory : IDisposable
                 || BitConverter.ToUInt64(bytes) != FingerprintOf(config))
             {
                 file.Dispose();
-                throw new LinkException("The VRRP guard process has a different configuration. Restart the service.");
+                throw new LinkException("The VRRP process and the process that supervises it have different configurations. Restart the service.");
             }
 
             return (new GuardSharedMemory(file, routers, guard), config);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new LinkException($"Cannot attach to the VRRP guard process {name}: {e.Message}");
+            throw new LinkException($"The VRRP process cannot open the shared memory ({name}) of the process that supervises it: {e.Message}");
         }
     }
 

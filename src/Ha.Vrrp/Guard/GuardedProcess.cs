@@ -180,7 +180,7 @@ public sealed class GuardedProcess : IDisposable
         var spawned = SpawnedProcess.Start(_program, [.. _arguments, "--guarded", _sharedMemory.Name], s_environment);
         if (spawned is null)
         {
-            _log($"Cannot start {_program}.");
+            _log($"Cannot start the VRRP process ({_program}).");
         }
 
         return spawned;

@@ -93,7 +93,7 @@ internal static class KeepalivedChecks
                     : file.Number(statement, statement.Value, int.MinValue, int.MaxValue);
                 if (statement.Words.Contains("overwrite"))
                 {
-                    file.Lose(statement, "does not overwrite the file at startup; remove the file before the service starts");
+                    file.Lose(statement, "was imported without overwrite, so an existing file keeps its value at startup; remove the file before the service starts");
                 }
             },
             weight: 1);

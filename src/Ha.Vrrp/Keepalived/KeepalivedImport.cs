@@ -128,7 +128,7 @@ public static class KeepalivedImport
                 file.Routers.Add((statement.Value, KeepalivedInstance.Of(file, statement)));
                 break;
             case "virtual_server" or "virtual_server_group":
-                file.Lose(statement, "was skipped, because load balancing is not supported; keep 'keepalived -C' running for it");
+                file.Lose(statement, "was skipped, because load balancing is not supported; keep running keepalived for load balancing only, with 'keepalived -C'");
                 break;
             case "static_ipaddress" or "static_routes" or "static_rules" when statement.Block is [_, ..]:
                 file.Lose(statement, "was skipped; move its entries to the host's network configuration");
@@ -211,8 +211,8 @@ public static class KeepalivedImport
                     break;
                 case "vrrp_strict":
                     file.Lose(
-                        statement, "was skipped. In strict mode, keepalived drops packets to the virtual IPs and ignores passwords; "
-                        + "remove it, or set accept = false for the routers");
+                        statement, "was skipped, so unlike keepalived in strict mode, ha accepts packets to the virtual IPs and uses passwords; "
+                        + "remove vrrp_strict, or set accept = false for the routers to drop those packets");
                     break;
                 default:
                     file.Drop(statement);

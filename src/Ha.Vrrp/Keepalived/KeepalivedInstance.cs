@@ -206,7 +206,7 @@ internal sealed class KeepalivedInstance
         Add("virtual-mac-prefix", HoconWriter.Text("true"));
         if (statement.Words.Count > 1)
         {
-            _file.Lose(statement, $"cannot set the device name {statement.Value}; the device is named vr4.VRID.INDEX, so update any references to it");
+            _file.Lose(statement, $"was imported without the device name {statement.Value}; ha names the device vr4.VRID.INDEX (vr6 for IPv6), so update any references to the old name");
         }
     }
 

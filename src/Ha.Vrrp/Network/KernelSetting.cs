@@ -39,7 +39,7 @@ public static class RequiredSysctls
             new(v4 + "arp_ignore", "1", "the virtual MAC device of the other address family must not answer ARP requests"),
             new(v4 + "arp_announce", "2", "ARP requests must use an address of the sending interface"),
             new(v4 + "accept_local", "0", "the previously active router must not answer the new one's gratuitous ARPs"),
-            new(v4 + "rp_filter", "0", "replies leave through the parent interface"),
+            new(v4 + "rp_filter", "0", "reverse path filtering would drop packets whose replies leave through the parent interface"),
             new(v4 + "promote_secondaries", "1", "deleting one address must not delete the others in its subnet"),
         ];
         settings.AddRange(isIpv6
@@ -74,5 +74,5 @@ public static class RequiredSysctls
 
     private static KernelSetting Filter(string device, int value) => new(
         $"net/ipv4/conf/{device}/rp_filter", value.ToString(System.Globalization.CultureInfo.InvariantCulture),
-        "rp_filter is set per interface, so that it can be disabled on the virtual MAC device");
+        "rp_filter must be set per interface instead of globally, so that it can be disabled on the virtual MAC device");
 }

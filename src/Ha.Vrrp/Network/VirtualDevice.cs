@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Rtnetlink;
 using Ha.Vrrp.Protocol;
@@ -45,7 +46,7 @@ internal static class VirtualDevice
         if (device is null)
         {
             throw new LinkException(
-                $"Cannot create the virtual MAC device {name} for '{settings.Id}' on {parent.Name} (errno {error}).");
+                $"Cannot create the virtual MAC device {name} for '{settings.Id}' on {parent.Name}: {(error == 0 ? "the new device was not found" : Marshal.GetPInvokeErrorMessage(error))}.");
         }
 
         _ = kernel.Apply(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux.Processes;
@@ -143,7 +144,7 @@ public sealed class RoleNotifier : IAsyncDisposable
         var end = await ChildProcess.Run(
             command[0], command, NotifyEnvironment.Minimal, "", timeout, CancellationToken.None, 1024);
         return end.ExitCode == 0 ? ""
-            : end.SpawnError != 0 ? $"{arguments[0]} cannot be started (errno {end.SpawnError})"
+            : end.SpawnError != 0 ? $"{arguments[0]} cannot be started ({Marshal.GetPInvokeErrorMessage(end.SpawnError)})"
             : end.TimedOut ? $"timed out after {timeout.TotalSeconds} s and was killed"
             : $"exited with status {end.ExitCode} ({SafeText.Of(end.Errors.Trim())})";
     }

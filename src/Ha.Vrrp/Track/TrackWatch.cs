@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using Ha.Hocon;
 using Ha.Resources.Linux.Processes;
@@ -176,7 +177,7 @@ public sealed class TrackWatch : IAsyncDisposable
     }
 
     private static string ReasonOf(VrrpCheck check, ChildResult end) =>
-        end.SpawnError != 0 ? $"{check.Command[0]} cannot be started (errno {end.SpawnError})"
+        end.SpawnError != 0 ? $"{check.Command[0]} cannot be started ({Marshal.GetPInvokeErrorMessage(end.SpawnError)})"
         : end.TimedOut ? $"the script timed out after {check.Timeout.TotalMilliseconds:F0} ms"
         : end.Signal != 0 ? $"the script was killed by signal {end.Signal}"
         : end.ExitCode != 0 ? $"the script exited with status {end.ExitCode}" : "";

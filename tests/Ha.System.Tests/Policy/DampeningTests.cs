@@ -91,7 +91,7 @@ public sealed class DampeningTests
         };
         Assert.Contains(
             PolicyEngine.Plan(cib, Now).Resources.Single().Reasons,
-            reason => reason.Text == "location constraint cli-ban-a-on-n1 (left by an earlier ban) bans it");
+            reason => reason.Text == "location constraint cli-ban-a-on-n1 (left by Pacemaker's ban command) bans it");
     }
 
     private static Cib Running()

@@ -34,7 +34,7 @@ public sealed class DiagnosticTests
     [InlineData("a = { b = 1\n", "1:5 this { is never closed", "add }")]
     [InlineData(
         "a = [1, 2\nb = 3",
-        "2:3 a second '=' for one key",
+        "2:3 unexpected '=' inside an unquoted value",
         "separate the settings with a comma or a new line, or put the value in quotes")]
     public void E_H10_to_H12_an_error_says_where_what_and_what_to_write(string text, string message, string fix)
     {

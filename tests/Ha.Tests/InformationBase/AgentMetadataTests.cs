@@ -68,7 +68,7 @@ public sealed class AgentMetadataTests
     {
         var found = Assert.Single(AgentMetadataChecks.Check(Read(""), null, ["beta", "gamma"]));
         Assert.Equal(Severity.Warning, found.Severity);
-        Assert.Equal("'vip': its agent ocf:heartbeat:IPaddr2 is not installed on this host, only on beta, gamma", found.Message);
+        Assert.Equal("'vip': its agent ocf:heartbeat:IPaddr2 is not installed on this host (it is installed on beta, gamma)", found.Message);
     }
 
     private static Primitive Read(string text)

@@ -133,7 +133,7 @@ public sealed class ClusterFileTests
         "1:58 HA2011 constraints.location.l.score has the invalid value 'high': write a whole number, INFINITY or -INFINITY")]
     [InlineData(
         "constraints.order { a { first = vip, then = web }, b { first = web, then = vip } }",
-        "1:54 HA2034 these ordering constraints form a cycle: vip -> web -> vip; remove one of them, or write kind = Optional")]
+        "1:54 HA2034 these ordering constraints form a cycle: vip -> web -> vip; remove one of these constraints, or write kind = Optional in one")]
     [InlineData(
         "constraints.order.o { first = vip, then = web, kind = Mandatry }",
         "1:55 HA2011 constraints.order.o.kind has the invalid value 'Mandatry'; write one of: Mandatory, Optional, Serialize; did you "
@@ -165,8 +165,8 @@ public sealed class ClusterFileTests
         "cluster.properties { fencing-enbled = true }",
         "1:22 HA2009 unknown key fencing-enbled in cluster.properties; did you mean fencing-enabled?")]
     [InlineData("resorces { }", "1:1 HA2009 unknown key resorces; did you mean resources?")]
-    [InlineData("bundles { b { } }", "1:9 HA2014 bundles are not supported; remove them")]
-    [InlineData("acls { role { } }", "1:6 HA2014 acls are not supported; remove them, and use the cluster options access-admins, access-operators and access-viewers")]
+    [InlineData("bundles { b { } }", "1:9 HA2014 bundles are not supported; remove the bundles section")]
+    [InlineData("acls { role { } }", "1:6 HA2014 acls are not supported; remove the acls section, and use the cluster options access-admins, access-operators and access-viewers")]
     [InlineData(
         "resources.vip.op { monitor { interval = 10s }, m2 { name = monitor, interval = 10s } }",
         "1:48 HA2024 resources.vip.op.m2 is a second monitor with the interval 10s; use different intervals, "

@@ -88,7 +88,7 @@ public sealed class PlanPropertyTests
             GraphChecks.FindProblem([Step(one), Step(two, one, three), Step(three, two)]));
         one.IsRunnable = false;
         two.Before.Add(new PolicyLink { Action = one, Kind = OrderKind.UnrunnableFirstBlocks });
-        Assert.Equal("two must follow one, which cannot be done", GraphChecks.FindProblem([Step(two)]));
+        Assert.Equal("two must follow one, which is blocked", GraphChecks.FindProblem([Step(two)]));
     }
 
     private static PolicyAction ActionOf(string key) => new() { Id = 0, Task = "start", Key = key };

@@ -41,7 +41,7 @@ public sealed class AddressSightingsTests
         address.Write(question.AsSpan(38));
         Assert.Empty(sightings.OnFrame(question, LinkType.Ethernet, TimeSpan.Zero));
         Assert.Empty(sightings.CheckTimeouts(TimeSpan.FromSeconds(0.9)));
-        Assert.Equal("No reply to a request for 10.0.0.100 from 10.0.0.9", Assert.Single(sightings.CheckTimeouts(TimeSpan.FromSeconds(1))).Text);
+        Assert.Equal("No host answered the ARP request for 10.0.0.100 that 10.0.0.9 sent", Assert.Single(sightings.CheckTimeouts(TimeSpan.FromSeconds(1))).Text);
         Assert.Empty(sightings.CheckTimeouts(TimeSpan.FromSeconds(2)));
         Assert.Equal("has", Assert.Single(sightings.OnFrame(
             Announce("10.0.0.100", 'a'), LinkType.Ethernet, TimeSpan.FromSeconds(3))).Kind);

@@ -63,7 +63,7 @@ public sealed class GuardChecksTests
         foreach (var other in (ResolvedVrrpConfig[])[PlanOf(Router() with { Vrid = 52 }), PlanOf(Router(), Router())])
         {
             var error = Assert.Throws<LinkException>(() => GuardSharedMemory.Open(guard.Name, _ => other));
-            Assert.Contains("a different configuration", error.Message, StringComparison.Ordinal);
+            Assert.Contains("have different configurations", error.Message, StringComparison.Ordinal);
         }
 
         foreach (var name in (string[])["", "1", "x:y", "0:0", $"{Environment.ProcessId}:99999"])

@@ -52,7 +52,7 @@ internal static class ConstraintTables
             .Key("role", s_role, "Apply only to this role of the resource",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
-                "Whether to probe the resource on the node. With exclusive, it is probed and can run only on nodes marked that way",
+                "Whether to probe the resource on the node. With exclusive, the resource is probed and can run only on nodes whose constraint has this value",
                 one => one.ResourceDiscovery, (one, word) => one with { ResourceDiscovery = word }, "always")
             .SchemaOnly("rule", "Instead of node, a rule that gives a score to the nodes that match it", ValueKind.Object)
             .Key("rules", new RulesForm("rule", "rule"), "Like rule, but a list of rules",
@@ -110,7 +110,7 @@ internal static class ConstraintTables
                 one => one.Then, (one, name) => one with { Then = name })
             .Key("first-action", s_orderedAction, "The action of the first resource",
                 one => one.FirstAction, (one, action) => one with { FirstAction = action }, "start")
-            .Key("then-action", s_orderedAction, "The action of the other resource (default: the same as first-action)",
+            .Key("then-action", s_orderedAction, "The action of the resource named in then (default: the same as first-action)",
                 one => one.ThenAction, (one, action) => one with { ThenAction = action })
             .XmlOnly("first-instance", s_text, "constraints on individual clone instances are not supported",
                 one => one.FirstInstance, (one, number) => one with { FirstInstance = number })

@@ -45,14 +45,14 @@ internal static class RuleTables
     [
         .. ((string[])["seconds", "minutes", "hours", "monthdays", "weekdays", "yeardays", "months", "weeks", "years",
             "weekyears", "moon"])
-            .Select(name => new PropertyDefinition(name, ValueKind.Text, "", "A number or a range")),
+            .Select(name => new PropertyDefinition(name, ValueKind.Text, "", "A number, or a range such as 1-5")),
     ]);
 
     /// <summary>The keys of a duration in a date expression.</summary>
     public static SchemaSection Length { get; } = new("duration", "The length of a period that begins at start. The given keys are added up",
     [
         .. ((string[])["seconds", "minutes", "hours", "days", "weeks", "months", "years"])
-            .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", "How many of this unit")),
+            .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", "The number of these time units in the period")),
     ]);
 
     /// <summary>The keys of a date expression.</summary>

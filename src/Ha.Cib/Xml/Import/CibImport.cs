@@ -108,7 +108,7 @@ public static class CibImport
         {
             if (node.Kind != NodeKind.Member)
             {
-                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is not imported because it is not a full cluster member");
+                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is not imported because it is not a full cluster member (remote and guest nodes are not supported)");
                 continue;
             }
 

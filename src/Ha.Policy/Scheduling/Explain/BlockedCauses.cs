@@ -24,14 +24,14 @@ internal static class BlockedCauses
             if (isStop && !run.CanFence(failure.Node))
             {
                 return new Why(
-                    Cause.StopFailedBlocked, $"{text} and the node cannot be fenced, so it may still be running", entry.Origin);
+                    Cause.StopFailedBlocked, $"{text} and the node cannot be fenced, so the resource may still be running there", entry.Origin);
             }
 
             if (FenceLoopGuard.IsLooping(run, resource, failure.Node))
             {
                 return new Why(
                     Cause.StopFailedBlocked,
-                    $"{text}; {failure.Node.Name} was fenced for this repeatedly without effect, so fix the cause and "
+                    $"{text}; {failure.Node.Name} was fenced several times for this failure and it keeps recurring, so fix the cause and "
                         + $"run 'ha cleanup {resource.Source.Id}'",
                     entry.Origin);
             }

@@ -83,7 +83,7 @@ internal static class NodeCauses
 
         return WatchdogPromise.Of(node.State) is { } promise
             ? $"; its watchdog will reset it, so it counts as fenced {HoconUnits.Show(promise)} after contact was lost"
-            : $"; it had not reported a working watchdog, so verify that it is powered off and then run 'ha node confirm-off {node.Name}'";
+            : $"; it is not known to have a working watchdog and there is no fence device, so verify that it is powered off and then run 'ha node confirm-off {node.Name}'";
     }
 
     private static string OfflineText(PolicyNode node) =>

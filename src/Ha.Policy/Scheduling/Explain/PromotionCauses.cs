@@ -58,7 +58,7 @@ internal static class PromotionCauses
                 Cause.NoPromotionScore, $"the agent has set no promotion score on {node?.Name ?? "any node"}"),
             < 0 => new Why(
                 Cause.PromotionScoreNegative, $"its promotion score on {node!.Name} is {Scores.Text(score.Value)}"),
-            _ => new Why(Cause.PromotedMax, "it cannot be promoted on its node"),
+            _ => new Why(Cause.PromotedMax, "the instance cannot be promoted on the node where it is placed"),
         };
     }
 

@@ -64,7 +64,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             Tasks.Monitor when action.IntervalMs == 0 => new Why(
                 Cause.WaitsForProbe, "its state on the node is not known yet"),
-            Tasks.Cancel => new Why(Cause.None, "this monitor no longer applies"),
+            Tasks.Cancel => new Why(Cause.None, "this recurring monitor is no longer needed on the node"),
             Tasks.ClearFailCount => ClearWhy(action),
             Tasks.Delete or Tasks.LrmDelete => resource.IsRemoved
                 ? new Why(Cause.Removed, "it was removed from the configuration")
@@ -79,7 +79,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     private Why OfOther(PolicyAction action) =>
         action.Is(Tasks.Fence) && action.Node is { } node
             ? action.Meta?.GetValueOrDefault("stonith_action") == "on"
-                ? new Why(Cause.None, "the node needs access to its shared devices")
+                ? new Why(Cause.None, "the node must be unfenced before it can use shared storage")
                 : new Why(Cause.NodeUnclean, NodeCauses.UncleanText(run, node))
             : action.Is(Tasks.Shutdown) ? new Why(Cause.NodeShuttingDown, "a shutdown of the node was requested")
             : new Why(Cause.None, "");
@@ -484,6 +484,6 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             }
         }
 
-        return new Why(Cause.FailureExpired, "its failures no longer count");
+        return new Why(Cause.FailureExpired, "its earlier failures have expired or no longer apply");
     }
 }

@@ -102,7 +102,7 @@ internal static class ScoreParts
 
         if (NodeAttributes.IsBundled(resource) || resource.Launcher is not null)
         {
-            Add(Cause.InContainer, score, "its container is on another node or is not available to it", resource.Source.Origin);
+            Add(Cause.InContainer, score, "the container that it runs in is on another node or is unavailable", resource.Source.Origin);
         }
         else if (node.RemoteResource is not null)
         {

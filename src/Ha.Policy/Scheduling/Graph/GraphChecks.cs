@@ -31,7 +31,7 @@ internal static class GraphChecks
 
             if (MustBeBlocked(synapse.Action) is { } blocker)
             {
-                return $"{synapse.Action} must follow {blocker}, which cannot be done";
+                return $"{synapse.Action} must follow {blocker}, which is blocked";
             }
         }
 

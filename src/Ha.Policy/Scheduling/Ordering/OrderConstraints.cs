@@ -108,7 +108,7 @@ internal static class OrderConstraints
         }
         else
         {
-            run.Warnings.Add($"order '{order.Id}': the order '{firstAction}' then '{thenAction}' cannot be reversed");
+            run.Warnings.Add($"order '{order.Id}': '{firstAction}' then '{thenAction}' has no opposite actions, so no reverse order is applied; set symmetrical = false");
         }
     }
 

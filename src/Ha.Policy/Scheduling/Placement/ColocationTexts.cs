@@ -85,8 +85,8 @@ internal static class ColocationTexts
 
         var isWith = colocation.Score >= 0;
         var relation = colocation.IsExplicit
-            ? $"{colocation.Dependent.Id} {(isWith ? "is colocated with it" : "is anti-colocated with it")} (constraint {colocation.Id})"
-            : $"{colocation.Dependent.Id} must run with it";
+            ? $"{colocation.Dependent.Id} {(isWith ? "is colocated with this resource" : "is anti-colocated with this resource")} (constraint {colocation.Id})"
+            : $"{colocation.Dependent.Id} must run with this resource";
         foreach (var node in run.Nodes)
         {
             if (!before.Has(node.Index) || before[node.Index] == primary.Allowed[node.Index])

@@ -52,7 +52,7 @@ internal static class InstanceAssignment
             if (assigned >= maximum)
             {
                 Locations.BanEverywhere(
-                    run, instance, Cause.CloneMax, $"the limit of {maximum} on the number of instances is reached",
+                    run, instance, Cause.CloneMax, $"the maximum number of instances ({maximum}) is already placed",
                     SettingOrigins.OfMeta(run, collection, "clone-max"));
 
                 BanUnavailable(run, instance, maximumPerNode);

@@ -50,7 +50,7 @@ internal static class PromotionScores
         }
 
         var end = since + Ha.Policy.Live.LiveInput.DaemonGraceSeconds;
-        run.Recheck(end, "a new program's promotion scores");
+        run.Recheck(end, "wait for promotion scores after a restart of the ha daemon");
         return run.Now < end;
     }
 

@@ -320,7 +320,7 @@ internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resou
         {
             var text = response == FailureResponse.Stop
                 ? $"its {entry.Operation} operation failed on {node.Name} and on-fail is stop"
-                : $"its {entry.Operation} operation failed on {node.Name} and it has not reconnected yet";
+                : $"its {entry.Operation} operation failed on {node.Name} and the connection to the remote node has not been restored yet";
             if (resource.NextRole == Role.Unknown)
             {
                 // Stop the resource even if it is a connection whose host is offline, because the remote node goes down

@@ -25,7 +25,7 @@ public sealed class KeepalivedDefaultsTests
     [Theory]
     [InlineData("vrrp_script c {\nscript \"killall -0 keepalived\"\n}", "track_script {\nc\n}", "keepalived itself")]
     [InlineData("static_ipaddress {\n192.0.2.9\n}", "", "static_ipaddress was skipped")]
-    [InlineData("", "use_vmac vrrp.51", "cannot set the device name vrrp.51")]
+    [InlineData("", "use_vmac vrrp.51", "was imported without the device name vrrp.51")]
     [InlineData("", "virtual_routes {\n10.2.0.0/16\n}", "a gateway (via) or an interface (dev) is required")]
     [InlineData("", "notify /x/all.sh\nnotify_master /x/up.sh app", "runs as script-user")]
     [InlineData("", "no_such_keyword", "no_such_keyword is not supported")]
