@@ -383,7 +383,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
         else if (list != _list)
         {
-            OnWarning("The change to nodes.conf is ignored, because its revision was not increased.");
+            OnWarning("The change to nodes.conf is ignored, because the 'revision' number in the file was not increased. Increase it to apply the change.");
         }
     }
 
@@ -405,7 +405,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
         {
-            OnWarning($"The committed member list is invalid ({error}). Correct nodes.conf and give it revision {list.Revision + 1}.");
+            OnWarning($"The node list stored in the cluster is invalid ({error}). Correct nodes.conf, and set 'revision = {list.Revision + 1}' in it.");
             return;
         }
 

@@ -28,7 +28,7 @@ public static class LocalAddresses
         var missing = node.Addresses.Where(address => !own.Contains(address) && !IPAddress.IsLoopback(address))
             .ToList();
         return missing.Count == 0 ? ""
-            : $"This host does not have {string.Join(", ", missing)}, where the other nodes expect {node.Name}. "
+            : $"This host does not have the address {string.Join(", ", missing)}, which nodes.conf lists for {node.Name}. "
                 + $"Configure the address on this host, or run 'ha node set-address {node.Name}=ADDRESS' here";
     }
 }

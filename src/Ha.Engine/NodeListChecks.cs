@@ -21,12 +21,12 @@ public static class NodeListChecks
             { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is invalid; use a port from 1 to {ushort.MaxValue}",
             _ when list.Heartbeat < s_shortestHeartbeat => "heartbeat must be at least 50ms, or a busy host would be considered failed",
             _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_maxLostAfter =>
-                "lost-after must be at least three heartbeats and at most one minute",
+                "lost-after must be at least three times the heartbeat setting and at most one minute",
             _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"the node '{name}' is listed twice",
             _ when FirstDuplicate(nodes.Select(node => $"{node.Id}")) is { } id => $"two nodes have the id {id}",
             _ when nodes.Any(node => node.Id == 0) => "a node has the id 0, but ids start at 1",
-            _ when nodes.Any(node => node.Id > list.LastId) => "last-id is lower than a node's id",
-            _ when nodes.All(node => node.Votes == 0) => "no node has a vote",
+            _ when nodes.Any(node => node.Id > list.LastId) => "last-id is lower than a node's id; set it to the highest id that was ever used",
+            _ when nodes.All(node => node.Votes == 0) => "no node has a quorum vote; give at least one node votes = 1",
             _ when nodes.FirstOrDefault(node => node.Votes is < 0 or > 255) is { } node => $"'{node.Name}' has {node.Votes} votes; the valid range is 0 to 255",
             _ when nodes.FirstOrDefault(node => node.Addresses.Count is 0 or > NodeList.MaxNetworks) is { } node =>
                 $"'{node.Name}' has {node.Addresses.Count} addresses; give one for each network, up to {NodeList.MaxNetworks}",

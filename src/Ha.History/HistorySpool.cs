@@ -58,7 +58,7 @@ internal sealed class HistorySpool(string database)
             var length = file.Length;
             if (length + bytes.Length > MaxBytes)
             {
-                throw new IOException($"{AppendPath} has reached {MaxBytes / 1024 / 1024} MB");
+                throw new IOException($"{AppendPath}, which buffers events for the history database, has reached its limit of {MaxBytes / 1024 / 1024} MB");
             }
 
             try

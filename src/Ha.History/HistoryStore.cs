@@ -247,7 +247,7 @@ public sealed class HistoryStore : IDisposable
         _last.Clear();
         _marks.Set(_last);
         var place = Database().SetAside([.. _streams.Select(stream => stream.Name)]);
-        _report(new HistoryStatusMessage(IsError: false, $"The history belongs to an earlier cluster and was moved to {place}. Starting a new history."));
+        _report(new HistoryStatusMessage(IsError: false, $"This node's event history belongs to an earlier cluster and was moved to {place}. Starting a new event history."));
     }
 
     private void ReportStatus(string error)
@@ -256,11 +256,11 @@ public sealed class HistoryStore : IDisposable
         _error = error;
         if (error.Length > 0 && before.Length == 0)
         {
-            _report(new HistoryStatusMessage(IsError: true, $"Cannot write the history ({error}). Retrying until it succeeds."));
+            _report(new HistoryStatusMessage(IsError: true, $"Cannot write the event history ({error}). Retrying until it succeeds."));
         }
         else if (error.Length == 0 && before.Length > 0)
         {
-            _report(new HistoryStatusMessage(IsError: false, "The history is writable again."));
+            _report(new HistoryStatusMessage(IsError: false, "The event history is writable again."));
         }
     }
 }

@@ -54,7 +54,7 @@ public sealed partial class FencerActor
                 Id = $"{_incarnation}-e{_requests++}",
                 Target = target,
                 Action = ActionOf(view.Cib.Configuration),
-                Reason = "it is unreachable, and the cluster cannot continue without its vote",
+                Reason = "it is unreachable, and the cluster cannot continue without its quorum vote",
                 Origin = _self,
                 RequestedAt = Now,
             };

@@ -79,7 +79,7 @@ public static class WatchdogWait
         if (WatchdogPromise.Of(view.Cib.Status.Find(target)) is not { } promise)
         {
             return new WatchdogNext.Never(
-                $"{target} had not reported a working watchdog before it became unreachable");
+                $"{target} had not reported a working watchdog before it became unreachable, so it cannot be assumed to have reset itself");
         }
 
         // A target that is still a member stops feeding its watchdog when it sees the request, and soon drops out.

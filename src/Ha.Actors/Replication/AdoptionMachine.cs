@@ -82,7 +82,7 @@ internal static class AdoptionMachine
         var next = state with { Phase = received };
         return !message.IsLast ? next
             : message.SnapshotBytes == soFar.SnapshotBytes ? VerifyAndAdopt(step, next, received, soFar)
-            : DiscardTransfer(step, next, received, "part of the snapshot is missing");
+            : DiscardTransfer(step, next, received, "part of the transferred data is missing");
     }
 
     /// <summary>Announces the adoption to the other members once the base is on disk.</summary>
@@ -121,7 +121,7 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} synchronized to a different cluster log than the members agreed on.");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} has a different copy of the cluster state (CIB) than the one that the nodes agreed to synchronize to.");
                     return state;
                 }
 
@@ -174,7 +174,7 @@ internal static class AdoptionMachine
         if (before is null || last != adopting.Base.Hash
             || ReplicaLog.FirstBroken(before.Value, received.After, entries) is not null)
         {
-            return DiscardTransfer(step, state, adopting, "the received entries do not match this node's log");
+            return DiscardTransfer(step, state, adopting, "the received changes do not fit this node's copy");
         }
 
         return Adopt(step, state, adopting, received.After, snapshot, entries);
@@ -195,9 +195,9 @@ internal static class AdoptionMachine
             .LastOrDefault()?.Reason;
         step.Log(
             LogLevel.WarningLevel,
-            $"The log of {state.NameOf(adopting.BaseNode)} lacks changes that this node had committed, probably because a disk was restored "
+            $"The cluster state (CIB) on {state.NameOf(adopting.BaseNode)} lacks changes that this node had already applied, probably because a disk was restored "
             + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" ({reason})" : "")}, and now "
-            + "replaces its log with the cluster's. Run 'ha history' on this node to find the lost changes, and apply them again.");
+            + "replaces its CIB with the cluster's. Run 'ha history' on this node to find the lost changes, and apply them again.");
         return CommitMachine.DiscardLog(step, state, adopting.View);
     }
 
@@ -206,7 +206,7 @@ internal static class AdoptionMachine
     private static ReplicaState DiscardTransfer(
         StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting, string reason)
     {
-        step.Log(LogLevel.WarningLevel, $"Synchronization of the cluster log failed because {reason}. It will be retried.");
+        step.Log(LogLevel.WarningLevel, $"Synchronization of the cluster state (CIB) failed because {reason}. It will be retried.");
         return state with { Phase = adopting with { Received = null } };
     }
 
@@ -241,7 +241,7 @@ internal static class AdoptionMachine
         {
             step.Log(
                 LogLevel.InfoLevel,
-                $"Setting aside {log.LastIndex - keepThrough} uncommitted changes in this node's log, because the rest of the cluster does not have them.");
+                $"Setting aside {log.LastIndex - keepThrough} CIB changes that never took effect, because the rest of the cluster did not receive them.");
             log = log.Truncate(keepThrough);
         }
 

@@ -50,7 +50,7 @@ internal static class ClientProposals
             return false;
         }
 
-        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("the membership changed before the change was committed") { IsLate = true });
+        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("the cluster membership changed before the change took effect") { IsLate = true });
         return true;
     }
 
@@ -74,5 +74,5 @@ internal static class ClientProposals
     }
 
     public static string WhyNot(ReplicaState state) =>
-        state.Epoch is EpochState.Inactive inactive ? $"this node cannot commit changes. {inactive.Reason}" : "the change was not committed in time";
+        state.Epoch is EpochState.Inactive inactive ? $"this node cannot accept changes. {inactive.Reason}" : "the cluster did not accept the change in time";
 }

@@ -96,7 +96,7 @@ internal static class CommitMachine
         // a new epoch.
         if (message.Index != ready.Log.LastIndex + 1 || message.Before != ready.Log.LastHash.Hex)
         {
-            step.Log(LogLevel.InfoLevel, "This node missed a change. Resynchronizing the cluster log.");
+            step.Log(LogLevel.InfoLevel, "This node missed an update of the cluster state (CIB), and is resynchronizing with the other nodes.");
             return FormationMachine.Gather(step, ready, working.View);
         }
 
@@ -104,11 +104,11 @@ internal static class CommitMachine
         var entry = SharedWork.Of(message, (object?)null, s_entryOf);
         if (!entry.TryRead(out var change, out var error))
         {
-            step.Log(LogLevel.ErrorLevel, $"Cannot decode a change from {message.Principal} ({error}). This node stops voting. Check that all nodes run compatible versions with 'ha version'.");
+            step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update from {message.Principal} ({error}). This node no longer counts toward quorum. Run 'ha version' to compare the nodes' versions.");
             return ready with
             {
                 Disk = DiskState.Failed,
-                Phase = new ReplicaPhase.Unstable($"This node cannot decode a change ({error}).", step.Now),
+                Phase = new ReplicaPhase.Unstable($"This node cannot decode a CIB update ({error}). Run 'ha version' to compare the nodes' versions.", step.Now),
             };
         }
 
@@ -376,11 +376,11 @@ internal static class CommitMachine
             var entry = log.Entries[(int)(index - log.SnapshotIndex - 1)];
             if (!entry.TryRead(out var change, out var error))
             {
-                step.Log(LogLevel.ErrorLevel, $"Cannot decode a committed change ({error}). This node stops voting. Check that all nodes run compatible versions with 'ha version'.");
+                step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update ({error}). This node no longer counts toward quorum. Run 'ha version' to compare the nodes' versions.");
                 return state with
                 {
                     Disk = DiskState.Failed,
-                    Phase = new ReplicaPhase.Unstable("This node cannot decode a committed change.", step.Now),
+                    Phase = new ReplicaPhase.Unstable("This node cannot decode a CIB update. Run 'ha version' to compare the nodes' versions.", step.Now),
                 };
             }
 

@@ -5,14 +5,14 @@ namespace Ha.Actors.Replication;
 public static class DivergenceErrors
 {
     /// <summary>The start of the error for a different log entry. The peer's name follows.</summary>
-    public const string OfLog = "The cluster log differs between this node and";
+    public const string OfLog = "The recorded sequence of CIB updates differs between this node and";
 
     /// <summary>The start of the error for a different CIB. The peer's name follows.</summary>
-    public const string OfState = "The cluster state differs between this node and";
+    public const string OfState = "The cluster state (CIB) differs between this node and";
 
     /// <summary>The error of a node that discards its log.</summary>
     public const string FromMajority =
-        "This node's cluster state differs from the majority's. The node takes no actions until it has copied the majority's log.";
+        "This node's cluster state (CIB) differs from that of most nodes. The node takes no actions until it has copied theirs, which is automatic.";
 
     /// <summary>True if a log line is one of these errors.</summary>
     public static bool IsReportedBy(string text) => text.StartsWith(OfLog, StringComparison.Ordinal)

@@ -50,7 +50,7 @@ internal static class EpochReasons
             : missing.Select(name => FormationChecks.WhyNotFenced(state, cib, name))
                 .FirstOrDefault(why => why.Length > 0) is { } why
             ? $"The cluster cannot continue without {names}, which will not be fenced because {why}. Start ha on {names}."
-            : $"{names} {verb} {(isConnected ? "not voting" : "unreachable")} and must be fenced before {its} resources can fail over.";
+            : $"{names} {verb} {(isConnected ? "connected but not counted toward quorum," : "unreachable")} and must be fenced before {its} resources can fail over.";
         return $"{problem} If you have verified that {itIs} powered off, run {confirm}.";
     }
 

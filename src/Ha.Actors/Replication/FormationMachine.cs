@@ -123,7 +123,7 @@ internal static class FormationMachine
             {
                 HasStoppedAll = true,
                 WasActive = false,
-                Phase = new ReplicaPhase.Unstable("This node cannot write its log and has stopped all its resources.", step.Now),
+                Phase = new ReplicaPhase.Unstable("This node cannot write the cluster state (CIB) to disk and has stopped all its resources.", step.Now),
             };
         }
 
@@ -293,7 +293,7 @@ internal static class FormationMachine
         };
         if (!FormationChecks.MayClose(state, promising))
         {
-            step.Log(LogLevel.WarningLevel, "The leader election ended without enough votes. Retrying.");
+            step.Log(LogLevel.WarningLevel, "Too few nodes responded to form a cluster membership with quorum. Retrying.");
             return Gather(step, state, promising.View);
         }
 

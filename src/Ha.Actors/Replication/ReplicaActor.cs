@@ -186,7 +186,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         var (log, damage) = ReplicaLog.Read(opening);
         if (damage.Length > 0)
         {
-            _log.Warning($"This node's log is damaged ({damage}). The node does not vote until it has copied the log from another node.");
+            _log.Warning($"The cluster state (CIB) on this node's disk is damaged ({damage}). The node does not count toward quorum until it has received a copy from another node.");
         }
 
         _state = ReplicaMachine.Start(log, damage, Context.Now);

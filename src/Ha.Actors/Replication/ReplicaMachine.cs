@@ -245,7 +245,7 @@ public static class ReplicaMachine
 
     private static ReplicaState OnStoreFailed(StepContext step, ReplicaState state, ReplicaInput.StoreFailed failed)
     {
-        step.Log(LogLevel.WarningLevel, $"This node cannot write its log ({failed.Reason}). It does not vote until the log is writable again.");
+        step.Log(LogLevel.WarningLevel, $"This node cannot write the cluster state (CIB) to disk ({failed.Reason}). It does not count toward quorum until the disk is writable again.");
         if (state.Phase.CurrentView is { IsQuorate: true } view)
         {
             // Report the failure, so that the other members form an epoch without this node.
@@ -257,7 +257,7 @@ public static class ReplicaMachine
         {
             Disk = DiskState.Failed,
             IsAppending = false,
-            Phase = new ReplicaPhase.Unstable($"This node cannot write its log ({failed.Reason}).", step.Now),
+            Phase = new ReplicaPhase.Unstable($"This node cannot write the cluster state (CIB) to disk ({failed.Reason}).", step.Now),
         };
     }
 
@@ -268,8 +268,8 @@ public static class ReplicaMachine
         step.Log(
             LogLevel.WarningLevel,
             reopened.Damage.Length == 0
-                ? "The log is writable again."
-                : $"The log is writable again, but it was damaged ({reopened.Damage}). It will be copied from another node.");
+                ? "This node can write the cluster state (CIB) to disk again."
+                : $"This node can write to disk again, but its cluster state (CIB) is damaged ({reopened.Damage}). It will receive a copy from another node.");
         var next = state with
         {
             Log = reopened.Damage.Length > 0 ? reopened.Log.CommitTo(state.Log.CommitIndex, out _)
@@ -277,7 +277,7 @@ public static class ReplicaMachine
             Disk = reopened.Damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
             HasStoppedAll = false,
             IsAppending = false,
-            Phase = new ReplicaPhase.Unstable("This node has reopened its log and is rejoining the cluster.", step.Now),
+            Phase = new ReplicaPhase.Unstable("This node can write to disk again and is rejoining the cluster.", step.Now),
         };
         return UpdateView(step, next);
     }

@@ -290,9 +290,9 @@ public sealed record ReplicaState
     public EpochState Epoch => (Phase, Disk) switch
     {
         (not ReplicaPhase.Working, DiskState.Failed) => new EpochState.Inactive(
-            "This node cannot write its log, so it does not vote. Check the disk of /var/lib/ha and the ha journal.", IsQuorateNow, InactiveSince),
+            "This node cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the disk of /var/lib/ha and 'journalctl -u ha'.", IsQuorateNow, InactiveSince),
         (not ReplicaPhase.Working, DiskState.Lost) => new EpochState.Inactive(
-            "This node's log was damaged or lost. The node does not vote until it has copied the log from another node.", IsQuorateNow,
+            "The cluster state (CIB) on this node's disk was damaged or lost. The node does not count toward quorum until it has received a copy from another node.", IsQuorateNow,
             InactiveSince),
         _ => PhaseEpoch is var epoch && epoch is EpochState.Inactive { IsQuorate: true } inactive
             ? inactive with { HasVotes = HasVotes } : epoch,

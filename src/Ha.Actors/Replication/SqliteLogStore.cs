@@ -201,7 +201,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     public void Dispose() => Close();
 
     private SqliteConnection Connection =>
-        _connection ?? throw new InvalidOperationException("the log is not open");
+        _connection ?? throw new InvalidOperationException("the file that stores the cluster state is not open");
 
     private LogOpening Read()
     {

@@ -69,7 +69,7 @@ internal static class NodeExplanations
             return HasLeft(view, node) ? Departure(node.Name, events()) : null;
         }
 
-        return Has(view, node.Name, PeerProblemKind.LogUnwritable) ? "it cannot write its log"
+        return Has(view, node.Name, PeerProblemKind.LogUnwritable) ? "it cannot write the cluster state (CIB) to disk"
             : node.Name == view.Self && view.Epoch is EpochState.Inactive { HasVotes: false } ? "it has no quorum"
             : !IsConnected(view, node.Name) && view.Hosts.Contains(node.Name) ? OfReachableHost(view, node.Name)
             : null;

@@ -19,6 +19,6 @@ internal static class DatabaseText
         server is { Role: "replica", LagSeconds: null } ? "not replicating" : "",
         server is { Role: "replica", Readable: false } ? "not serving reads" : "",
         server.RestartPending.Length > 0 ? $"restart pending ({server.RestartPending})" : "",
-        server.Kept.Count > 0 ? $"replaced data is kept in {string.Join(", ", server.Kept)}" : "",
+        server.Kept.Count > 0 ? $"old data from before a rebuild is kept in {string.Join(", ", server.Kept)}" : "",
     }.Where(note => note.Length > 0)));
 }

@@ -59,7 +59,7 @@ internal static class RehearsalCharts
         var seconds = (end - from).TotalSeconds;
         var (step, scale) = (StepOf(seconds), (Width - Left - 10) / seconds);
         var height = (lanes.Count * Row) + 34;
-        var svg = Begin(height, "The worst run: nodes and resources over time");
+        var svg = Begin(height, "The worst simulation run: nodes and resources over time");
         for (var at = 0.0; at <= seconds - 5; at += step)
         {
             Grid(svg, Left + ((at + 5) * scale), height, $"{at:0.#} s");

@@ -61,7 +61,7 @@ internal sealed class LinkProblems
             $"ha is running on {node}, but it cannot connect to this node. Open TCP port {port} in this host's firewall.")],
         _ => links.Down.Select(down => new PeerProblem(
             node, PeerProblemKind.LinkDown,
-            $"The link to {node} at {down.Address} is down. The cluster continues on another network. Repair the link before that one fails too.")
+            $"The link to {node} at {down.Address} is down. The cluster continues on another network. Repair the link to restore redundancy.")
         {
             Address = down.Address.ToString(),
         }),

@@ -45,12 +45,12 @@ public static class FlapRules
                 case { IsExcluded: true }:
                     yield return new PeerProblem(
                         node.Name, PeerProblemKind.LeftOut,
-                        $"The connection to {node.Name} keeps breaking, so this node does not use it and will retry later. {advice} To retry at once, restart ha there.");
+                        $"The connection to {node.Name} keeps breaking, so this node has suspended the connection and will retry later. {advice} To retry at once, restart ha on {node.Name}.");
                     break;
                 case { Breaks: >= BreaksBeforeExclusion } when ViewMachine.IsTwoNode(state.Nodes):
                     yield return new PeerProblem(
                         node.Name, PeerProblemKind.LinkFlapping,
-                        $"The connection to {node.Name} keeps breaking, which can block changes and the recovery of resources. {advice}");
+                        $"The connection to {node.Name} keeps breaking, which can block configuration changes and the recovery of resources. {advice}");
                     break;
             }
         }

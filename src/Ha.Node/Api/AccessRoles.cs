@@ -65,7 +65,7 @@ internal static class AccessRoles
         ? null
         : has == AccessRole.None
             ? $"{principal} has no role in this cluster. An admin can add the user to the cluster option {Options[^1].Option}."
-            : $"{principal} is {NameWithArticle(has)}, and this needs {NameWithArticle(needed)}";
+            : $"{principal} is {NameWithArticle(has)}, but this request requires {NameWithArticle(needed)}";
 
     /// <summary>Returns the role's name as users write it.</summary>
     public static string Name(AccessRole role) => role.ToString().ToLowerInvariant();

@@ -37,7 +37,7 @@ internal sealed class ApiHosts(INodeGateway node, ApiChanges changes, AccessLog 
         if (Read(body) is not { } request)
         {
             await ApiServer.Refuse(
-                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "The request body is not a valid host request.");
+                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "The request body is not valid JSON for this API path.");
             return;
         }
 

@@ -39,7 +39,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
             // This call reads files or may block for a long time, so the daemon refuses it. The client (ha-front) then
             // runs the full ha executable, which has the caller's file permissions.
             await ApiServer.Refuse(
-                context, StatusCodes.Status409Conflict, ExitCode.BadData, "This call reads files or waits, so it cannot run inside the ha daemon.");
+                context, StatusCodes.Status409Conflict, ExitCode.BadData, "The API does not run Pacemaker tool commands that read files or wait. Run the tool on the command line instead.");
             return;
         }
 

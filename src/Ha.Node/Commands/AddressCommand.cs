@@ -74,8 +74,8 @@ internal static class AddressCommand
             if (HostRequests.Problems(await session.Ask(check)) is { Length: > 0 } problem)
             {
                 return call.Fail(
-                    ExitCode.Refused, $"{problem} Add the new address to {node.Name} beside the old one first. "
-                        + "Or stop ha there, change the host's address, and run this command on that host.");
+                    ExitCode.Refused, $"{problem} Add the new address to {node.Name} first, and keep the old one for now. "
+                        + "Alternatively, stop ha on that host, change its address, and run this command there.");
             }
         }
 
@@ -115,7 +115,7 @@ internal static class AddressCommand
                 !IPAddress.IsLoopback(address) && !LocalAddresses.All().Contains(address)) is { } missing
             ? $"This host does not have the address {missing}. Configure it first."
             : !isAlone && With(newest, changed.FindAll(node => node != own)) != newest
-            ? "Other nodes are running, so this host can change only its own address. Run the command on a node with quorum."
+            ? "Other nodes are running, but ha on this host is stopped or has no quorum, so it can change only this host's address. Run the command on a node with quorum."
             : "";
         if (refusal.Length > 0)
         {

@@ -43,8 +43,8 @@ internal static class ClusterCommands
         if (!settings.IsEmbedded)
         {
             return allowsCorosync ? (ExitCode.Ok, settings, new NodeList()) : (call.Fail(
-                ExitCode.Refused, "This host is not in a cluster with the embedded engine. To create one, run 'ha cluster make'. "
-                    + "If the cluster uses corosync, change corosync.conf or corosync's key on all hosts instead, then run 'corosync-cfgtool -R'."),
+                ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. To create a cluster without it, run 'ha cluster make'. "
+                    + "In a corosync cluster, change corosync.conf or corosync's key on all hosts instead, then run 'corosync-cfgtool -R'."),
                 null, null);
         }
 
@@ -304,7 +304,7 @@ internal static class ClusterCommands
         if (!own.Addresses.Any(address => IPAddress.IsLoopback(address) || LocalAddresses.All().Contains(address)))
         {
             return $"The token is for {name} at {string.Join(", ", own.Addresses)}, but this host does not have that address. "
-                + $"The token is now used up. Run 'ha node add {name}' in the cluster, and use the new token on the right host.";
+                + $"The token is now used up. Run 'ha node add {name}' on a cluster node, and use the new token on the right host.";
         }
 
         var isOwnLog = MemberList.Of(stored) is { } members
@@ -316,7 +316,8 @@ internal static class ClusterCommands
         }
 
         var (directory, error) = StoredLog.SaveCopy(settings, "before-join", isMoved: true);
-        call.Note(error.Length > 0 ? "The log of an earlier node cannot be moved aside." : $"Moved the log of an earlier node to {directory}. If ha is running here, restart it.");
+        call.Note(error.Length > 0 ? "This host has cluster state (CIB) from an earlier membership, which cannot be moved aside."
+            : $"This host had cluster state (CIB) from an earlier membership, which is now in {directory}. If ha is running here, restart it.");
         return error;
     }
 }

@@ -141,7 +141,7 @@ internal static class ClusterRestoreCommand
             call.Note("The backup's cluster.conf differs from the restored configuration. Before you edit it, run 'ha config show --out /etc/ha/cluster.conf'.");
         }
 
-        call.Note("Join the other hosts, and restore your data. On those hosts, repeat any settings of node.conf and any secrets that were set per node. "
+        call.Note("Run the join commands on the other hosts, and restore the data of your services. On those hosts, also recreate node.conf and any secrets that were set with --local. "
             + "Then run 'ha resume' to start the resources.");
         return ClusterCommands.Invite(
             call, restored with { Name = self }, list,

@@ -17,7 +17,7 @@ internal static class MembershipCommands
     public static Command Add()
     {
         var node = new Argument<string>("node") { Description = "The host name or NAME=ADDRESS of a new node, or the NAME of a member that needs a new join token" };
-        var votes = new Option<int?>("--votes") { Description = "Set the node's votes (default for a new node: 1)" };
+        var votes = new Option<int?>("--votes") { Description = "Set the node's quorum votes (default for a new node: 1)" };
         var witness = new Option<bool>("--witness") { Description = "Make the node a witness, which only votes. It runs no resources and is never fenced" };
         var command = new Command("add", "Add a node to the cluster and print its join command") { node, votes, witness };
         return AdminRelay.Wrap(MemberSession.Run(command, (session, parsed) =>
@@ -46,7 +46,7 @@ internal static class MembershipCommands
             return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
                 ? $"Would remove {node}."
                 : $"Removed {node}. Delete any mention of it from cluster.conf before the next 'ha apply'. "
-                    + "If its host had joined, it has the cluster key until you run 'ha cluster rotate-key'.");
+                    + "If that host ever joined, its copy of the cluster key stays valid until you run 'ha cluster rotate-key'.");
         });
     }
 
@@ -83,7 +83,7 @@ internal static class MembershipCommands
             if (code != ExitCode.Ok || session.IsDryRun)
             {
                 return code != ExitCode.Ok ? code
-                    : session.Done($"Would remove {name}, and add {SetupSteps.Describe([node])} as a learner.");
+                    : session.Done($"Would remove {name}, and add {SetupSteps.Describe([node])}, which has no quorum vote until it has joined.");
             }
 
             session.Call.Note($"Removed the old {name}. After the new host has joined, run 'ha apply' to restore the node's attributes.");
@@ -135,7 +135,7 @@ internal static class MembershipCommands
             if (!session.IsActive && !session.IsDryRun)
             {
                 return session.Call.Fail(
-                    ExitCode.NoQuorum, $"The tokens that this node issued for {node} are revoked. Revoking those of other nodes requires quorum.");
+                    ExitCode.NoQuorum, $"Revoked only the join tokens that this node issued for {node}. To revoke those that other nodes issued, repeat the command on a node with quorum.");
             }
 
             var code = await RevokeTokens(session, node, $"revoked the join tokens of node {node}");
@@ -166,7 +166,7 @@ internal static class MembershipCommands
 
         return code != ExitCode.Ok || session.IsDryRun ? code
             : !await session.WaitUntil(() => session.Members.Find(node) is not { IsLeaving: true })
-            ? session.Call.Fail(ExitCode.TimedOut, $"The removal of {node} is committed but has not finished. Check 'ha status'.")
+            ? session.Call.Fail(ExitCode.TimedOut, $"The removal of {node} was accepted but has not finished yet. Check 'ha status'.")
             : IsListed() ? session.Call.Fail(ExitCode.Refused, $"{node} was not removed, because it has rejoined. Stop ha on it first.")
             : ExitCode.Ok;
     }
@@ -228,10 +228,10 @@ internal static class MembershipCommands
         if (code != ExitCode.Ok || session.IsDryRun)
         {
             return code != ExitCode.Ok ? code
-                : session.Done($"Would add {node.Name} as a learner. The quorum does not change until it has joined.");
+                : session.Done($"Would add {node.Name}. It has no quorum vote until it has joined.");
         }
 
-        session.Call.Note($"Added {node.Name} as a learner. It gets its vote when it has joined.");
+        session.Call.Note($"Added {node.Name}. It has no quorum vote until it has joined.");
         return Invite(session, node.Name);
     }
 
@@ -247,7 +247,7 @@ internal static class MembershipCommands
             : new MemberDecision(null, $"{name} has been removed."));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would set the votes of {name} to {votes}."
-            : $"The votes of {name} are being set to {votes}. A node gains votes only while it is online.");
+            : $"The quorum votes of {name} are being set to {votes}. An increase takes effect only while the node is online.");
     }
 
     // Works without quorum too, because the invited node may be the one that is needed for it.

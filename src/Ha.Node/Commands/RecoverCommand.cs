@@ -19,7 +19,7 @@ internal static class RecoverCommand
     {
         var nodes = new Argument<string[]>("node")
         {
-            Description = "All other nodes. They are removed, and must be powered off or have ha and all resources stopped",
+            Description = "The names of all other nodes, which are removed. Each must be powered off, or have ha and all its resources stopped",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());
@@ -43,7 +43,7 @@ internal static class RecoverCommand
             }
 
             var effect = $"{settings.Name} becomes the only node and starts all resources without fencing. "
-                + "Changes that it has not received are lost. If another node still runs a resource, data can be corrupted.";
+                + "Configuration changes that had not reached this node are lost. If another node still runs a resource, data can be corrupted.";
             if (parsed.GetValue(dryRun))
             {
                 call.Note($"Dry run. {effect}");
@@ -63,7 +63,7 @@ internal static class RecoverCommand
         var others = list.Nodes.Where(node => node.Name != settings.Name).ToList();
         if (!others.Select(node => node.Name).ToHashSet(StringComparer.Ordinal).SetEquals(named))
         {
-            return "Recovery removes all other nodes, so you must name exactly those. "
+            return "Recovery removes all other nodes, so the command must list all of them and no other name. "
                 + $"Run 'ha cluster recover {string.Join(' ', others.Select(node => node.Name))}'.";
         }
 
@@ -85,7 +85,7 @@ internal static class RecoverCommand
         var (copy, error) = StoredLog.SaveCopy(settings, "before-recovery", isMoved: false);
         if (error.Length > 0)
         {
-            return call.Fail(ExitCode.Failed, $"Nothing was changed, because the log cannot be copied: {error}");
+            return call.Fail(ExitCode.Failed, $"Nothing was changed, because the cluster state (CIB) on this node cannot be backed up: {error}");
         }
 
         using var store = new SqliteLogStore(StoredLog.PathOf(settings));
@@ -93,7 +93,7 @@ internal static class RecoverCommand
         if (damage.Length > 0 || log.Meta.LogEpoch == 0)
         {
             return call.Fail(
-                ExitCode.Refused, $"This node has no usable log{(damage.Length > 0 ? $" ({damage})" : "")}. "
+                ExitCode.Refused, $"This node has no usable copy of the cluster state{(damage.Length > 0 ? $" ({damage})" : "")}. "
                     + "Recover from another node, or run 'ha cluster restore' with a backup.");
         }
 
@@ -107,7 +107,7 @@ internal static class RecoverCommand
             return call.Fail(ExitCode.Failed, $"{settings.NodesFile} cannot be written ({error}). Fix that and run the command again.");
         }
 
-        call.Note($"{settings.Name} is now the only node. The old log and nodes.conf are saved in {copy}. "
+        call.Note($"{settings.Name} is now the only node. The previous cluster state (CIB) and nodes.conf are saved in {copy}. "
             + "Run 'systemctl start ha', then add nodes with 'ha node add NAME=ADDRESS'.");
         return ClusterCommands.PrintMembership(call, list.With(members), []);
     }

@@ -39,7 +39,7 @@ internal static class SecretCommands
         name.CompletionSources.Clear();
         var (state, dryRun) = (State(), Arguments.DryRun());
         var local = new Option<bool>("--local") { Description = "Change only this node's own value, which overrides the cluster-wide one" };
-        var all = new Option<bool>("--all-nodes") { Description = "Also override the values that were set on single nodes" };
+        var all = new Option<bool>("--all-nodes") { Description = "Also override values that were set on individual nodes with --local" };
         command.Add(name);
         Array.ForEach<Option>([local, all, state, dryRun], command.Add);
         var yes = new Option<bool>("--yes", "-y") { Description = "Remove the secret even if the configuration uses it" };

@@ -32,7 +32,7 @@ internal static class SecretText
 
         if (!isLocal && Nodes(HostAnswer.KeptLocal) is { Length: > 0 } kept)
         {
-            yield return $"The value that was set on {kept} alone is kept there. To override it, run '{command} --all-nodes'.";
+            yield return $"The secret is unchanged on {kept}, where a node-local value takes precedence. To override that value, run '{command} --all-nodes'.";
         }
 
         if (Nodes(HostAnswer.Unreachable) is { Length: > 0 } down)
@@ -42,7 +42,7 @@ internal static class SecretText
 
         if (Nodes(HostAnswer.Unsupported) is { Length: > 0 } old)
         {
-            yield return $"Repeat the command on {old}. Secrets are shared only with the embedded engine and this version of ha.";
+            yield return $"Repeat the command on {old}. Secrets are not copied to nodes that use corosync or an older version of ha.";
         }
 
         foreach (var failed in answers.Where(answer => answer.State is HostAnswer.Failed or HostAnswer.NotMember))

@@ -84,7 +84,7 @@ internal static class SetupSteps
     public static string Refusal(NodeSettings settings) => settings switch
     {
         { Engine: "corosync" } => "node.conf sets engine = corosync, so the nodes are defined in corosync.conf. "
-            + "To use this command, set engine = embedded.",
+            + "To use this command, set engine = embedded, which replaces corosync with ha's built-in cluster communication.",
         _ when File.Exists(settings.NodesFile) =>
             $"This host is already in a cluster (see {settings.NodesFile}). To leave that cluster, run 'ha cluster leave'.",
         _ => "",

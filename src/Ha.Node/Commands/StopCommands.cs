@@ -25,7 +25,7 @@ internal static class StopCommands
     private static readonly TimeSpan s_exitTimeout = TimeSpan.FromMinutes(1);
 
     public static Command Stop() => Create(
-        new Command("stop", "Stop all resources where they are, then stop ha on every node"), isDissolving: false);
+        new Command("stop", "Stop all resources without failing them over, then stop ha on every node"), isDissolving: false);
 
     public static Command Dissolve() => Create(
         new Command("dissolve", "Stop the cluster permanently, and move its files aside on every node"),
@@ -167,7 +167,7 @@ internal static class StopCommands
         {
             return call.Fail(
                 ExitCode.NotAchieved,
-                $"All resources are stopped, but this node cannot stop ha on {string.Join(", ", nodes.Except(ready))}. That needs the embedded engine and this version of ha. "
+                $"All resources are stopped, but this node cannot stop ha on {string.Join(", ", nodes.Except(ready))}. Those nodes use corosync, run an older version of ha, or did not respond. "
                     + $"Run 'systemctl stop ha' on {string.Join(", ", nodes)}. No resource moves or starts meanwhile.");
         }
 

@@ -38,7 +38,7 @@ internal static class TokenCommands
         };
         role.AcceptOnlyFromAmong("viewer", "operator", "admin");
         var length = Arguments.DurationOption("--for", "Set the lifetime, up to ten years (default 90d)", Arguments.MaxDays);
-        var same = new Option<bool>("--same") { Description = "Read a token that another node created from standard input" };
+        var same = new Option<bool>("--same") { Description = "Reuse a token that was created on another node, reading it from standard input" };
         var dryRun = Arguments.DryRun();
         var command = new Command("add", "Create a token and show it once") { name, role, length, same, state, dryRun };
         command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>

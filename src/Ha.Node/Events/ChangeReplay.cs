@@ -32,7 +32,7 @@ internal sealed class ChangeReplay
         }
         catch (InvalidDataException e)
         {
-            Error = $"the history is damaged: {e.Message}";
+            Error = $"this node's event history is damaged: {e.Message}";
             return null;
         }
     }

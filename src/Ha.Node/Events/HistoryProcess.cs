@@ -91,12 +91,12 @@ internal static class HistoryProcess
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            return new HistoryWriteResult("the ha daemon is exiting, and the history writer continues in the background", "");
+            return new HistoryWriteResult("the ha daemon is exiting, and the process that saves the event history continues in the background", "");
         }
         catch (OperationCanceledException)
         {
             process.Kill();
-            return new HistoryWriteResult($"the history writer did not finish within {s_timeout.TotalMinutes:0} minutes", "");
+            return new HistoryWriteResult($"the process that saves the event history did not finish within {s_timeout.TotalMinutes:0} minutes", "");
         }
     }
 
@@ -116,5 +116,5 @@ internal static class HistoryProcess
 
     private static string ErrorMessageOf(string text, int exitCode) => text.Trim() is { Length: > 0 } trimmed
         ? trimmed.Split('\n')[0]
-        : string.Create(CultureInfo.InvariantCulture, $"the history writer exited with status {exitCode}");
+        : string.Create(CultureInfo.InvariantCulture, $"the process that saves the event history exited with status {exitCode}");
 }

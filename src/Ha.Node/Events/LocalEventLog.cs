@@ -95,7 +95,7 @@ internal sealed class LocalEventLog : IDisposable
 
             if (_pending.Count >= Limit)
             {
-                _warn($"{Limit} events are already waiting for quorum or alert delivery, so this event is not recorded: {text}");
+                _warn($"This node's queue is full, with {Limit} events waiting for quorum or alert delivery. This event is not recorded: {text}");
                 return;
             }
 

@@ -83,7 +83,7 @@ internal sealed class MembershipEvents
         List<string> now = [.. start.Members.Select(member => member.Node).Order(StringComparer.Ordinal)];
         var before = _members ?? now;
         var gone = before.Except(now, StringComparer.Ordinal).Where(node => !_left.Contains(node)).Select(node =>
-            (node, start.Ring.Contains(node) ? $"the daemon on {node} left the membership, but its host is up" : $"{node} was lost"));
+            (node, start.Ring.Contains(node) ? $"the ha daemon on {node} dropped out of the cluster, but its host is up" : $"{node} was lost"));
         var came = now.Except(before, StringComparer.Ordinal).Select(node => (node, $"{node} joined"));
         IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came];
         (_members, _coordinator) = (now, start.Coordinator);

@@ -65,6 +65,6 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
         {
             ChangeOutcome.Ok => "",
             ChangeOutcome.Fail fail => fail.Reason,
-            _ => "the change may or may not have been committed",
+            _ => "the cluster did not confirm the change, so it may or may not take effect",
         };
 }

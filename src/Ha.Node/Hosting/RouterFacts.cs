@@ -124,7 +124,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
         {
             ChangeOutcome.Ok => "",
             ChangeOutcome.Fail fail => fail.Reason,
-            _ => "the change may or may not have been committed",
+            _ => "the cluster did not confirm the change, so it may or may not take effect",
         };
 
     private sealed record Orders(ValueMap<ValueList<string>> Of, Cib Source);

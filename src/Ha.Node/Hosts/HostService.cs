@@ -158,7 +158,7 @@ internal sealed class HostService : IDisposable
         var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, "it ran ha cluster leave");
         return decision.Change is not { } change ? Failed(decision.Refusal)
             : await _node.Propose(change, name, ApiLimits.ChangeDeadline, cancel) is ChangeOutcome.Ok ? Ok()
-            : Failed("The removal could not be committed.");
+            : Failed("The cluster did not confirm the removal. Check 'ha status'.");
     }
 
     // A child process collects the report, so that a long journal does not stay in the daemon's memory.

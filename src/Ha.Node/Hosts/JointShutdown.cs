@@ -31,7 +31,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
         var isDissolving = request.Kind == HostRequestKind.Dissolve;
         if (isDissolving && LeaveMachine.Remaining(node.View.Cib, settings.Name).Count > 0)
         {
-            return new HostAnswer(settings.Name, HostAnswer.Failed, "Resources are still running.");
+            return new HostAnswer(settings.Name, HostAnswer.Failed, "Resources are still running on that node, so it cannot leave the cluster.");
         }
 
         if (Interlocked.Exchange(ref _together, request.Nodes) is not null)

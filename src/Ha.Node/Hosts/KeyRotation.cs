@@ -57,7 +57,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
                 {
                     return new HostAnswer(settings.Name, HostAnswer.Failed, step == Check
                         ? $"{problems} The key was not changed, because every node must take part."
-                        : $"{problems} The rotation is incomplete, and the nodes still accept each other. Repeat the command to complete it.");
+                        : $"{problems} The key rotation is incomplete, but the nodes can still communicate. Run 'ha cluster rotate-key' again to complete it.");
                 }
             }
 

@@ -40,7 +40,7 @@ internal static class ClusterMetrics
     public static readonly Metric Failures = new("ha.resource.failures", "Number of failed resource operations", IsCounter: true);
 
     public static readonly Metric DatabaseLag = new("ha.database.lag", "Replication lag of a replica", "s");
-    public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the server needs a restart");
+    public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the database server needs a restart");
     public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept after re-cloning a replica");
 
     public static readonly Metric Operations = new(
@@ -56,7 +56,7 @@ internal static class ClusterMetrics
         "ha.unavailable", "Total downtime of a resource that should have been running", "s", IsCounter: true);
 
     public static readonly Metric Transitions = new("ha.transitions", "Number of completed transitions", IsCounter: true);
-    public static readonly Metric TransitionRunning = new("ha.transition.running", "1 if the cluster is not idle");
+    public static readonly Metric TransitionRunning = new("ha.transition.running", "1 while the cluster has actions left to run");
     public static readonly Metric SchedulerDuration = new("ha.scheduler.duration", "Duration of the last scheduler run", "s");
     public static readonly Metric FencingEnabled = new("ha.fencing.enabled", "1 if fencing is enabled");
     public static readonly Metric Fencing = new("ha.fencing", "Number of completed fencing operations, by target and result", IsCounter: true);

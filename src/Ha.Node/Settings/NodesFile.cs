@@ -16,7 +16,7 @@ internal static class NodesFile
 
     private const string Heading =
         "# The node list, identical on all nodes. 'ha node add', 'ha node remove' and 'ha node set-address' update it everywhere.\n"
-        + "# If you edit it by hand, increase the revision. The other nodes then adopt it.\n";
+        + "# If you edit it by hand, increase 'revision' below. The other nodes then copy the edited list.\n";
 
     private static readonly string[] s_keys = ["revision", "port", "heartbeat", "lost-after", "last-id", "nodes"];
     private static readonly string[] s_nodeKeys = ["id", "votes", "addresses"];

@@ -77,7 +77,7 @@ public sealed class EmbeddedLinkTests : IDisposable
     {
         Assert.Equal("", Ha.Engine.LocalAddresses.Missing(new(1, "n1", 1, [IPAddress.Loopback])));
         Assert.StartsWith(
-            "This host does not have 198.51.100.77, where the other nodes expect n1.",
+            "This host does not have the address 198.51.100.77, which nodes.conf lists for n1.",
             Ha.Engine.LocalAddresses.Missing(new(1, "n1", 1, [IPAddress.Parse("198.51.100.77")])),
             StringComparison.Ordinal);
     }

@@ -47,7 +47,7 @@ public sealed class HistoryServerTests : IDisposable
         {
             away.NotifyNewItems();
             Eventually.True(() => Told() >= 1);
-            Assert.StartsWith("Cannot write the history (", _news[0], StringComparison.Ordinal);
+            Assert.StartsWith("Cannot write the event history (", _news[0], StringComparison.Ordinal);
             Assert.DoesNotContain("hunter2", string.Join(' ', _news), StringComparison.Ordinal);
             var answer = await away.Read("events", new HistoryQuery { Max = 9 }, CancellationToken.None);
             Assert.Equal(4, Assert.Single(answer.Items).Number);

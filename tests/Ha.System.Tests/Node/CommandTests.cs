@@ -243,7 +243,7 @@ public sealed class CommandTests : IAsyncLifetime
         _node.Become(_node.View.Cib, new EpochState.Inactive("no quorum", IsQuorate: false, TimeSpan.Zero));
         var (code, _, error) = await CommandLine.Run(_node, "pause");
         Assert.Equal(ExitCode.NoQuorum, code);
-        Assert.Contains("n1 cannot accept changes: no quorum. Run 'ha status' on this node and on the others.", error, StringComparison.Ordinal);
+        Assert.Contains("n1 cannot accept changes: no quorum. Run 'ha status' on each node.", error, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
         Assert.Equal(0, await Code("status"));
         Assert.Equal(0, await Code("why", "a"));

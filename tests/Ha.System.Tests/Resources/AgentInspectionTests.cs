@@ -50,7 +50,7 @@ public sealed class AgentInspectionTests : IDisposable
         var warning = Assert.Single(inspected.Diagnostics, item => item.Code == "HA2129");
         Assert.Equal(
             "'web': systemd starts web.service at boot, outside the cluster's control. Run 'systemctl disable --now web.service' on every node. "
-            + "This also stops the service until the cluster starts it, so omit --now where the cluster already runs it",
+            + "Omit --now on a node where the cluster already runs the service, because --now stops it",
             warning.Message);
     }
 

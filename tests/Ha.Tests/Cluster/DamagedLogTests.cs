@@ -59,9 +59,9 @@ public sealed class DamagedLogTests : IDisposable
         _scheduler.RunFor(s_patience);
         Assert.All(["n2", "n3"], name => Assert.False(_programs[name].View!.IsActive));
         var inactive = Assert.IsType<EpochState.Inactive>(_programs["n3"].View!.Epoch);
-        Assert.Contains("damaged or lost. The node does not vote", inactive.Reason, StringComparison.Ordinal);
-        Assert.Contains(_programs["n3"].Lines, line => line.Contains("log is damaged (", StringComparison.Ordinal)
-            && line.Contains("does not vote", StringComparison.Ordinal));
+        Assert.Contains("damaged or lost. The node does not count toward quorum", inactive.Reason, StringComparison.Ordinal);
+        Assert.Contains(_programs["n3"].Lines, line => line.Contains("disk is damaged (", StringComparison.Ordinal)
+            && line.Contains("does not count toward quorum", StringComparison.Ordinal));
         Assert.True(File.Exists(PathOf("n3") + ".damaged-1"));
 
         // With a second sound log there is a majority, and the third learns what it lost.
@@ -82,7 +82,7 @@ public sealed class DamagedLogTests : IDisposable
         Commit("n1", "p", "1");
         AllHave(["n1", "n2"], "p", "1");
         Assert.Contains(
-            "cannot write its log, so it does not vote",
+            "cannot write the cluster state (CIB) to disk, so it does not count toward quorum",
             Assert.IsType<EpochState.Inactive>(_programs["n3"].View!.Epoch).Reason, StringComparison.Ordinal);
         Assert.Empty(_failures);
     }

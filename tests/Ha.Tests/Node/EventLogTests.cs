@@ -12,7 +12,7 @@ public sealed class EventLogTests
 
     [Theory]
     [InlineData("n1 n2 n3", "n1 n2", "n1 n2", "n3 was lost")]
-    [InlineData("n1 n2 n3", "n1 n2", "n1 n2 n3", "the daemon on n3 left the membership, but its host is up")]
+    [InlineData("n1 n2 n3", "n1 n2", "n1 n2 n3", "the ha daemon on n3 dropped out of the cluster, but its host is up")]
     [InlineData("n1 n2", "n1 n2 n3", "n1 n2 n3", "n3 joined")]
     [InlineData("n1 n2", "n2 n3", "n2 n3", "n1 was lost, n3 joined")]
     [InlineData("n1 n2", "n1 n2", "n1 n2", "")]

@@ -56,9 +56,9 @@ public sealed class NodesFileTests
     [InlineData("nodes { a { id = 1, adresses = 10.0.0.1 } }", "did you mean addresses?")]
     [InlineData("nodes { a { id = 1, addresses = 10.0.0.1 }, b { id = 1, addresses = 10.0.0.2 } }", "two nodes have the id 1")]
     [InlineData("nodes { a { id = 1, addresses = 10.0.0.1 }, b { id = 2, addresses = 10.0.0.1 } }", "10.0.0.1 is listed twice")]
-    [InlineData("nodes { a { id = 1, votes = 0, addresses = 10.0.0.1 } }", "no node has a vote")]
+    [InlineData("nodes { a { id = 1, votes = 0, addresses = 10.0.0.1 } }", "no node has a quorum vote")]
     [InlineData("lost-after = 300, nodes { a { id = 1, addresses = 10.0.0.1 } }", "'lost-after' is not a duration")]
-    [InlineData("lost-after = 300ms, nodes { a { id = 1, addresses = 10.0.0.1 } }", "at least three heartbeats")]
+    [InlineData("lost-after = 300ms, nodes { a { id = 1, addresses = 10.0.0.1 } }", "at least three times the heartbeat setting")]
     [InlineData("port = 99999, nodes { a { id = 1, addresses = 10.0.0.1 } }", "port 99999 is invalid")]
     [InlineData("nodes { \"a b$\" { id = 1, addresses = 10.0.0.1 } }", "is not a valid name")]
     public void A_mistake_is_told_with_what_to_write(string text, string message)

@@ -185,7 +185,7 @@ public sealed class OutageAdviceTests
         {
             PeerProblems = [new PeerProblem("n3", PeerProblemKind.LogUnwritable, "Check the disk.")],
         };
-        Assert.Equal("n3 is pending because it cannot write its log.", Why(view, "n3").Answer);
+        Assert.Equal("n3 is pending because it cannot write the cluster state (CIB) to disk.", Why(view, "n3").Answer);
         Assert.DoesNotContain("not joined", StatusText.Of(Status(view)), StringComparison.Ordinal);
     }
 

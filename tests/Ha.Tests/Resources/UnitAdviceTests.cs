@@ -14,10 +14,10 @@ public sealed class UnitAdviceTests
         + "file that generates it (see 'systemctl show -p SourcePath web.service'), then run 'systemctl daemon-reload'")]
     [InlineData("web enabled",
         "systemd starts web.service at boot, outside the cluster's control. Run 'systemctl disable --now web.service' on every node. "
-        + "This also stops the service until the cluster starts it, so omit --now where the cluster already runs it")]
+        + "Omit --now on a node where the cluster already runs the service, because --now stops it")]
     [InlineData("web enabled-runtime",
         "systemd starts web.service at boot, outside the cluster's control. Run 'systemctl disable --now --runtime web.service' on every node. "
-        + "This also stops the service until the cluster starts it, so omit --now where the cluster already runs it")]
+        + "Omit --now on a node where the cluster already runs the service, because --now stops it")]
     [InlineData("postgresql@15-main enabled-runtime; by postgresql.service enabled",
         "postgresql.service starts postgresql@15-main.service at boot, outside the cluster's control. "
         + "On every node, run 'systemctl disable postgresql.service', or write 'manual' to /etc/postgresql/15/main/start.conf. "
@@ -33,8 +33,8 @@ public sealed class UnitAdviceTests
         + "backup.path starts backup.service when a file changes, outside the cluster's control. "
         + "Run 'systemctl disable --now backup.path' on every node")]
     [InlineData("postgresql disabled; empty; part postgresql@15-main.service; part postgresql@13-old.service",
-        "postgresql.service runs no process of its own, so it stays active even if its services fail. Use the unit that the "
-        + "cluster should monitor instead: systemd:postgresql@13-old, systemd:postgresql@15-main")]
+        "postgresql.service runs no process of its own, so it stays active even if its services fail. Use the unit that "
+        + "runs the service instead: systemd:postgresql@13-old, systemd:postgresql@15-main")]
     public void Each_thing_to_change_is_a_sentence(string situation, string expected)
     {
         var words = situation.Split("; ").Select(part => part.Split(' ')).ToList();

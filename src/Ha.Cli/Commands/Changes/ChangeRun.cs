@@ -217,7 +217,7 @@ internal static class ChangeRun
     private static string? NoQuorumError(CibReply state, CibChange change) =>
         state.Active || state.Quorate || change is CibChange.ConfirmOff
             ? null
-            : $"{state.Node} cannot accept changes: {state.Reason.TrimEnd('.')}. Run 'ha status' on this node and on the others.";
+            : $"{state.Node} cannot accept changes: {state.Reason.TrimEnd('.')}. Run 'ha status' on each node.";
 
     private static string WithSourceLocation(Cib cib, string id)
     {

@@ -37,7 +37,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
 
         if (!state.Active || cib.Status.Nodes.Any(node => node is { IsMember: true, Join: "pending" }))
         {
-            warnings.Add("A node is still joining, or the cluster is waiting for quorum or fencing. It may start, stop or fence more than is shown.");
+            warnings.Add("A node is still joining, or the cluster is waiting for quorum or fencing. The cluster may therefore start, stop or fence more than this preview shows.");
         }
 
         if (IsDryRun)
@@ -46,7 +46,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
             warnings.ForEach(warning => Call.Note($"Warning: {warning}"));
             if (!Call.Json && change.Plan.Changes.Any(line => line.StartsWith("+ resources.", StringComparison.Ordinal)))
             {
-                Call.Note("This preview assumes that the new resources are not running yet. One that already runs on several nodes is by default stopped on all of them and then started on one.");
+                Call.Note("This preview assumes that the new resources are not running yet. If one is already running on several nodes, the cluster by default stops it everywhere and starts it on one node.");
             }
 
             return (null, ExitCode.Ok);

@@ -12,12 +12,12 @@ internal static class DatabaseCommands
 {
     public static void AddTo(RootCommand root) => root.Add(new Command("db", "Manage the servers of a PostgreSQL, MariaDB or Redis resource")
     {
-        Request(DatabaseNames.RecloneRequest, "Move a replica's data aside and copy the primary"),
-        Request(DatabaseNames.PurgeRequest, "Delete the data that re-clones have moved aside on a node"),
+        Request(DatabaseNames.RecloneRequest, "Rebuild a replica from the primary, and move its old data aside"),
+        Request(DatabaseNames.PurgeRequest, "Delete the old data that was moved aside when a node's replica was rebuilt"),
         RollingRestart.Make(),
-        AcceptLoss("accept-loss", "Promote the most advanced copy, although it may lack acknowledged transactions", null),
+        AcceptLoss("accept-loss", "Promote the server with the most recent data, although it may lack committed transactions", null),
         AcceptLoss(
-            "adopt", "Make one node's data the cluster's database, such as a restored backup",
+            "adopt", "Promote a node with the data that it has, for example after you restored a backup there",
             Arguments.Name("node", "The node that has the data")),
         Mark(),
     });
@@ -41,7 +41,7 @@ internal static class DatabaseCommands
     public static string? Refusal(DatabaseView database, string node, string request) =>
         database.Cib.Status.Find(node) is not { IsMember: true } ? $"{node} is not online."
         : request == DatabaseNames.PurgeRequest ? null
-        : database.Primary is not { } primary ? $"{database.Id} has no primary, so the data of {node} may be needed. Run 'ha why {database.Id}' for details."
+        : database.Primary is not { } primary ? $"{database.Id} has no primary to copy from, and the data on {node} may still be needed. Run 'ha why {database.Id}' for details."
         : primary == node ? $"{node} is the primary. Run 'ha move {database.CloneId}' to switch over first."
         : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
         : request == DatabaseNames.RecloneRequest && database.HasFailedOn(node) ? null
@@ -140,11 +140,11 @@ internal static class DatabaseCommands
     private static Command Mark()
     {
         var target = Arguments.Name("node", "The node");
-        var mark = new Argument<string>("mark") { Description = "The role that the node's databases must not take" };
+        var mark = new Argument<string>("mark") { Description = "What to exclude the node from: promotion (no-promote), synchronous replication (no-sync) or serving reads (no-reads)" };
         mark.AcceptOnlyFromAmong("no-promote", "no-sync", "no-reads");
-        var off = new Option<bool>("--off") { Description = "Remove the mark" };
+        var off = new Option<bool>("--off") { Description = "Remove the exclusion" };
         var flags = new ChangeFlags();
-        var command = new Command("mark", "Exclude a node from promotion, synchronous replication or reads") { target, mark, off };
+        var command = new Command("mark", "Exclude a node's databases from promotion, synchronous replication or serving reads") { target, mark, off };
         flags.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {

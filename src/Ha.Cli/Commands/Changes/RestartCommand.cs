@@ -48,7 +48,7 @@ internal static class RestartCommand
             parsed, flags, cancel, named: [resource],
             cib => NameLookup.UnknownResource(cib, resource) ?? ReadTargetRole(cib, resource, out _)
                 ?? (NodeBuild.CanCompleteRestarts(cib) ? null
-                    : $"Not all nodes are upgraded yet. Run 'ha restart {resource}' on the command line instead."),
+                    : $"Some nodes run an older version of ha, so the web UI and the API cannot restart a resource. Run 'ha restart {resource}' on the command line instead."),
             (reason, _) => new CibChange.SetMeta(resource, RestartRequests.Attribute, "true", reason),
             mustWait: !parsed.GetValue(flags.NoWait));
 
@@ -58,7 +58,7 @@ internal static class RestartCommand
         string? before = null;
         var isSent = false;
         var call = CommandRoot.InvocationOf(parsed);
-        call.Note($"Not all nodes are upgraded, so do not interrupt this command. If it is interrupted, run 'ha start {resource}'.");
+        call.Note($"Some nodes run an older version of ha, so this command stops and starts {resource} in two steps. If it is interrupted, {resource} may stay stopped until you run 'ha start {resource}'.");
         await using var first = new StringWriter();
         var code = await ChangeRun.Submit(
             parsed, flags, cancel, named: [resource],

@@ -44,7 +44,7 @@ internal static class ShowCommand
         var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
         if (cib.SourceText.Length == 0)
         {
-            call.Note("The original file is not available, so this text was generated. Users without the admin role do not see secrets.");
+            call.Note("This text was generated from the cluster's configuration, because the original file is not stored or only admins may read it. Secrets are shown only to admins.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {

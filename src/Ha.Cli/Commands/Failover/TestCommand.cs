@@ -37,11 +37,11 @@ internal sealed class TestCommand(CommandRoot root)
     private readonly Option<int> _writers = Clients("--writers", "Use this many database clients that write", s_default.Writers, 1);
     private readonly Option<int> _readers = Clients("--readers", "Use this many database clients that read", s_default.Readers, 0);
     private readonly Option<string> _pause = Arguments.DurationOption("--pause", "Pause this long between requests (default: 1ms for a database, otherwise 50ms)");
-    private readonly Option<string> _attempt = Arguments.DurationOption("--attempt", "Give up on a request after this long (default: 1s)");
+    private readonly Option<string> _attempt = Arguments.DurationOption("--attempt", "Count a request as failed after this long (default: 1s)");
     private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait this long for the service to recover (default: 60s)");
     private readonly Option<string> _run = new("--run") { Description = "Run this shell command during the test to cause the failover", HelpName = "COMMAND" };
-    private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Run the command after this long (default: a third of --for)");
-    private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test this long after the command exits");
+    private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Start the --run command after this long (default: a third of --for)");
+    private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test this long after the --run command exits");
     private readonly Option<bool> _keep = new("--keep") { Description = "Keep the database table ha_test_failover" };
 
     // This is a property, not a field, so that the agents are loaded only when this command runs and not on every start

@@ -35,13 +35,13 @@ internal static class CommandManual
         ("77", "Permission denied"),
         ("78", "The configuration has errors"),
         ("102", "The connection to the ha daemon was lost"),
-        ("103", "The configuration's revision is not the expected one"),
+        ("103", "The configuration was changed in the meantime, so its revision is not the expected one"),
         ("105", "The resource, node or other object does not exist"),
         ("106", "This node has no quorum"),
         ("107", "The command was refused, because it is unsafe or was not confirmed"),
         ("108", "The object already exists"),
-        ("113", "The cluster could not reach the requested state, so the change was not submitted"),
-        ("114", "The cluster has quorum, but no coordinator yet"),
+        ("113", "The scheduler predicts that the requested state cannot be reached, so the change was not submitted"),
+        ("114", "The cluster has quorum, but no coordinator (DC) yet"),
         ("124", "The wait timed out. The change may still take effect"),
     ];
 
@@ -74,7 +74,7 @@ internal static class CommandManual
             A value that was not given as an option appears as ${FILL_IN}. The file cannot be applied until all of them
             are replaced.
             """,
-            ("List the recipes", "ha init"),
+            ("List the configuration templates (recipes)", "ha init"),
             ("Run nginx with a virtual IP, fenced through IPMI",
                 "ha init service --unit nginx --address 10.0.0.100 --fence-param username=admin --fence-param n1:ip=10.9.0.11 --fence-param n2:ip=10.9.0.12"),
             ("Preview a PostgreSQL cluster on libvirt guests", "ha init postgresql --address 10.0.0.200 --fence fence_virsh --dry-run")),
@@ -89,7 +89,7 @@ internal static class CommandManual
             Stores passwords outside the configuration. In cluster.conf, write "secret://NAME" in place of the password.
             The value is read from standard input, so that it does not appear in the shell history.
 
-            With the embedded engine, a secret is set once and reaches all nodes. With corosync, set it on each node.
+            In a cluster without corosync, a secret is set once and reaches all nodes. With corosync, set it on each node.
             """,
             ("Store the password of the fence devices", "ha secret set fence"),
             ("List the names of the secrets", "ha secret list")),

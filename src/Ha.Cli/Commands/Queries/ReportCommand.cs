@@ -155,12 +155,12 @@ internal static partial class ReportCommand
             Words = [.. range.Select(time => time?.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) ?? "")],
         };
         var (answers, error) = await HostRequests.Send(call, request, cancel);
-        var notes = error is null ? "" : $"The other nodes are missing. Run 'ha report --local' on each of them. The local daemon reported: {error.Text}\n";
+        var notes = error is null ? "" : $"The bundle has no data from the other nodes. Run 'ha report --local' on each of them. The local daemon reported: {error.Text}\n";
         foreach (var answer in answers ?? [])
         {
             if (answer.Data is null)
             {
-                notes += $"{answer.Node} is missing. {answer.Problem()} Run 'ha report --local' there.\n";
+                notes += $"The bundle has no data from {answer.Node}. {answer.Problem()} Run 'ha report --local' there.\n";
                 continue;
             }
 

@@ -46,7 +46,7 @@ internal static class RehearseCommand
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Show the timeline of the scenario with this number. Without FILE, replay a scenario of HaCluster's own test suite",
+        Description = "Show the timeline of one simulated scenario, by the seed number that the report prints. Without FILE, replay a scenario of HaCluster's own test suite",
     };
 
     private static readonly Option<int> s_lines = new("--lines")

@@ -42,7 +42,7 @@ internal static class SimulateCommand
 
     private static readonly Option<string?> s_batch = new("--batch")
     {
-        Description = "Run the cases in this file. Each line has a name, a file and a JSON array of options, separated by tabs",
+        Description = "Run one simulation for each line of this file. Each line has a name, a file and a JSON array of options, separated by tabs",
     };
 
     private static readonly Option<string?> s_out = new("--out") { Description = "Write the results of --batch to this directory", HelpName = "DIR" };

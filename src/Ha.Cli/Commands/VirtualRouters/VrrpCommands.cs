@@ -22,7 +22,7 @@ internal static class VrrpCommands
         {
             Description = "Show whether the routers in this file's vrrp section would accept each frame, and why not",
         };
-        var name = Arguments.NameOption("--name", "With --config, check the frames as this member (default: the hostname)");
+        var name = Arguments.NameOption("--name", "With --config, check the frames as the host with this name would (default: the hostname)");
         var command = new Command("decode", "Decode a packet capture and print one JSON object per frame")
         {
             file, config, name,

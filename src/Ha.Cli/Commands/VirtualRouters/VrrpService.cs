@@ -179,7 +179,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             }
             catch (LinkException e)
             {
-                log.Write(LogLevel.ErrorLevel, "guard", $"The routers keep their configuration: {e.Message}");
+                log.Write(LogLevel.ErrorLevel, "guard", $"The reload failed, so the virtual routers keep their previous configuration: {e.Message}");
             }
         }
     }
@@ -198,7 +198,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
                     return reloaded;
                 }
 
-                log.Write(LogLevel.ErrorLevel, "guard", $"{path} was not reloaded, because it has errors. The routers keep their configuration.");
+                log.Write(LogLevel.ErrorLevel, "guard", $"{path} was not reloaded, because it has errors. The virtual routers keep their previous configuration.");
             }
 
             // A running router stays, even if its interface is gone: the protocol handles that.

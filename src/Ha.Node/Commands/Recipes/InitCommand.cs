@@ -20,12 +20,12 @@ internal sealed class InitCommand
 
     private readonly Argument<string?> _recipe = new("recipe")
     {
-        Description = $"The kind of service: {string.Join(", ", Recipe.All.Select(one => one.Name))} (default: list the recipes)",
+        Description = $"The kind of service: {string.Join(", ", Recipe.All.Select(one => one.Name))} (default: list these templates, called recipes)",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> _address = new("--address") { Description = "Use this virtual IP, such as 10.0.0.100 or 10.0.0.100/24", HelpName = "IP" };
-    private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (recipes service and haproxy)" };
+    private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (only for 'ha init service' and 'ha init haproxy')" };
     private readonly Option<string[]> _parameters = new("--param") { Description = "Set a parameter of the database agent (repeatable)", HelpName = "NAME=VALUE" };
     private readonly Option<string?> _fence = new("--fence")
     {
@@ -140,14 +140,14 @@ internal sealed class InitCommand
             { Nodes.Count: 0 } => "The cluster has no nodes yet. Run 'ha status' to see why.",
             _ when texts.FirstOrDefault(text => RecipeParameter.Parse(text) is null) is { } text =>
                 $"'{UserText.Printable(text)}' is not a parameter. Use the form NAME=VALUE.",
-            _ when request.Parameters.Any(one => one.Node is not null) => "--param applies to all nodes. Use the form NAME=VALUE.",
+            _ when request.Parameters.Any(one => one.Node is not null) => "--param cannot be limited to one node. Use the form NAME=VALUE.",
             _ when request.FenceParameters.FirstOrDefault(one => one.Node is { } node && !request.Nodes.Contains(node))
                 is { } stray =>
                 $"--fence-param names the unknown node '{UserText.Printable(stray.Node!)}'. The nodes are {string.Join(", ", request.Nodes)}.",
             { Address: { } address } when !IsAddress(address) =>
                 $"--address '{UserText.Printable(address)}' is not an IP address. Use a form such as 10.0.0.100 or 10.0.0.100/24.",
-            { Unit: not null, Recipe.IsDatabase: true } => $"The recipe {request.Recipe.Name} does not take --unit, because the cluster starts the server itself.",
-            { Parameters.Count: > 0, Recipe.IsDatabase: false } => $"The recipe {request.Recipe.Name} does not take --param, because a systemd unit has no parameters.",
+            { Unit: not null, Recipe.IsDatabase: true } => $"'ha init {request.Recipe.Name}' does not take --unit, because the cluster starts the database server without a systemd unit.",
+            { Parameters.Count: > 0, Recipe.IsDatabase: false } => $"'ha init {request.Recipe.Name}' does not take --param, because a systemd unit has no parameters.",
             { Unit: { } unit } when unit.Length == 0 || !unit.All(one => char.IsAsciiLetterOrDigit(one) || "@_.-\\".Contains(one)) =>
                 $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
             { Fence: "watchdog", Nodes.Count: < 3 } => "Watchdog fencing needs at least three nodes. Choose a fence agent from 'ha agent list fence_'.",

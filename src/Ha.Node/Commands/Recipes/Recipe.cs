@@ -25,7 +25,7 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
             "postgresql", "PostgreSQL with synchronous standbys, and a virtual IP on the primary", "ADDRESS --user USER",
             [
                 "On every node, install PostgreSQL and run 'systemctl disable --now postgresql', so that only the cluster starts it.",
-                $"On one node, create the role 'replicator' with the password of the secret, and grant it the functions listed in {Manual}/postgresql.md.",
+                $"On one node, create the role 'replicator' with the password that you also store with 'ha secret set', and grant it the functions listed in {Manual}/postgresql.md.",
                 "On every node, set listen_addresses = '*' in postgresql.conf, and allow 'replicator' from all nodes in pg_hba.conf, for the databases 'all' and 'replication'.",
                 "On the other nodes, move the contents of the data directory aside. These nodes will copy the primary.",
             ]),
@@ -39,7 +39,7 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
             "redis", "Redis with replicas, and a virtual IP on the primary", "ADDRESS --kind redis",
             [
                 "On every node, install Redis and disable its unit ('systemctl disable --now redis-server' on Debian), so that only the cluster starts it. To keep a running primary, see redis.md instead.",
-                "On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass' with the password of the secret in redis.conf.",
+                "On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass' in redis.conf. Use the password that you also store with 'ha secret set'.",
             ]),
     ];
 

@@ -22,7 +22,7 @@ internal static class RecipeFencing
                 return "# Fencing is disabled. This is safe only for a test cluster.\ncluster.properties.fencing-enabled = false\n";
             case "watchdog":
                 draft.Steps.Add("On every node, set 'watchdog = /dev/watchdog' in /etc/ha/node.conf and run 'systemctl restart ha'.");
-                return "# A node that loses quorum is reset by its own watchdog. The others wait this long before they take over.\n"
+                return "# A node that loses quorum is reset by its own watchdog. The other nodes wait this long before they take over its resources.\n"
                     + "cluster.properties.fencing-watchdog-timeout = 20s\n";
             case null:
                 draft.Steps.Add($"Choose a fence agent. The file assumes IPMI ({DefaultAgent}). Run 'ha agent list fence_' to see the others, and select one with --fence.");

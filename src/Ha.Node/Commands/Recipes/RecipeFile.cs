@@ -145,7 +145,7 @@ internal static class RecipeFile
             "redis" =>
             [
                 ("password", "secret://redis", "The same as requirepass in redis.conf."),
-                ("accept_loss", "true", "A failover can lose writes that the client did not confirm with WAIT."),
+                ("accept_loss", "true", "A failover can lose writes that the client did not confirm with the Redis command WAIT."),
             ],
             "postgresql" => [("pgdata", null, ""), ("replication_password", "secret://replicator", "")],
             _ => [("replication_password", "secret://replicator", "")],

@@ -41,7 +41,7 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
         {
             if (!await CompletesWithin(earlier, request.Timeout))
             {
-                return TimedOut(request, "an earlier operation is still hung");
+                return TimedOut(request, "an earlier operation of this resource is still hung");
             }
 
             _hanging.TryRemove(request.ResourceId, out _);

@@ -25,7 +25,7 @@ internal static class UnitAdvice
             var parts = unit.Parts.Order(StringComparer.Ordinal).ToList();
             advice.Add($"{unit.Name} runs no process of its own, so it stays active even if its services fail. "
                 + (parts.Count > 0
-                    ? $"Use the unit that the cluster should monitor instead: systemd:{string.Join(", systemd:", parts.Select(Short))}"
+                    ? $"Use the unit that runs the service instead: systemd:{string.Join(", systemd:", parts.Select(Short))}"
                     : "Use the unit that runs the service instead"));
         }
 
@@ -42,7 +42,7 @@ internal static class UnitAdvice
         {
             var runtime = unit.FileState == "enabled" ? "" : "--runtime ";
             advice.Add($"systemd starts {unit.Name} at boot, outside the cluster's control. Run 'systemctl disable --now {runtime}{unit.Name}' on "
-                + $"every node. This also stops the service until the cluster starts it, so omit --now where the cluster already runs it");
+                + $"every node. Omit --now on a node where the cluster already runs the service, because --now stops it");
         }
 
         // A generated unit, such as a Quadlet container, cannot be disabled. Its generator applies the [Install]
