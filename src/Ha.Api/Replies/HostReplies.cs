@@ -75,7 +75,7 @@ internal sealed record HostAnswer(string Node, string State, string Text = "")
     public string Problem() => Text.Length > 0 ? $"{Node}: {Text}" : State switch
     {
         Unreachable => $"The ha daemon on {Node} is unreachable.",
-        Unsupported => $"{Node} does not support this request, which needs the embedded engine and this version of ha.",
+        Unsupported => $"{Node} does not support this request, because it uses corosync or an older version of ha.",
         NotMember => $"{Node} does not list this node as a member.",
         _ => $"The request failed on {Node}.",
     };
