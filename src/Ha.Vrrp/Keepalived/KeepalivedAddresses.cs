@@ -59,11 +59,11 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
                 case ("preferred_lft", " 0" or " forever") when isIpv6:
                     isPreferred = value == " forever";
                     break;
-                case ("scope", " global") or ("nodad" or "-nodad", _):
+                case ("scope", " global") or ("nodad" or "-nodad" or "no_track", _):
                     break;
 
                 // keepalived ignores the label of an IPv6 address too.
-                case ("label" or "no_track" or "track_group", _):
+                case ("label" or "track_group", _):
                 case ("scope", _) when line.Name.StartsWith("fe80:", StringComparison.OrdinalIgnoreCase):
                     file.Note(line, $"was imported without {option}{value}");
                     break;

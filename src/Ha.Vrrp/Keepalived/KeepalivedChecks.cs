@@ -153,7 +153,7 @@ internal static class KeepalivedChecks
             Add(check, "process", HoconWriter.Text(process));
         }
         else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))
-            || words.Any(word => word is "&&" or "||" or ">>" or "2>"))
+            || words.Any(word => word is "&&" or "||" or ">>" or "2>") || words is [['<' or '>', ..], ..])
         {
             file.Lose(statement, "uses shell syntax, so it now runs through /bin/sh -c, although keepalived 2.2 passes the operators as plain arguments; move the command to a script");
             Add(check, "command", KeepalivedFile.Texts(["/bin/sh", "-c", text]));

@@ -293,6 +293,11 @@ internal sealed class KeepalivedInstance
             return;
         }
 
+        if (statement is { Name: "unicast_peer", Block: null })
+        {
+            _file.Lose(statement, "has no braces. ha sends to this peer, but keepalived ignores it and misreads the lines that follow; correct keepalived.conf on all hosts first");
+        }
+
         Add("transport", HoconWriter.Text("unicast"));
         Add("peers", KeepalivedFile.Texts(peers.Select(WithoutPrefix)));
         _peers.AddRange(statement.Block ?? []);

@@ -40,6 +40,11 @@ internal static class KeepalivedRoutes
                 devices.Add(hop.Device);
             }
 
+            if (line.Words.FirstOrDefault(word => word.StartsWith("vrrp.", StringComparison.Ordinal)) is { } device)
+            {
+                file.Lose(line, $"names keepalived's device {device}; ha names that device vr4.VRID.INDEX (vr6 for IPv6), so update the name");
+            }
+
             texts.Add(route is not null && NeedsScope(route) ? $"{text} scope global" : text);
         }
 

@@ -107,11 +107,17 @@ internal static class VrrpRunCommands
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            var path = parsed.GetValue(file)!;
-            var (code, plan, _) = Load(
-                call, path, parsed.GetValue(name) ?? Environment.MachineName, InterfaceAddresses.Of);
+            var (path, host) = (parsed.GetValue(file)!, parsed.GetValue(name) ?? Environment.MachineName);
+            var (code, plan, _) = Load(call, path, host, InterfaceAddresses.Of);
             if (plan is not null)
             {
+                var waiting = VrrpConfigResolver.Waiting(plan, host, InterfaceAddresses.Of, []);
+                foreach (var (router, reason) in waiting)
+                {
+                    call.Note($"warning {reason}, so router '{router}' would wait instead of starting");
+                }
+
+                plan = plan.Without([.. waiting.Select(pair => pair.Key)]);
                 foreach (var problem in ScriptChecks.Of(plan))
                 {
                     call.Note($"warning {path}: {problem}");
