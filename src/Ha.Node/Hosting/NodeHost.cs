@@ -421,6 +421,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
         var before = View.Cib;
         View = changed.View;
+        AdoptAddressesOnce();
         Volatile.Write(
             ref _inactiveAt,
             View.IsActive ? 0 : _inactiveAt != 0 ? _inactiveAt : TimeProvider.System.GetTimestamp());
@@ -466,6 +467,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
         if (ending.IsClean)
         {
+            KeepUnmanagedAddresses();
             await Task.WhenAll(_alerts.Leave(), HostService.Shutdown.WaitForOthers());
         }
 

@@ -17,6 +17,10 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
     public static BuiltInCalls Of(IEnumerable<BuiltInAgent> all, AgentContext surroundings) =>
         new(all.ToDictionary(agent => agent.Type, agent => agent.Create(surroundings), StringComparer.Ordinal));
 
+    /// <summary>Returns the agent of the given class, or null if there is none.</summary>
+    public T? Find<T>()
+        where T : class => agents.Values.OfType<T>().FirstOrDefault();
+
     /// <summary>Disposes the agents. The services that they started keep running, and the next daemon process adopts
     /// them.</summary>
     public void Dispose()

@@ -21,6 +21,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     /// <summary>The time after which the kernel removes a virtual IP that has not been renewed.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(120);
 
+    /// <summary>The lifetime of a virtual IP that the daemon leaves running on purpose when it exits.</summary>
+    public static readonly TimeSpan UnmanagedLease = TimeSpan.FromDays(3650);
+
     /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static readonly AgentMetadata Metadata = new()
     {
@@ -68,6 +71,18 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             : (5, $"unknown built-in agent {SafeText.Of(request.Agent.Type)}; available agents: vip");
         var status = code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done;
         return Task.FromResult(new AgentResult(status, code, reason, Stopwatch.GetElapsedTime(start)));
+    }
+
+    /// <summary>Ends the renewals, and keeps the addresses assigned until a daemon adopts them again.</summary>
+    public void KeepWithoutDaemon()
+    {
+        lock (_gate)
+        {
+            foreach (var held in _held.Values)
+            {
+                held.Renew(isLast: true);
+            }
+        }
     }
 
     /// <summary>Stops renewing the addresses. They stay assigned until their leases expire.</summary>
@@ -224,6 +239,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
                 _held[request.ResourceId] = held = new LeasedAddress(
                     place with { Device = found.Device }, device, found.Prefix);
                 _ = VipChecks.IsPermanent(found) ? held.Assign() : 0;
+                held.Renew(isLast: false);
             }
         }
 
@@ -324,7 +340,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             _place = place;
             _name = name;
             _prefix = prefix;
-            _renewal = new Timer(_ => Renew(), null, s_renewInterval, s_renewInterval);
+            _renewal = new Timer(_ => Renew(isLast: false), null, s_renewInterval, s_renewInterval);
         }
 
         public int Device => _place.Device;
@@ -346,7 +362,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
                 }
             }
 
-            return Set() is var result and not Netlink.Exists ? result : 0;
+            return Set(Lease) is var result and not Netlink.Exists ? result : 0;
         }
 
         // The lock makes this wait for a renewal in progress, so that the address cannot reappear after a stop.
@@ -360,20 +376,25 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         // Renews only an address that is still assigned, so that one that was removed externally is not added back.
-        private void Renew()
+        public void Renew(bool isLast)
         {
             lock (_gate)
             {
                 if (!_end.IsCancellationRequested && Netlink.List(out _).Any(one => one.Device == Device
                     && one.Prefix == _prefix && one.Address.Equals(_place.Address) && !VipChecks.IsPermanent(one)))
                 {
-                    _ = Set();
+                    _ = Set(isLast ? UnmanagedLease : Lease);
+                }
+
+                if (isLast)
+                {
+                    _end.Cancel();
                 }
             }
         }
 
-        private int Set() => Netlink.Add(
-            new AddressMessage(true, Device, _place.Address, _prefix, (uint)Lease.TotalSeconds)
+        private int Set(TimeSpan lifetime) => Netlink.Add(
+            new AddressMessage(true, Device, _place.Address, _prefix, (uint)lifetime.TotalSeconds)
             {
                 NoPrefixRoute = NetworkRoutes.IsHostsOwn(_name, _place.Address, _prefix),
             });

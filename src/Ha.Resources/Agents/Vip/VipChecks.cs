@@ -40,9 +40,11 @@ internal static class VipChecks
                 && IsPermanent(other) && !other.IsSecondary));
 
     /// <summary>True if the daemon cannot have added this entry, because its lifetime is unlimited or longer than the
-    /// daemon's lease.</summary>
+    /// daemon's lease. No DHCP lease comes near half of <see cref="VipAgent.UnmanagedLease"/>.</summary>
     public static bool IsPermanent(AddressMessage one) =>
-        one.LeaseSeconds == 0 || one.LeaseSeconds > VipAgent.Lease.TotalSeconds;
+        one.LeaseSeconds == 0 || one.LeaseSeconds > VipAgent.UnmanagedLease.TotalSeconds
+        || (one.LeaseSeconds > VipAgent.Lease.TotalSeconds
+            && one.LeaseSeconds < VipAgent.UnmanagedLease.TotalSeconds / 2);
 
     /// <summary>Returns the network that contains the address, for the given prefix length.</summary>
     public static IPNetwork NetworkOf(IPAddress address, int prefix)

@@ -1,0 +1,35 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Vip;
+
+namespace Ha.Node.Hosting;
+
+/// <summary>Keeps virtual IPs from expiring between one daemon and the next.</summary>
+internal sealed partial class NodeHost
+{
+    private bool _hasAdoptedAddresses;
+
+    // Runs on the first state that has a configuration, which comes from the local log and needs no quorum.
+    private void AdoptAddressesOnce()
+    {
+        if (_hasAdoptedAddresses || View.Cib.Configuration.Resources.IsEmpty)
+        {
+            return;
+        }
+
+        _hasAdoptedAddresses = true;
+        foreach (var probe in InheritedAddresses.Probes(View.Cib, _settings.Name))
+        {
+            _ = _builtIn.Find<VipAgent>()?.Run(probe, CancellationToken.None);
+        }
+    }
+
+    // A managed address keeps its short lifetime, so that it disappears if a restarting daemon never returns.
+    private void KeepUnmanagedAddresses()
+    {
+        if (InheritedAddresses.Probes(View.Cib, _settings.Name)
+            .All(probe => MaintenanceRules.IsUnmanaged(View.Cib, probe.ResourceId, _settings.Name)))
+        {
+            _builtIn.Find<VipAgent>()?.KeepWithoutDaemon();
+        }
+    }
+}
