@@ -394,6 +394,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 $"{ResultRules.Describe(intent)}: exit code {result.ExitCode}"
                 + $"{(result.ExitReason.Length > 0 ? $" ({result.ExitReason})" : "")} after {result.Took.TotalMilliseconds:0} ms");
             SubmitResult(intent, change);
+            _recurring.TwinsOfStopped(intent).ForEach(MonitorNow);
         }
 
         RunNext(intent.ResourceId);

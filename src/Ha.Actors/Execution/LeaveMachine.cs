@@ -107,12 +107,12 @@ public static class LeaveMachine
         }
 
         // Only unmanaged resources are left. They keep running, and the next incarnation of the daemon takes them over.
-        // Unless the shutdown is recorded or the node is in maintenance mode, the exit would count as a crash.
+        // Unless the shutdown is recorded or the whole cluster is in maintenance mode, the exit would count as a crash.
         if (managed.Count == 0 && remaining.Count > 0)
         {
             var isTimeOver = inputs.Now - request.At >= request.Timeout;
             return view.IsActive && !isTimeOver && !IsShutdownRequested(view)
-                && !MaintenanceRules.IsNodeInMaintenance(cib, view.Self)
+                && !BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
                     ? new LeaveStep.RequestShutdown() : EndWithUnmanaged(view, Names(remaining), isTimeOver);
         }
 

@@ -23,6 +23,16 @@ internal sealed class RecurringOperations(ITimerScheduler timers)
     /// <summary>Returns the monitor with the given operation key, or null.</summary>
     public RecurringMonitor? Find(string key) => _byKey.GetValueOrDefault(key);
 
+    /// <summary>For a stop, returns the other monitored resources with the same agent and parameters. They may be the
+    /// same service under another name, as after a rename in maintenance mode.</summary>
+    public List<string> TwinsOfStopped(OperationIntent ended) => ended.Entry.Operation != OperationName.Stop ? [] :
+    [
+        .. All.Select(one => one.Intent)
+            .Where(one => one.Agent == ended.Agent && one.Parameters == ended.Parameters
+                && (one.Agent.Class != "ocf" || one.Parameters.Count > 0))
+            .Select(one => InstanceId.ResourceOf(one.ResourceId)).Except([InstanceId.ResourceOf(ended.ResourceId)]),
+    ];
+
     /// <summary>Returns the monitor that the intent created, or null if it has been canceled or replaced.</summary>
     public RecurringMonitor? FindByIntent(OperationIntent intent) =>
         Find(intent.Entry.OperationKey) is { } known && known.Intent.Id == intent.Id ? known : null;

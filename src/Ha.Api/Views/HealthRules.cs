@@ -87,6 +87,18 @@ internal static class HealthRules
             && last.ExitCode is not (OcfExit.Degraded or OcfExit.DegradedPromoted)
         select failed;
 
+    /// <summary>Returns the resources that cannot fail over, because a failure has banned them from every other online
+    /// node.</summary>
+    public static IEnumerable<(string Resource, string Nodes)> WithoutSpareNode(Cib cib, Plan plan) =>
+        from bans in FailCounts.Of(cib).Where(one => one.Count == "INFINITY").GroupBy(one => one.Resource)
+        join resource in plan.Resources on bans.Key equals resource.Id
+        let others = plan.Nodes.Where(node => node.IsOnline).Select(node => node.Name)
+            .Except(resource.ActiveOn).ToList()
+        where resource is { IsCloned: false, ActiveOn.IsEmpty: false } && others.Count > 0
+            && others.TrueForAll(node => bans.Any(ban => ban.Node == node))
+            && !cib.Configuration.Resources.Any(one => one is Primitive { IsFencingDevice: true } && one.Id == bans.Key)
+        select (resource.Id, string.Join(", ", others));
+
     private static HistoryEntry? LastEntry(Cib cib, string resource, string node) => cib.Status.Find(node)?.History
         .Where(history => InstanceId.ResourceOf(history.ResourceId) == resource)
         .SelectMany(history => history.Entries)
@@ -105,7 +117,8 @@ internal static class HealthRules
         var serving = resource.PromotedOn.IsEmpty ? resource.ActiveOn : resource.PromotedOn;
         if (view.IsActive)
         {
-            return resource.IsWanted && (serving.All(name => IsLost(plan, name) || resource.FailedOn.Contains(name))
+            return resource.IsWanted && (serving.All(name => IsLost(plan, name) || resource.FailedOn.Contains(name)
+                    || view.Cib.Status.Find(name) is { IsMember: false })
                 || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
         }
 

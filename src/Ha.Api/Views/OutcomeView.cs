@@ -46,8 +46,10 @@ internal static class OutcomeView
             _ => null,
         };
 
-        // A change can also stop a resource that it does not name, which then fails to start again.
-        var failed = FailCounts.Of(after).Except(FailCounts.Of(before)).Select(one => one.Resource).ToHashSet();
+        // A change can also stop a resource that it does not name, which then fails to start again. After a drain, an
+        // earlier failure on the remaining nodes has the same effect.
+        var known = change is CibChange.SetAttribute { Name: "standby" } ? [] : FailCounts.Of(before);
+        var failed = FailCounts.Of(after).Except(known).Select(one => one.Resource).ToHashSet();
         return
         [
             .. from resource in PolicyEngine.Plan(after, now).Resources

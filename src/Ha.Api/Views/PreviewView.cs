@@ -82,6 +82,18 @@ internal static class PreviewView
             ? [.. Fenced(CibChanges.Apply(cib, change).Cib).Except(Fenced(cib))] : [];
     }
 
+    /// <summary>Returns the resources that a drain would stop because no other node can run them.</summary>
+    public static List<string> StoppedByDrain(Cib cib, CibChange change, long now) =>
+        change is not CibChange.SetAttribute { Name: "standby", Value: not null } drain ? [] :
+        [
+            .. PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now).Resources
+                .Where(one => one is { IsWanted: true, IsManaged: true, Targets.IsEmpty: true }
+                    && one.ActiveOn.Contains(drain.Node))
+                .Select(one => one.Id)
+                .Except(cib.Configuration.Resources.Where(one => one is Primitive { IsFencingDevice: true })
+                    .Select(one => one.Id)),
+        ];
+
     /// <summary>Returns the reason for one of the nodes of <see cref="FencedOnResume"/>.</summary>
     public static string WhyFenced(Cib cib, string node) => cib.Status.Find(node) switch
     {

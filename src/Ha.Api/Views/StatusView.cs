@@ -119,7 +119,8 @@ internal static class StatusView
         : "HEALTHY";
 
     private static IEnumerable<AttentionReply> Attention(ReplicaView view, Plan plan) =>
-        AttentionToMembership(view, plan).Concat(AttentionToState(view, plan));
+        AttentionToMembership(view, plan).Concat(AttentionToState(view, plan))
+            .Concat(AttentionToResources(view.Cib, plan));
 
     private static IEnumerable<AttentionReply> AttentionToMembership(ReplicaView view, Plan plan)
     {
@@ -188,7 +189,10 @@ internal static class StatusView
                 $"No fence device covers {string.Join(", ", uncovered)}. If such a node fails, no resource fails over until you confirm that it is powered off.",
                 "ha fence targets");
         }
+    }
 
+    private static IEnumerable<AttentionReply> AttentionToResources(Cib cib, Plan plan)
+    {
         foreach (var resource in RestartRequests.Of(cib.Configuration))
         {
             yield return new AttentionReply($"{resource.Id} is being restarted", "ha events -f");
@@ -205,6 +209,12 @@ internal static class StatusView
         {
             yield return new AttentionReply(
                 $"The monitor of {resource} fails on {node}, and the cluster is configured to ignore that.", $"ha restart {resource}");
+        }
+
+        foreach (var (resource, nodes) in HealthRules.WithoutSpareNode(cib, plan))
+        {
+            yield return new AttentionReply(
+                $"{resource} cannot fail over, because it has failed on {nodes}. Correct the cause, then clear the failure.", $"ha cleanup {resource}");
         }
 
         foreach (var note in AgentNotes.Of(cib))

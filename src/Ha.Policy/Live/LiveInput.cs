@@ -21,7 +21,7 @@ internal static class LiveInput
     /// <summary>Returns the CIB in the form that <see cref="Scheduler"/> expects.</summary>
     public static Cib Of(Cib cib, long now)
     {
-        cib = Witnesses.HiddenFrom(MemberList.WithStartupFencingDefault(cib));
+        cib = WithoutLapsedMaintenance(Witnesses.HiddenFrom(MemberList.WithStartupFencingDefault(cib)));
         var isStartupFencing = IsStartupFencing(cib.Configuration);
         var nodes = new List<NodeState>(cib.Status.Nodes.Count);
         foreach (var state in cib.Status.Nodes)
@@ -54,6 +54,27 @@ internal static class LiveInput
                 HasQuorum = cib.Status.HasQuorum ?? false,
                 CoordinatorId = cib.FindCoordinator()?.Id ?? cib.Status.CoordinatorId,
             },
+        };
+    }
+
+    // A node enters maintenance mode during its shutdown only for the sake of paused resources. Once they are resumed,
+    // it is a node that left with running resources.
+    private static Cib WithoutLapsedMaintenance(Cib cib)
+    {
+        bool HasLapsed(NodeState state) => state.IsProcessUp != true && IsStopping(state)
+            && MaintenanceRules.IsInMaintenanceUntilRestart(state)
+            && !ActivityChecks.PossiblyRunning(state).Any(id => MaintenanceRules.IsUnmanaged(cib, id, ""));
+        NodeState Without(NodeState state) => state with
+        {
+            Attributes = state.Attributes
+                .Select(set => set with { Values = set.Values.Where(pair => pair.Name != "maintenance").ToValueList() })
+                .ToValueList(),
+        };
+
+        var nodes = cib.Status.Nodes;
+        return !nodes.Any(HasLapsed) ? cib : cib with
+        {
+            Status = cib.Status with { Nodes = nodes.Select(one => HasLapsed(one) ? Without(one) : one).ToValueList() },
         };
     }
 

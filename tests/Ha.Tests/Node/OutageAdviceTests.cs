@@ -109,14 +109,43 @@ public sealed class OutageAdviceTests
         _world.Apply(new CibChange.SetAttribute("n1", "maintenance", "true", false, ""));
         Assert.True(Assert.IsType<LeaveStep.End>(Next()).IsClean);
 
-        var members = _world.Cib.Status.Nodes.Where(state => state.Name != "n1")
-            .Select(state => new EpochMember(state.Name, state.Incarnation)).ToValueList();
-        _world.Apply(new CibChange.StartEpoch(99, members, ["n1", "n2", "n3"], "n2", [], _world.Now));
-        Do("pass 300");
+        LoseN1(["n1", "n2", "n3"]);
         Assert.DoesNotContain(
             PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Actions,
             action => action.Kind == ActionKind.Fence || (action.Task == "start" && action.ResourceId is "fs" or "ip"));
         Assert.Contains(Status(Active()).Attention, item => item.Text.Contains("unmanaged until ha is started", StringComparison.Ordinal));
+        _world.Apply(new CibChange.SetMeta("web", "maintenance", null, ""));
+        Assert.True(IsFencingPlanned());
+    }
+
+    [Fact]
+    public void A_node_in_maintenance_mode_records_its_shutdown_and_is_not_fenced()
+    {
+        _world.Apply(new CibChange.SetAttribute("n1", "maintenance", "true", IsPermanent: true, ""));
+        Do("settle");
+        Assert.IsType<LeaveStep.RequestShutdown>(LeaveMachine.Next(
+            new LeaveRequest(KeepsResources: false, TimeSpan.FromMinutes(2), TimeSpan.Zero),
+            new LeaveInputs(Active(), null, false, default, default, _world.Now)));
+
+        _world.Apply(new CibChange.SetAttribute("n1", LeaveMachine.Attribute, "1", false, ""));
+        LoseN1(["n1", "n2", "n3"]);
+        Assert.False(IsFencingPlanned());
+        LoseN1(["n2", "n3"]);
+        Assert.Equal("DOWN", Status(Active()).State);
+    }
+
+    [Fact]
+    public void A_failure_on_all_other_nodes_degrades_the_cluster_and_fails_a_drain()
+    {
+        _world.Apply(new CibChange.SetAttribute("n2", "fail-count-web#start_0", "INFINITY", false, ""));
+        _world.Apply(new CibChange.SetAttribute("n3", "fail-count-web#start_0", "INFINITY", false, ""));
+        Assert.Contains(Status(Active()).Attention, item => item.Text.StartsWith("web cannot fail over", StringComparison.Ordinal));
+
+        var (before, drain) = (_world.Cib, new CibChange.SetAttribute("n1", "standby", "on", true, ""));
+        Assert.Equal(["web"], PreviewView.StoppedByDrain(before, drain, _world.Now));
+        _world.Apply(drain);
+        Do("settle");
+        Assert.Equal("web", Assert.Single(OutcomeView.Failures(drain, before, _world.Cib, _world.Now)).Resource);
     }
 
     [Fact]
@@ -240,6 +269,17 @@ public sealed class OutageAdviceTests
             ? state with { IsProcessUp = false, Join = "pending", Expected = "down" } : state);
         return view with { Cib = view.Cib with { Status = view.Cib.Status with { Nodes = nodes.ToValueList() } } };
     }
+
+    private void LoseN1(ValueList<string> hosts)
+    {
+        var members = _world.Cib.Status.Nodes.Where(state => state.Name != "n1")
+            .Select(state => new EpochMember(state.Name, state.Incarnation)).ToValueList();
+        _world.Apply(new CibChange.StartEpoch(99, members, hosts, "n2", [], _world.Now));
+        Do("pass 300");
+    }
+
+    private bool IsFencingPlanned() =>
+        PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Actions.Any(action => action.Kind == ActionKind.Fence);
 
     private void Do(params string[] commands) => Array.ForEach(commands, command => _world.Do(command, ""));
 

@@ -81,7 +81,7 @@ internal static class ChangeRun
             return refused;
         }
 
-        if (!request.IsForced && !IsFencingAccepted(call, cib, change, now))
+        if (!request.IsForced && !IsDisruptionAccepted(call, cib, change, now))
         {
             return call.Fail(ExitCode.Refused, "Canceled. Nothing was changed.");
         }
@@ -127,11 +127,14 @@ internal static class ChangeRun
             idle => OutcomeView.Failures(change, cib, idle, now), cancel);
     }
 
-    // Asks at a terminal if leaving maintenance mode would fence a node. A script only gets the warning.
-    private static bool IsFencingAccepted(Invocation call, Cib cib, CibChange change, long now)
+    // Asks at a terminal if leaving maintenance mode would fence a node, or if a drain would stop a service. A script
+    // only gets the warning.
+    private static bool IsDisruptionAccepted(Invocation call, Cib cib, CibChange change, long now)
     {
         var warning = string.Concat(PreviewView.FencedOnResume(cib, change, now)
             .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
+        warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
+            ? $"No other node can run {string.Join(", ", stopped)}, so the drain causes an outage. " : "";
         if (warning.Length > 0 && !call.Interactive)
         {
             call.Note($"Warning: {warning.TrimEnd()}");
