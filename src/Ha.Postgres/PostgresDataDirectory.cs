@@ -290,6 +290,12 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
             .Where(target => target.StartsWith('/'))
             .ToList());
 
+    /// <summary>Returns an error if a tablespace has lost its files, as when its disk is not mounted; otherwise empty.
+    /// PostgreSQL would start, and its recovery would recreate the files without the earlier rows.</summary>
+    public string CheckTablespaces() => Tablespaces.FirstOrDefault(path => Version is var major && account.Impersonate(
+        () => !Directory.Exists(path) || Directory.GetDirectories(path, $"PG_{major}_*").Length == 0)) is { } empty
+            ? $"the tablespace {empty} has no data. Mount its file system. If the data is lost, rebuild this node with 'ha db reclone'" : "";
+
     /// <summary>The data directory, the WAL directory if it is elsewhere, and the tablespaces.</summary>
     public IReadOnlyList<string> Directories =>
     [

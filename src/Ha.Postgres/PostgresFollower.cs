@@ -231,6 +231,11 @@ internal sealed class PostgresFollower(PostgresServer server)
     public async Task<string> Launch(CancellationToken cancel)
     {
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
+        if (server.DataDirectory.CheckTablespaces() is { Length: > 0 } missing)
+        {
+            return missing;
+        }
+
         if (server.DataDirectory.ClearRecoveryTarget() is { Length: > 0 } unfinished)
         {
             return unfinished;

@@ -44,6 +44,14 @@ internal sealed class PostgresSession : IDisposable
         + "and last_msg_send_time <> last_msg_receipt_time), 0)::bigint, "
         + "coalesce((select sender_host from pg_stat_wal_receiver), '')";
 
+    // Defaults that suit an application must not affect the agent. A standby refuses serializable transactions.
+    private const string SessionOptions = "-c default_transaction_isolation=read\\ committed -c search_path=pg_catalog "
+        + "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0";
+
+    // A server rejects a connection that sets a parameter which its version lacks.
+    private const string NewerTimeoutsSql = "select set_config(name, '0', false) from unnest(array['idle_session_timeout', "
+        + "'transaction_timeout']) as name where current_setting(name, true) is not null";
+
     private readonly NpgsqlConnection _connection;
     private readonly SemaphoreSlim _mutex = new(1, 1);
 
@@ -65,8 +73,15 @@ internal sealed class PostgresSession : IDisposable
             CancellationTimeout = -1,
             GssEncryptionMode = GssEncryptionMode.Disable,
             ApplicationName = purpose,
+            Options = SessionOptions,
         }.ConnectionString).ConfigureTypeLoading(types => types.EnableTypeLoading(false)).Build();
-        return account.ImpersonateAsync(() => new PostgresSession(source.OpenConnection()));
+        return account.ImpersonateAsync(() =>
+        {
+            var connection = source.OpenConnection();
+            using var command = new NpgsqlCommand(NewerTimeoutsSql, connection);
+            command.ExecuteNonQuery();
+            return new PostgresSession(connection);
+        });
     }
 
     /// <summary>Queries the server's status.</summary>

@@ -16,7 +16,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     // A primary saves its current offset often, and a replica saves an older one. A replica's saved offset can then be
     // the higher one only if the primary's disk was rolled back.
     private static readonly TimeSpan s_primaryProgress = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_replicaProgress = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_replicaProgress = TimeSpan.FromSeconds(5);
 
     private readonly RedisFollower _follower = new(server);
     private readonly RedisPrimaryLoop _primaryLoop = new(server);

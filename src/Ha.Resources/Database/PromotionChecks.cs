@@ -137,6 +137,11 @@ public static class PromotionChecks
             return new PromotionAnswer.AfterCatchUp(ahead.Node, ahead.Position);
         }
 
+        if (MoreAdvanced(view, record) is { HasOwnLog: true } outside)
+        {
+            return PromotedOutside(outside, cluster);
+        }
+
         if (RollbackEvidence(view, record) is { Length: > 0 } evidence)
         {
             return new PromotionAnswer.No(evidence, $"Its disk may have been restored from a snapshot. {orAccept}. To choose a node's data, run '{cluster.AdoptCommand}'");
@@ -254,12 +259,23 @@ public static class PromotionChecks
             return new PromotionAnswer.No("not all nodes have reported their replication positions yet", "Wait for them");
         }
 
-        var ahead = peers.Where(report => report.Position > own.Position);
-        return Best(ahead) is { IsAtRest: true } best && best.Position.Timeline == own.Position.Timeline
-            && !(view.Policy.IsVolatile && (own.Trust, best.Trust) != (DataTrust.Complete, DataTrust.Complete))
-            ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
+        var ahead = peers.Where(report => report.Position > own.Position).ToList();
+        if (Best(ahead) is { IsAtRest: true } best && best.Position.Timeline == own.Position.Timeline
+            && !(view.Policy.IsVolatile && (own.Trust, best.Trust) != (DataTrust.Complete, DataTrust.Complete)))
+        {
+            return new PromotionAnswer.AfterCatchUp(best.Node, best.Position);
+        }
+
+        // A node that is ahead may publish its score a moment after its position, so the poll must run out first.
+        return Best(ahead) is { HasOwnLog: true } outside ? PromotedOutside(outside, cluster)
+            : Best(ahead.Where(report => !view.IsPollOver || cluster.ScoreOf(report.Node) > 0)) is { } better
+                ? new PromotionAnswer.No($"{better.Node} has newer data than {own.Node}", "Wait for that node to be promoted")
             : AcceptLoss("the administrator accepted that transactions may be lost", Others(cluster));
     }
+
+    private static PromotionAnswer.No PromotedOutside(DataReport report, ClusterView cluster) => new(
+        $"{report.Node} has run as a primary outside the cluster, and has newer data ({report.Position})",
+        $"To choose the data that the cluster will serve, run '{cluster.AdoptCommand}'");
 
     private static PromotionAnswer DecideFirst(PromotionView view)
     {

@@ -284,6 +284,35 @@ public sealed class PostgresExistingDataTests
         Assert.Equal("", await farm.Ask("n1", "show primary_conninfo"));
     }
 
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_whose_tablespace_is_empty_does_not_start_until_it_is_recloned()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Done("n2", "stop");
+        await ServerFarm.As("/bin/mkdir", farm.DataOf("space"));
+        await ServerFarm.As("/bin/ln", "-s", farm.DataOf("space"), $"{farm.DataOf("n2")}/pg_tblspc/16386");
+        Assert.Contains("space has no data", (await farm.Order("n2", "start")).Reason, StringComparison.Ordinal);
+
+        farm.Cluster.SetAttribute("n2", "postgresql-request-db", "reclone");
+        await farm.Done("n2", "start");
+        await farm.Until("the copy", () => Task.FromResult(KeptData.List(farm.DataOf("n2")).Count == 1));
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task The_defaults_of_an_application_do_not_affect_the_agent()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        farm.Set("n1", "default_transaction_isolation = serializable");
+        farm.Set("n2", "default_transaction_isolation = serializable", "idle_session_timeout = 100ms");
+        await StartAll(farm);
+        await farm.Healthy("n1", "n2");
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        Assert.Equal("n2", farm.Record!.Primary);
+    }
+
     private static async Task RunByHand(ServerFarm farm, string node, string statements)
     {
         await StartByHand(farm, node);

@@ -42,6 +42,19 @@ public sealed class MariadbExistingDataTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task A_server_without_autocommit_rejoins_after_a_switchover()
+    {
+        using var farm = await MariadbFarm.Make("n1", "n2");
+        farm.Configure("autocommit=0");
+        await farm.StartAll();
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        await farm.Ask("n2", "insert into d.t values (1); commit", seconds: 60);
+        await farm.Rows("n1", "1");
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_reset_of_the_primarys_binlog_is_reported()
     {
         using var farm = await MariadbFarm.Make("n1", "n2");

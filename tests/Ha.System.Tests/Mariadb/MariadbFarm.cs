@@ -264,11 +264,26 @@ internal sealed class MariadbFarm : IDisposable
 
         if (Environment.GetEnvironmentVariable("HA_TEST_KEEP") is null)
         {
-            Directory.Delete(_folder, recursive: true);
+            // A copy that was in progress can write a few more files before its programs have exited.
+            Eventually.TrueAsync(() => Task.FromResult(TryDeleteFolder()), $"the removal of {_folder}")
+                .GetAwaiter().GetResult();
         }
         else
         {
             File.WriteAllText(Path.Combine(_folder, "agents.log"), Log);
+        }
+    }
+
+    private bool TryDeleteFolder()
+    {
+        try
+        {
+            Directory.Delete(_folder, recursive: true);
+            return true;
+        }
+        catch (IOException)
+        {
+            return !Directory.Exists(_folder);
         }
     }
 

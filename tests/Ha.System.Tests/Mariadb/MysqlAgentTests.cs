@@ -75,7 +75,8 @@ public sealed class MysqlAgentTests
         {
             await farm.Done(from, "demote");
             await farm.Done(to, "promote");
-            await farm.Ask(to, $"insert into d.t values ({row})", seconds: 25);
+            var failure = await Record.ExceptionAsync(() => farm.Ask(to, $"insert into d.t values ({row})", seconds: 25));
+            Assert.True(failure is null, $"{failure?.Message}\n{await farm.Messages(from)}\n{await farm.Messages(to)}\n{farm.Log}");
             await farm.Voters(from);
         }
 

@@ -27,6 +27,30 @@ public sealed class PromotionAdviceTests
     }
 
     [Theory]
+    [InlineData("0 3:0/900 partial-9", false, 0, "n2 has newer data")]
+    [InlineData("0 3:0/900 partial-9", true, 40, "n2 has newer data")]
+    [InlineData("9 4:0/900 own-@n2", true, 0, "ha db adopt db NODE")]
+    [InlineData("0 3:0/900 partial-9", true, 0, null)]
+    public void An_accepted_loss_promotes_older_data_only_if_the_newer_cannot_be_promoted(
+        string report, bool isPollOver, int score, string? refusal)
+    {
+        Assert.True(SyncRecord.TryParse("7 9 n1 1 3:0/10 n2", out var record));
+        var cluster = new ClusterView("db", "n1", record, ["n1", "n2"], ["n1", "n2"])
+        {
+            Accepted = new AcceptedLoss(7, null),
+            Reports = [DataReport.Parse("n2", report)!],
+            Scores = [("n2", score)],
+        };
+        var own = DataReport.Parse("n1", "0 3:0/100 partial-9")!;
+
+        var answer = PromotionChecks.Decide(
+            new PromotionView(cluster, own, new DatabasePolicy { IsVolatile = true }) { IsPollOver = isPollOver });
+
+        Assert.Equal(refusal is null, answer is PromotionAnswer.Yes);
+        Assert.Contains(refusal ?? "", (answer as PromotionAnswer.No)?.Text ?? "", StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("1:0/50", "may exist only on n1")]
     [InlineData("2:0/900", "may have a different history")]
     public void After_a_failed_promotion_of_adopted_data_no_other_node_is_promoted(string position, string reason)

@@ -53,6 +53,12 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
                 ExitCode.Refused, $"{database.Id} has failed on {failed}, and restarting another replica could block commits. Repair it first. Run 'ha why {database.Id}' for details.");
         }
 
+        if (replicas.TrueForAll(node => database.WhyNotPromotable(node) is not null))
+        {
+            return _call.Fail(
+                ExitCode.Refused, $"A rolling restart needs a switchover, but {string.Join(", and ", replicas.Select(database.WhyNotPromotable))}.");
+        }
+
         if (replicas is [var only])
         {
             _call.Note($"Warning: {only} is the only replica. Unless when_alone is go-on, commits block during each restart.");
