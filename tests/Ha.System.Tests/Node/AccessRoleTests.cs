@@ -73,7 +73,7 @@ public sealed class AccessRoleTests : IAsyncLifetime
         Note("fence", await Change(new CibChange.RequestFencing(new FencingRecord { Id = "x", Target = "n2", Action = "off" })));
         Note("pause", await Change(new CibChange.SetProperty("maintenance-mode", "true", "")));
         Note("attribute", await Change(new CibChange.SetAttribute("n1", "rack", "7", IsPermanent: true, "")));
-        Note("agent", !(await Post("/v1/tool", "crm_attribute\0\0-N\0n1\0-n\0x\0-v\01\0-l\0reboot")).Contains("needs an admin", StringComparison.Ordinal)
+        Note("agent", !(await Post("/v1/tool", "crm_attribute\0\0-N\0n1\0-n\0x\0-v\01\0-l\0reboot")).Contains("requires an admin", StringComparison.Ordinal)
             && cib.Length > 0);
         Note("file", (await Post("/v1/configuration", TestNode.Configuration)).StartsWith("HTTP/1.1 200 ", StringComparison.Ordinal));
         Note("dry-run", (await Post("/v1/configuration?dryRun=true", TestNode.Configuration)).StartsWith("HTTP/1.1 200 ", StringComparison.Ordinal));

@@ -181,7 +181,7 @@ public sealed class ClusterFileTests
         + "nodes?")]
     [InlineData(
         "vrrp.routers.r { vrid = 300, interface = e, addresses = [x], members { alpha { } } }",
-        "1:25 HA2011 vrrp.routers.r.vrid is '300'; use a number from 1 to 255")]
+        "1:25 HA2011 vrrp.routers.r.vrid is '300', which is out of range; use a number from 1 to 255")]
     [InlineData("resources = 5", "1:13 HA2012 resources must be an object { ... }, not a number")]
     [InlineData("resources.vip = 5", "1:11 HA2002 resources.vip must be an object { ... }, not a number")]
     [InlineData("tags { t = [vip, nothing] }", "1:18 HA2022 tags.t: there is no resource 'nothing'")]

@@ -51,7 +51,7 @@ public sealed class MembershipTests : IDisposable
 
     [Theory]
     [InlineData("nodes.alpha { id = 1 }", "cluster.conf:1:", "'alpha' is not a node of this cluster; the nodes are n1, n2, n3")]
-    [InlineData("nodes.n2 { votes = 2 }", "cluster.conf:1:", "but the cluster has 1")]
+    [InlineData("nodes.n2 { votes = 2 }", "cluster.conf:1:", "in the running cluster is 1")]
     [InlineData("constraints.location.there { rsc = web, node = n9, score = 5 }", "cluster.conf:1:", "there is no node 'n9'")]
     public void A_file_cannot_change_the_members(string line, string place, string message)
     {

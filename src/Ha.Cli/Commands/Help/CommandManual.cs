@@ -89,7 +89,7 @@ internal static class CommandManual
             Stores passwords outside the configuration. In cluster.conf, write "secret://NAME" in place of the password.
             The value is read from standard input, so that it does not appear in the shell history.
 
-            In a cluster without corosync, a secret is set once and reaches all nodes. With corosync, set it on each node.
+            Without corosync, a secret is set once and reaches all nodes. With corosync, set it on each node.
             """,
             ("Store the password of the fence devices", "ha secret set fence"),
             ("List the names of the secrets", "ha secret list")),

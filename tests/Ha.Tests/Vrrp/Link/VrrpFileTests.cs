@@ -11,8 +11,8 @@ public sealed class VrrpFileTests
         "vrid = 51, interface = eth0, addresses = [\"10.0.0.100/24\"], members { a { priority = 200 }, b { } }";
 
     [Theory]
-    [InlineData("vrid = 0", "vrrp.routers.web.vrid is '0'; use a number from 1 to 255")]
-    [InlineData("vrid = 256", "vrrp.routers.web.vrid is '256'; use a number from 1 to 255")]
+    [InlineData("vrid = 0", "vrrp.routers.web.vrid is '0', which is out of range; use a number from 1 to 255")]
+    [InlineData("vrid = 256", "vrrp.routers.web.vrid is '256', which is out of range; use a number from 1 to 255")]
     [InlineData(
         "version = 2, advertise-interval = 100ms",
         "vrrp.routers.web.advertise-interval is '100ms', but VRRP version 2 supports only whole seconds from 1s to 255s; change the interval, or set version = 3")]
@@ -26,8 +26,8 @@ public sealed class VrrpFileTests
     [InlineData("key = short", "vrrp.routers.web.key is shorter than 16 bytes; use a long random string")]
     [InlineData("peers = [10.0.0.9]", "vrrp.routers.web has peers, but its transport is multicast; set transport = unicast")]
     [InlineData("notify = [tell]", "vrrp.routers.web.notify starts with 'tell', which is not an absolute path; use the program's absolute path")]
-    [InlineData("members.a.priority = 300", "vrrp.routers.web.members.a.priority is '300'; use a number from 1 to 255")]
-    [InlineData("down-after = 1", "vrrp.routers.web.down-after is '1'; use a number from 2 to 255")]
+    [InlineData("members.a.priority = 300", "vrrp.routers.web.members.a.priority is '300', which is out of range; use a number from 1 to 255")]
+    [InlineData("down-after = 1", "vrrp.routers.web.down-after is '1', which is out of range; use a number from 2 to 255")]
     [InlineData("prioritty = 5", "unknown key prioritty in vrrp.routers.web")]
     [InlineData("track.checks = [none]", "vrrp.routers.web.track.checks: there is no check 'none'")]
     public void A_mistake_in_the_text_is_one_error_with_its_place(string more, string expected)
