@@ -181,7 +181,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         if (list.Nodes.FirstOrDefault(node => node.Name == self) is not { } own)
         {
             return $"this host's node name '{self}' is not in nodes.conf, which lists {string.Join(", ", list.Nodes.Select(node => node.Name))}; "
-                + $"run 'ha node add {self}=ADDRESS' on a cluster node, or correct the name in node.conf";
+                + $"run 'ha node add {self}=ADDRESS' on a cluster node, or correct the name in node.conf. If this host was removed or replaced, run 'ha cluster leave' on it";
         }
 
         using var key = files.ReadKey(out error);

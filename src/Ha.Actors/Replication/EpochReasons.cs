@@ -38,8 +38,8 @@ internal static class EpochReasons
         var votes = VoteChecks.Votes(state, answered);
         if (missing.IsEmpty || !VoteChecks.IsAtLeastHalf(state, votes))
         {
-            // Fenced nodes still count toward the total, so name them if no other node is missing.
-            return NoQuorum(state, votes, missing.IsEmpty ? VoteChecks.Missing(state, answered, []) : missing);
+            // Nodes that were fenced or shut down still count toward the total, and may be the easiest to start.
+            return NoQuorum(state, votes, VoteChecks.Missing(state, answered, []));
         }
 
         var (verb, its, itIs) = missing.Count == 1 ? ("is", "its", "it is") : ("are", "their", "they are");
