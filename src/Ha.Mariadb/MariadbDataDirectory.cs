@@ -125,7 +125,7 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
         && id == promotion && ulong.TryParse(digits, CultureInfo.InvariantCulture, out var number) ? number : 0);
 
     /// <summary>Stores the highest transaction number of a primary, for the next daemon. The file is not synced,
-    /// because a server that restarts is promoted anew.</summary>
+    /// because after a crash there is a new promotion, and the number no longer applies.</summary>
     public void WriteReached(string promotion, ulong number) => account.Impersonate(() =>
     {
         // Overwriting in place needs no new block on a full disk, and does not make the file system flush the file.

@@ -31,7 +31,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     public static Command Make()
     {
-        var words = new Argument<string[]>("command") { Description = "The program and its arguments, after --", Arity = ArgumentArity.ZeroOrMore };
+        var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained. Put -- before it", Arity = ArgumentArity.ZeroOrMore };
         var reboot = new Option<bool>("--reboot") { Description = "Reboot the host after the command has succeeded" };
         var unlock = new Option<bool>("--unlock") { Description = "Release the lock of a patch that failed or was interrupted" };
         var within = Arguments.DurationOption("--within", "Allow this long from the drain until the cluster is healthy again (default: 1h)");
@@ -202,7 +202,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         {
             using var process = Process.Start(program[0], program[1..]);
 
-            // Ctrl-C reaches the program too. A package manager must be allowed to end in its own way.
+            // The child process gets Ctrl-C too. Wait for it, so that a package manager can exit cleanly.
             await process.WaitForExitAsync(CancellationToken.None);
             return process.ExitCode == 0 ? null : $"{Path.GetFileName(program[0])} exited with status {process.ExitCode}";
         }
