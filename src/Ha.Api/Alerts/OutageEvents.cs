@@ -19,11 +19,14 @@ internal static class OutageEvents
     /// Pacemaker's <c>desc</c> is only a state, such as "lost".</summary>
     public const string TextDetail = "text";
 
+    /// <summary>The node states in the alerts about quorum.</summary>
+    public const string QuorumLost = "quorum-lost", QuorumRegained = "quorum-regained";
+
     /// <summary>Returns the event for an observation of the node whose state is <paramref name="view"/>.</summary>
     public static OutageEvent Of(LocalEvent observed, ReplicaView view) => observed switch
     {
-        LocalEvent.QuorumLost lost => OfNode(view.Self, "quorum-lost", $"{view.Self} lost quorum. {lost.Reason}"),
-        LocalEvent.QuorumRegained => OfNode(view.Self, "quorum-regained", $"{view.Self} has quorum again"),
+        LocalEvent.QuorumLost lost => OfNode(view.Self, QuorumLost, $"{view.Self} lost quorum. {lost.Reason}"),
+        LocalEvent.QuorumRegained => OfNode(view.Self, QuorumRegained, $"{view.Self} has quorum again"),
 
         // Every node of a partition sends this alert. They cannot agree on one sender while the membership changes.
         LocalEvent.NodeLost lost => new OutageEvent(

@@ -12,9 +12,14 @@ internal static class HealthRules
     public static bool IsQuorate(ReplicaView view) => view.IsActive
         || (view.Epoch is EpochState.Inactive { HasVotes: true } && !UnloggedFailures(view).Any());
 
-    /// <summary>True if the daemon has started with exactly half of the votes. It does not fence the other half, so it
-    /// has no quorum until another node starts.</summary>
-    public static bool IsWaitingForOtherHalf(ReplicaView view, LocalFacts local) => !view.IsActive && !local.WasActive
+    /// <summary>Like <see cref="IsQuorate(ReplicaView)"/>, but false if the votes have not led to an epoch in the usual
+    /// time, or cannot.</summary>
+    public static bool IsQuorate(ReplicaView view, LocalFacts local) =>
+        view.IsActive || (IsQuorate(view) && !local.HasLostQuorum && !IsWaitingForOtherHalf(view, local));
+
+    // True if the daemon has started with exactly half of the votes. It does not fence the other half, so it has no
+    // quorum until another node starts.
+    private static bool IsWaitingForOtherHalf(ReplicaView view, LocalFacts local) => !view.IsActive && !local.WasActive
         && (view.Cib.Configuration.Nodes.IsEmpty
             ? view.LinkMembers.Count * 2 <= view.EngineNodes.Count
             : NodeExplanations.SpareVotes(view) <= 0);

@@ -11,6 +11,9 @@ internal sealed record LocalFacts
     /// <summary>True if this daemon has been in an epoch, and so has probed the resources on its host.</summary>
     public bool WasActive { get; init; }
 
+    /// <summary>True if this node has reported that it lost quorum, and has not been in an epoch since.</summary>
+    public bool HasLostQuorum { get; init; }
+
     /// <summary>The last result of each resource on this node since the node left its epoch. In an epoch,
     /// only the failures that are not committed yet.</summary>
     public ValueList<CibChange.RecordResult> Results { get; init; }

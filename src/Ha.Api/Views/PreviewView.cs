@@ -44,6 +44,11 @@ internal static class PreviewView
             if (action.Task is OperationName.Stop or OperationName.Demote && action.Agent is not { IsFencing: true })
             {
                 touched.Add(members.GetValueOrDefault(InstanceId.ResourceOf(action.ResourceId)) ?? action.ResourceId);
+                if (Renames.NewNameOf(cib, action.ResourceId, action.Node) is { } renamed)
+                {
+                    actions.Add($"restart {renamed} on {action.Node}     it is the same service as {action.ResourceId}");
+                    touched.Add(members.GetValueOrDefault(renamed) ?? renamed);
+                }
             }
         }
 

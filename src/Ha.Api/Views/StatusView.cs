@@ -31,7 +31,7 @@ internal static class StatusView
             Cluster = cib.Configuration.ClusterName,
             State = StateOf(view, resources, attention.Count > 0),
             Node = view.Self,
-            Quorate = HealthRules.IsQuorate(view) && !HealthRules.IsWaitingForOtherHalf(view, local),
+            Quorate = HealthRules.IsQuorate(view, local),
             Coordinator = coordinator,
             FencingEnabled = cib.Configuration.IsFencingEnabled,
             Revision = cib.Revision,

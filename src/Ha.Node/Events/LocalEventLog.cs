@@ -33,6 +33,9 @@ internal sealed class LocalEventLog : IDisposable
     private long _lastId;
     private bool _isSaveDue;
 
+    // True if the previous daemon reported lost quorum. The replica of this daemon will not report its return.
+    private bool _hasInheritedOutage;
+
     public LocalEventLog(
         string directory, Func<ReplicaView> view, IAlertReceiver receiver,
         Func<CibChange, Task<ChangeOutcome>> propose, TimeProvider time, Action<string> warn)
@@ -40,6 +43,9 @@ internal sealed class LocalEventLog : IDisposable
         (_view, _receiver, _propose, _time, _warn) = (view, receiver, propose, time, warn);
         _file = new(Path.Combine(directory, "local-events.json"), LocalJson.Default.ListPendingRecord, warn);
         _pending = _file.Load();
+        _hasInheritedOutage = _pending.Select(one => one.Details.GetValueOrDefault("desc"))
+            .LastOrDefault(state => state is OutageEvents.QuorumLost or OutageEvents.QuorumRegained)
+            is OutageEvents.QuorumLost;
     }
 
     /// <summary>What this node did since it left its epoch, and the failures that it has not committed yet.</summary>
@@ -93,6 +99,11 @@ internal sealed class LocalEventLog : IDisposable
                 Facts = Facts with { LostAt = Facts.LostAt.SetItem(lost.Node, _time.GetUtcNow().ToUnixTimeSeconds()) };
             }
 
+            if (observed is LocalEvent.QuorumLost && !view.IsActive)
+            {
+                Facts = Facts with { HasLostQuorum = true };
+            }
+
             if (_pending.Count >= Limit)
             {
                 _warn($"This node's queue is full, with {Limit} events waiting for quorum or alert delivery. This event is not recorded: {text}");
@@ -119,7 +130,13 @@ internal sealed class LocalEventLog : IDisposable
         var view = _view();
         lock (_gate)
         {
-            if (view.IsActive && (!Facts.WasActive || !Facts.Results.IsEmpty))
+            if (view.IsActive && _hasInheritedOutage)
+            {
+                _hasInheritedOutage = false;
+                Add(new LocalEvent.QuorumRegained());
+            }
+
+            if (view.IsActive && (!Facts.WasActive || Facts.HasLostQuorum || !Facts.Results.IsEmpty))
             {
                 Facts = new LocalFacts
                 {

@@ -22,7 +22,7 @@ public sealed class HazardousCommandTests
     }
 
     [Fact]
-    public async Task Status_and_resume_warn_of_a_node_whose_daemon_was_stopped_in_maintenance_mode()
+    public async Task Resume_waits_for_a_node_whose_daemon_was_stopped_in_maintenance_mode()
     {
         await using var node = await TestNode.Start();
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
@@ -34,9 +34,14 @@ public sealed class HazardousCommandTests
             "ha is not running on n2. It will be fenced when maintenance mode ends.",
             (await CommandLine.Run(node, "status")).Out, StringComparison.Ordinal);
         Assert.Contains("fence n2", (await CommandLine.Run(node, "resume", "--dry-run")).Out, StringComparison.Ordinal);
-        Assert.Contains(
-            "n2 will be fenced, because ha is not running there", (await CommandLine.Run(node, "resume")).Error,
-            StringComparison.Ordinal);
+        var (code, _, error) = await CommandLine.Run(node, "resume");
+        Assert.Equal(ExitCode.Refused, code);
+        Assert.Contains("would get n2 fenced, because ha is not running there", error, StringComparison.Ordinal);
+        Assert.Empty(node.Proposed);
+
+        var resume = CommandLine.Run(node, "resume");
+        node.Become(paused);
+        Assert.Equal(ExitCode.Ok, (await resume).Code);
     }
 
     [Fact, Requires(Need.Root)]

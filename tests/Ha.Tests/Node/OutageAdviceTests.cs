@@ -219,6 +219,14 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
+    public void Status_agrees_with_the_event_that_quorum_was_lost()
+    {
+        var (view, local) = (Alone(hasVotes: true), new LocalFacts { WasActive = true });
+        Assert.True(HealthRules.IsQuorate(view, local));
+        Assert.False(HealthRules.IsQuorate(view, local with { HasLostQuorum = true }));
+    }
+
+    [Fact]
     public void A_lone_start_counts_itself_and_has_no_quorum()
     {
         Assert.Equal("ok", _world.Do("cluster", Base + "nodes.n3.votes = 0"));

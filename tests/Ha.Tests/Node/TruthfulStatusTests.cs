@@ -283,6 +283,7 @@ public sealed class TruthfulStatusTests : IDisposable
             first.Add(new LocalEvent.QuorumLost("Start ha on n1."));
             first.Add(new LocalEvent.FencingEnded(s_failed));
             Eventually.True(() => first.Counts is [{ Delivered: 2, Waiting: 0 }]);
+            Assert.True(first.Facts.HasLostQuorum);
         }
 
         using var second = Open();
@@ -295,10 +296,11 @@ public sealed class TruthfulStatusTests : IDisposable
             log.Concat(log).Select((change, index) => new CommittedChange(1, index + 1, "", "n2", change, "")).ToValueList(),
             DateTimeOffset.UnixEpoch);
         Assert.Equal(
-            ["n2 lost quorum. Start ha on n1.", "fencing of n1 failed: connection refused (reported by n2)"],
+            ["n2 lost quorum. Start ha on n1.", "fencing of n1 failed: connection refused (reported by n2)", "n2 has quorum again"],
             other.After(0).Select(item => item.Text));
-        Assert.Equal(2, sent.Ids.Distinct().Count());
-        Assert.Equal(2, sent.Ids.Count);
+        Eventually.True(() => second.Counts is [{ Delivered: 1, Waiting: 0 }]);
+        Assert.Equal(3, sent.Ids.Distinct().Count());
+        Assert.Equal(3, sent.Ids.Count);
     }
 
     [Fact]

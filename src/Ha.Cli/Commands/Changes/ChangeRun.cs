@@ -67,6 +67,7 @@ internal static class ChangeRun
         CibChange change, IReadOnlyList<string>? named, long now, CancellationToken cancel, bool mustWait = false,
         string? file = null)
     {
+        change = change is CibChange.SetConfiguration given ? Renames.WithOverrides(cib, given) : change;
         var request = new GuardedChange(
             change, named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
             parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
@@ -81,9 +82,9 @@ internal static class ChangeRun
             return refused;
         }
 
-        if (!request.IsForced && !IsDisruptionAccepted(call, cib, change, now))
+        if (!request.IsForced && await DisruptionPrompt.Refusal(call, client, cib, change, now, cancel) is { } refusal)
         {
-            return call.Fail(ExitCode.Refused, "Canceled. Nothing was changed.");
+            return call.Fail(ExitCode.Refused, refusal);
         }
 
         if (change is CibChange.SetConfiguration set)
@@ -125,22 +126,6 @@ internal static class ChangeRun
         return await Report(
             call, reply, shouldWait ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null,
             idle => OutcomeView.Failures(change, cib, idle, now), cancel);
-    }
-
-    // Asks at a terminal if leaving maintenance mode would fence a node, or if a drain would stop a service. A script
-    // only gets the warning.
-    private static bool IsDisruptionAccepted(Invocation call, Cib cib, CibChange change, long now)
-    {
-        var warning = string.Concat(PreviewView.FencedOnResume(cib, change, now)
-            .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
-        warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
-            ? $"No other node can run {string.Join(", ", stopped)}, so the drain causes an outage. " : "";
-        if (warning.Length > 0 && !call.Interactive)
-        {
-            call.Note($"Warning: {warning.TrimEnd()}");
-        }
-
-        return warning.Length == 0 || !call.Interactive || call.Confirm(warning);
     }
 
     // Returns the exit code if the command ends here, with a refusal or a dry run; otherwise null.

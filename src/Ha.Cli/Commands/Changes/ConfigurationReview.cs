@@ -28,7 +28,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
         }
 
         var change = ConfigurationChange.Of(cib, set, now);
-        var warnings = new List<string>();
+        var warnings = Renames.Warnings(cib, set).ToList();
         if (File is not null && change.Plan.Changes.Count > 0
             && await OutdatedFile.Warning(Call, client, cib, set.Configuration, File, cancel) is { } outdated)
         {

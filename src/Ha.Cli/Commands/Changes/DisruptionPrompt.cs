@@ -1,0 +1,79 @@
+using Ha.Api;
+using Ha.Api.Views;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+
+namespace Ha.Cli.Commands.Changes;
+
+/// <summary>Warns if leaving maintenance mode would fence a node or have no effect, or if a drain would stop a service.
+/// At a terminal it asks for confirmation.</summary>
+internal static class DisruptionPrompt
+{
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Returns why the command must end here, or null to send the change.</summary>
+    public static async Task<string?> Refusal(
+        Invocation call, NodeClient client, Cib cib, CibChange change, long now, CancellationToken cancel)
+    {
+        if (StillPaused(cib, change) is { } note)
+        {
+            call.Note($"Warning: {note}");
+        }
+
+        // A script may resume right after it has started a daemon, so that daemon gets its usual time to join.
+        var began = TimeProvider.System.GetTimestamp();
+        while (!call.Interactive && WithoutDaemon(cib, change, now) is [var node, ..])
+        {
+            if (TimeProvider.System.GetElapsedTime(began).TotalSeconds >= PolicyEngine.DaemonGraceSeconds)
+            {
+                return $"This command would get {node} fenced, because ha is not running there. Run 'systemctl start ha' on that host first, or add --yes.";
+            }
+
+            await Task.Delay(s_pollInterval, TimeProvider.System, cancel);
+            cib = (await client.ReadCib(cancel)).Cib ?? cib;
+        }
+
+        var warning = string.Concat(PreviewView.FencedOnResume(cib, change, now)
+            .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
+        warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
+            ? $"No other node can run {string.Join(", ", stopped)}, so the drain causes an outage. " : "";
+        if (warning.Length > 0 && !call.Interactive)
+        {
+            call.Note($"Warning: {warning.TrimEnd()}");
+        }
+
+        return warning.Length == 0 || !call.Interactive || call.Confirm(warning) ? null : "Canceled. Nothing was changed.";
+    }
+
+    /// <summary>Returns why a resumed resource or node stays in maintenance mode, or null.</summary>
+    public static string? StillPaused(Cib cib, CibChange change)
+    {
+        var name = change switch
+        {
+            CibChange.SetMeta { Name: "maintenance", Value: null } set => set.ResourceId,
+            CibChange.SetAttribute { Name: "maintenance", Value: null } set => set.Node,
+            _ => null,
+        };
+        if (name is null)
+        {
+            return null;
+        }
+
+        if (StatusView.IsInMaintenance(cib))
+        {
+            return $"{name} stays in maintenance mode, because the whole cluster is. To end that, run 'ha resume'.";
+        }
+
+        var holder = change is not CibChange.SetMeta ? null : CibChanges.Apply(cib, change).Cib.Configuration.Resources
+            .SelectMany(ResourceTree.Of).FirstOrDefault(one => ResourceTree.Of(one).Any(part => part.Id == name)
+                && BooleanText.IsTrue(one.Meta.EffectiveValue("maintenance")));
+        return holder is null ? null
+            : holder.Id == name ? $"{name} stays in maintenance mode, because the configuration file sets 'maintenance' for it."
+            : $"{name} stays in maintenance mode, because it is part of {holder.Id}. To end that, run 'ha resume {holder.Id}'.";
+    }
+
+    private static List<string> WithoutDaemon(Cib cib, CibChange change, long now) =>
+        PreviewView.FencedOnResume(cib, change, now)
+            .FindAll(node => cib.Status.Find(node) is { IsMember: true, IsProcessUp: not true });
+}
