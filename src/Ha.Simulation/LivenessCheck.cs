@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Simulation;
 
@@ -24,6 +25,7 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
     public void Run()
     {
         var hosts = cluster.Hosts.ToList();
+        ReleaseBlocked(hosts[0]);
         var coordinator = hosts.FirstOrDefault(host => host.View is { IsCoordinator: true }) ?? hosts[0];
         var other = hosts.FirstOrDefault(host => host != coordinator) ?? coordinator;
         switch (random.Next(6))
@@ -46,6 +48,19 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
             default:
                 CheckFullDisk(other);
                 break;
+        }
+    }
+
+    // A resource whose stop fails again after each fencing is blocked until an administrator intervenes, and so is the
+    // recovery of the resources that it depends on.
+    private void ReleaseBlocked(SimulatedHost host)
+    {
+        Plan PlanNow() => PolicyEngine.Plan(host.View!.Cib, host.Seconds);
+        if (host.View is { IsActive: true } && PlanNow().Resources.Any(one => one.IsBlocked))
+        {
+            Propose(new CibChange.Cleanup(null, null, ""));
+            ExpectWithin(s_recovery, "L4: a blocked resource is not released by a cleanup", () => isServed()
+                && PlanNow() is { IsSettled: true } plan && !plan.Resources.Any(one => one.IsBlocked));
         }
     }
 

@@ -16,6 +16,12 @@ public sealed class WitnessSeedTests
     public void The_same_holds_for_the_remaining_seeds() =>
         Assert.Empty(Problems(First + GateSeeds, Seeds - GateSeeds));
 
+    [Theory]
+    [InlineData(12_398)]
+    [InlineData(12_890)]
+    public void A_cleanup_releases_a_resource_that_is_blocked_after_repeated_fencing(int seed) =>
+        Assert.Empty(Problems(seed, 1));
+
     /// <summary>Prints the problems of any range of seeds.</summary>
     internal static int Print(int first, int count)
     {
