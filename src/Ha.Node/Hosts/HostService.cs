@@ -26,6 +26,7 @@ internal sealed class HostService : IDisposable
     private readonly INodeGateway _node;
     private readonly PeerClient _peers;
     private readonly KeyRotation _keys;
+    private readonly Action<string> _warn;
     private readonly CancellationTokenSource _ended = new();
     private readonly SemaphoreSlim _reportSlot = new(1);
 
@@ -39,6 +40,7 @@ internal sealed class HostService : IDisposable
         NodeSettings settings, INodeGateway node, Func<string> reloadKey, Func<Task> leave, Action<string> warn)
     {
         (_settings, _node, _peers, _keys) = (settings, node, new PeerClient(settings), new(settings, reloadKey));
+        _warn = warn;
         Shutdown = new JointShutdown(settings, node, leave);
         Secrets = new SecretSharing(
             settings, () => node.View.LinkMembers, name => Witnesses.Contains(node.View.Cib.Configuration, name), warn);
@@ -81,7 +83,7 @@ internal sealed class HostService : IDisposable
     }
 
     /// <summary>Begins the daemon's part of <c>ha node patch</c>. The node must have loaded its state.</summary>
-    public void FollowPatches() => _ = new PatchWatcher(_settings, _node).Run(_ended.Token);
+    public void FollowPatches() => _ = new PatchWatcher(_settings, _node, _warn).Run(_ended.Token);
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();

@@ -7,15 +7,32 @@ using Ha.Policy;
 namespace Ha.Node.Hosts;
 
 /// <summary>Carries out the daemon's part of <c>ha node patch</c>; see <see cref="PatchRules"/>.</summary>
-internal sealed class PatchWatcher(NodeSettings settings, INodeGateway node)
+internal sealed class PatchWatcher(NodeSettings settings, INodeGateway node, Action<string> warn)
 {
     // A service that fails right after its start must not let the next node begin.
     private const int ReadySamples = 5;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs until it is canceled. It is idle while no node is being patched.</summary>
     public async Task Run(CancellationToken cancel)
+    {
+        while (true)
+        {
+            try
+            {
+                await Follow(cancel);
+            }
+            catch (Exception e) when (!cancel.IsCancellationRequested)
+            {
+                warn($"A step of 'ha node patch' failed and will be retried: {e.Message}");
+                await Task.Delay(s_retryDelay, TimeProvider.System, cancel);
+            }
+        }
+    }
+
+    private async Task Follow(CancellationToken cancel)
     {
         var time = TimeProvider.System;
         for (var ready = 0; ; await Task.Delay(s_interval, time, cancel))
