@@ -42,6 +42,8 @@ public sealed class PinnedSeedTests
     [InlineData(10761947)]
     [InlineData(16645)]
     [InlineData(17124)]
+    [InlineData(15061)]
+    [InlineData(1000021)]
     public void What_was_found_once_is_gone(int seed)
     {
         foreach (var isEmbedded in (bool[])[false, true])

@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
@@ -42,7 +43,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
 
             if (_wanted.Add(record.Id))
             {
-                CheckRequest(record, before, moved.View);
+                CheckRequest(record, before, moved.Changes.TakeWhile(earlier => earlier != change), moved.View);
             }
 
             // With a single device there is no fencing delay, so the executing node must start at once unless it is
@@ -167,7 +168,8 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         }
     }
 
-    private void CheckRequest(FencingRecord record, ReplicaView? before, ReplicaView view)
+    private void CheckRequest(
+        FencingRecord record, ReplicaView? before, IEnumerable<CommittedChange> earlier, ReplicaView view)
     {
         if (record.Reason.Length == 0 || record.Origin.Length == 0)
         {
@@ -175,10 +177,13 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         }
 
         // The coordinator may have based its request on the CIB before this update. The request is therefore wrong only
-        // if the target was healthy both before and after the update.
-        var states = new[] { before?.Cib, view.Cib }.OfType<Cib>()
+        // if the target was healthy before the update, at the request, and after the update. One update can contain a
+        // failure, the request and a cleanup.
+        var atRequest = before is null ? null
+            : earlier.Aggregate(before.Cib, (cib, committed) => CibChanges.Apply(cib, committed.Change).Cib);
+        var states = new[] { before?.Cib, atRequest, view.Cib }.OfType<Cib>()
             .Select(cib => cib.Status.Find(record.Target)).ToList();
-        var isClean = states.Count == 2 && states.All(state =>
+        var isClean = before is not null && states.All(state =>
             state is { IsMember: true, IsProcessUp: true, Join: "member" } && !HasFailed(state));
         if (isClean && record.Origin.StartsWith('n') && view.Epoch is EpochState.Active active
             && active.Members.Contains(record.Target))
