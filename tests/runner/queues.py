@@ -16,7 +16,7 @@ QUEUE_OF = {
     "full/packages": "packages",
     "full/manual": "packages",
     "full/benchmarks": "packages",
-    "full/databases": "packages",
+    "full/databases Ha.Lab.Tests": "packages",
 }
 LOWEST_PRIORITY = 19
 
@@ -37,7 +37,7 @@ def run_side_by_side(suites: list[Suite], run: Callable[[Suite], None]) -> None:
 
     queues: dict[str, list[Suite]] = {}
     for suite in suites:
-        queues.setdefault(QUEUE_OF.get(suite.tier, ""), []).append(suite)
+        queues.setdefault(QUEUE_OF.get(suite.name) or QUEUE_OF.get(suite.tier, ""), []).append(suite)
     threads = [
         threading.Thread(target=work, args=(queue, name == BACKGROUND), daemon=True) for name, queue in queues.items()
     ]

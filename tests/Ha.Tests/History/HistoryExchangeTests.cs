@@ -20,7 +20,8 @@ public sealed class HistoryExchangeTests : IDisposable
             node.Dispose();
         }
 
-        Directory.Delete(_folder, recursive: true);
+        // A store does not wait for a slow write when it is disposed, so that write can still create a file.
+        Eventually.True(() => Record.Exception(() => Directory.Delete(_folder, recursive: true)) is not IOException);
     }
 
     [Fact]
