@@ -36,6 +36,7 @@ internal enum Need
     Debian12Hosts,
     Debian13Hosts,
     ManualHosts,
+    GuestHosts,
 
     /// <summary>Pacemaker's recorded scheduler cases in ../shared.</summary>
     RecordedCases,

@@ -60,6 +60,7 @@ internal static class Requirements
         Need.Debian12Hosts => DebianRoot("bookworm", "./test full packages"),
         Need.Debian13Hosts => DebianRoot("trixie", "./test full packages"),
         Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy", "deploy/lab/manual root"),
+        Need.GuestHosts => DebianRoot("trixie-podman_*_curl", "deploy/lab/manual guest-root"),
 
         Need.RecordedCases => Shared("pacemaker-scheduler"),
         Need.RecordedCasesGrader => Shared("tools/scheduler-parity"),

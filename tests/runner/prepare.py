@@ -16,6 +16,7 @@ DEBIAN_PACKAGES = {
     "full/integration": "iproute2 pacemaker-cli-utils prometheus systemd",
     "full/lab": LAB,
     "full/matrix": LAB,
+    "full/pacemaker": f"{LAB} {PACEMAKER}",
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd",
     "full/vrrp": f"{LAB} keepalived frr libpcap0.8",
     "full/databases": f"{LAB} {DATABASES}",
@@ -33,6 +34,7 @@ def install(stage: Stage, tier: str) -> None:
         stage.check("deploy/lab/debian", "root", env={"HA_DEBIAN_RELEASE": release})
     if tier == "full/manual":
         stage.check("deploy/lab/manual", "root")
+        stage.check("deploy/lab/manual", "guest-root")
     if tier == "full/databases":
         conda.MYSQL.install(stage)
 

@@ -38,3 +38,10 @@ primary() { ha status vip | sed -nE 's/.* vip .* started +(n[123]).*/\1/p'; }
 
 # The cluster's record of a database of this kind counts on both replicas.
 replicated() { /run/ha/tools/crm_attribute -Gqn "$1-record-db" | grep -E " $(primary) .* n.,n.$" && healthy 3; }
+
+guest_here() { [ "$(virsh domstate guest)" = running ]; }
+
+guest_absent() { [ -z "$(pgrep qemu-system)" ]; }
+
+# Counts the lines with this text in libvirt's log of the guest.
+guest_log() { grep -c -e "$1" /var/log/libvirt/qemu/guest.log; }

@@ -22,17 +22,23 @@ public sealed class InitCommandTests : IAsyncLifetime
     [MemberData(nameof(Recipes))]
     public async Task Each_recipe_passes_the_check_and_has_a_lab_test(string recipe)
     {
-        var own = recipe switch { "service" => " --unit nginx", "postgresql" => " --param pgdata=/srv/pg", _ => "" };
+        var own = recipe switch
+        {
+            "service" or "container" => " --unit nginx",
+            "postgresql" => " --param pgdata=/srv/pg",
+            "vm" => " --param config=/etc/guest.xml",
+            _ => "",
+        } + (recipe == "vm" ? "" : " --address 10.0.0.100/24");
         var (code, output, _) = await Init(
-            $"{recipe}{own} --address 10.0.0.100/24 --fence-param username=ha --fence-param n1:ip=10.9.0.11 --fence-param n2:ip=10.9.0.12");
+            $"{recipe}{own} --fence-param username=ha --fence-param n1:ip=10.9.0.11 --fence-param n2:ip=10.9.0.12");
         Assert.Equal(0, code);
         Assert.DoesNotContain("FILL_IN", output, StringComparison.Ordinal);
         Assert.Contains("for the nodes n1, n2", output, StringComparison.Ordinal);
         var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
         Assert.True(check.Code == 0, check.Error);
         Assert.Contains(
-            $" ha init {recipe} ", File.ReadAllText(Path.Combine(SourceTree.Root, "tests/Ha.Lab.Tests/manual/recipes.txt")),
-            StringComparison.Ordinal);
+            Directory.GetFiles(Path.Combine(SourceTree.Root, "tests/Ha.Lab.Tests/manual"), "*.txt"),
+            script => File.ReadAllText(script).Contains($" ha init {recipe} ", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -81,6 +87,8 @@ public sealed class InitCommandTests : IAsyncLifetime
     [InlineData("service --fence-param n7:ip=1")]
     [InlineData("service --fence-param ip")]
     [InlineData("redis --unit redis")]
+    [InlineData("vm --address 10.0.0.1")]
+    [InlineData("container --param a=b")]
     [InlineData("oracle")]
     public async Task A_bad_option_writes_nothing(string arguments)
     {

@@ -25,8 +25,8 @@ internal sealed class InitCommand
     };
 
     private readonly Option<string?> _address = new("--address") { Description = "Use this virtual IP, such as 10.0.0.100 or 10.0.0.100/24", HelpName = "IP" };
-    private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (only for 'ha init service' and 'ha init haproxy')" };
-    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a parameter of the database agent (repeatable)", HelpName = "NAME=VALUE" };
+    private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (only for the recipes service, haproxy and container)" };
+    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a parameter of the database or virtual machine (repeatable)", HelpName = "NAME=VALUE" };
     private readonly Option<string?> _fence = new("--fence")
     {
         Description = $"Fence nodes with this agent, with 'watchdog', or with 'none' in a test cluster (default: {RecipeFencing.DefaultAgent})",
@@ -146,8 +146,9 @@ internal sealed class InitCommand
                 $"--fence-param names the unknown node '{UserText.Printable(stray.Node!)}'. The nodes are {string.Join(", ", request.Nodes)}.",
             { Address: { } address } when !IsAddress(address) =>
                 $"--address '{UserText.Printable(address)}' is not an IP address. Use a form such as 10.0.0.100 or 10.0.0.100/24.",
-            { Unit: not null, Recipe.IsDatabase: true } => $"'ha init {request.Recipe.Name}' does not take --unit, because the cluster starts the database server without a systemd unit.",
-            { Parameters.Count: > 0, Recipe.IsDatabase: false } => $"'ha init {request.Recipe.Name}' does not take --param, because a systemd unit has no parameters.",
+            { Address: not null, Recipe.Name: "vm" } => "'ha init vm' does not take --address, because the guest keeps its own address when it moves.",
+            { Unit: not null, Recipe.HasUnit: false } => $"'ha init {request.Recipe.Name}' does not take --unit, because the cluster starts this resource without a systemd unit.",
+            { Parameters.Count: > 0, Recipe.HasUnit: true } => $"'ha init {request.Recipe.Name}' does not take --param, because a systemd unit has no parameters.",
             { Unit: { } unit } when unit.Length == 0 || !unit.All(one => char.IsAsciiLetterOrDigit(one) || "@_.-\\".Contains(one)) =>
                 $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
             { Fence: "watchdog", Nodes.Count: < 3 } => "Watchdog fencing needs at least three nodes. Choose a fence agent from 'ha agent list fence_'.",
@@ -181,7 +182,7 @@ internal sealed class InitCommand
             draft.Steps.Add("Run 'ha fence test' on every node. It checks the fence devices and switches nothing off.");
         }
 
-        draft.Steps.Add($"Run 'ha test failover {test}', and meanwhile drain or power off the node that has the virtual IP.");
+        draft.Steps.Add($"Run 'ha test failover {test}', and meanwhile drain or power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}.");
         string? old = null;
         if (!isDryRun)
         {

@@ -1,7 +1,7 @@
 namespace Ha.Node.Commands.Recipes;
 
 /// <summary>A kind of service for which <c>ha init</c> writes a configuration. Each one has a lab test in
-/// tests/Ha.Lab.Tests/manual/recipes.txt.</summary>
+/// tests/Ha.Lab.Tests/manual.</summary>
 /// <param name="Name">The name on the command line.</param>
 /// <param name="Summary">What the configuration runs.</param>
 /// <param name="Test">The arguments of <c>ha test failover</c>, with ADDRESS for the virtual IP.</param>
@@ -41,10 +41,23 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
                 "On every node, install Redis and disable its unit ('systemctl disable --now redis-server' on Debian), so that only the cluster starts it. To keep a running primary, see redis.md instead.",
                 "On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass' in redis.conf. Use the password that you also store with 'ha secret set'.",
             ]),
+        new(
+            "container", "A virtual IP and a Podman container that run together on one node", "ADDRESS --kind tcp --port PORT",
+            [
+                $"On every node, install Podman 4.4 or later, and describe the container in /etc/containers/systemd/UNIT.container, without an [Install] section. {Manual}/containers-and-vms.md has an example.",
+                "On every node, run 'systemctl daemon-reload', and pull the image, so that a failover does not wait for a download.",
+            ]),
+        new(
+            "vm", "A libvirt guest that moves by live migration", "GUEST-ADDRESS --kind tcp --port PORT",
+            [
+                "On every node, install libvirt, QEMU, resource-agents and libxml2-utils, and run 'systemctl disable libvirt-guests', so that only the cluster starts and stops the guest.",
+                "Put the guest's disks on storage that all nodes share, and copy its XML file to every node. Run 'virsh autostart --disable GUEST' where the guest is defined.",
+                $"Allow root on every node to connect to libvirt on the other nodes by their node names; see {Manual}/containers-and-vms.md.",
+            ]),
     ];
 
-    /// <summary>True if the recipe uses a built-in database agent instead of a systemd unit.</summary>
-    public bool IsDatabase => Name is not ("service" or "haproxy");
+    /// <summary>True if the recipe runs a systemd unit, which has no parameters.</summary>
+    public bool HasUnit => Name is "service" or "haproxy" or "container";
 }
 
 /// <summary>The facts and options from which a configuration is generated.</summary>
@@ -62,7 +75,7 @@ internal sealed record RecipeRequest(Recipe Recipe, string Cluster, IReadOnlyLis
     /// <summary>The systemd unit; null if it was not given.</summary>
     public string? Unit { get; init; }
 
-    /// <summary>Parameters of the database agent.</summary>
+    /// <summary>Parameters of the resource agent.</summary>
     public IReadOnlyList<RecipeParameter> Parameters { get; init; } = [];
 
     /// <summary>A fence agent, "watchdog" or "none"; null if it was not given.</summary>

@@ -10,9 +10,13 @@ internal static class RecipeFile
     {
         var recipe = request.Recipe;
         var unit = request.Unit ?? (recipe.Name == "haproxy" ? "haproxy" : null);
-        var resources = recipe.IsDatabase ? Database(request, draft)
-            : recipe.Name == "haproxy" ? Haproxy(request, unit, draft)
-            : Service(request, unit, draft);
+        var resources = recipe.Name switch
+        {
+            "haproxy" => Haproxy(request, unit, draft),
+            "service" or "container" => Service(request, unit, draft),
+            "vm" => VirtualMachine(request, draft),
+            _ => Database(request, draft),
+        };
         var fencing = RecipeFencing.Of(request, draft);
         draft.Steps.AddRange(recipe.Steps.Select(step => step.Replace("UNIT", unit ?? "UNIT", StringComparison.Ordinal)));
         return $$"""
@@ -93,6 +97,31 @@ internal static class RecipeFile
         }
         """;
 
+    private static string VirtualMachine(RecipeRequest request, RecipeDraft draft)
+    {
+        List<(string Name, string? Value, string Comment)> values =
+            [("config", null, ""), ("hypervisor", "qemu:///system", ""), ("migration_transport", "ssh", "")];
+        return $$"""
+            resources {
+              # Run 'ha agent describe VirtualDomain' for all parameters.
+              guest {
+                agent = "ocf:heartbeat:VirtualDomain"
+                params {
+            {{Parameters(values, "the guest's XML file", request, draft)}}
+                }
+                meta.allow-migrate = true   # Move the running guest, without a shutdown and a boot.
+                op {
+                  start { timeout = 90s }
+                  stop { timeout = 120s }   # The agent destroys a guest that does not shut down in time.
+                  migrate_to { timeout = 10m }   # If a migration fails or times out, the guest is restarted.
+                  migrate_from { timeout = 60s }
+                  monitor { interval = 10s, timeout = 30s }
+                }
+              }
+            }
+            """;
+    }
+
     private static string Database(RecipeRequest request, RecipeDraft draft) => $$"""
         resources {
         {{VirtualIp(request, draft)}}
@@ -153,6 +182,14 @@ internal static class RecipeFile
         values.Add(request.Nodes.Count > 2
             ? ("when_alone", "wait", "Acknowledge no writes while no replica is connected.")
             : ("when_alone", "go-on", "Keep accepting writes without a replica. They then exist on one node only."));
+        return Parameters(values, "the data directory", request, draft);
+    }
+
+    // A value is null if it is a path that the administrator must supply, which missingPath describes.
+    private static string Parameters(
+        List<(string Name, string? Value, string Comment)> values, string missingPath, RecipeRequest request,
+        RecipeDraft draft)
+    {
         foreach (var given in request.Parameters)
         {
             values.RemoveAll(value => value.Name == given.Name);
@@ -160,7 +197,7 @@ internal static class RecipeFile
         }
 
         return string.Join('\n', values.Select(one =>
-            $"      {HoconWriter.Key(one.Name)} = {draft.Value(one.Value, "the data directory", $"--param {one.Name}=PATH")}"
+            $"      {HoconWriter.Key(one.Name)} = {draft.Value(one.Value, missingPath, $"--param {one.Name}=PATH")}"
             + (one.Comment.Length > 0 ? $"   # {one.Comment}" : "")));
     }
 }
