@@ -65,7 +65,7 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
                 // keepalived ignores the label of an IPv6 address too.
                 case ("label" or "track_group", _):
                 case ("scope", _) when line.Name.StartsWith("fe80:", StringComparison.OrdinalIgnoreCase):
-                    file.Note(line, $"was imported without {option}{value}");
+                    file.Note(line, $"was imported without {option}{value}, which ha does not use for this address");
                     break;
                 default:
                     file.Lose(line, $"was imported without {option}{value}, which is not supported");

@@ -67,7 +67,7 @@ internal static class KeepalivedChecks
         {
             if (statement is { Name: "process", Words.Count: > 2 })
             {
-                file.Lose(statement, "is matched only by name; use a vrrp_script with 'pgrep -f' to match its arguments");
+                file.Lose(statement, "was imported without its arguments, because ha matches a process only by name; to match arguments too, use a vrrp_script with 'pgrep -f'");
             }
 
             if (statement is not { Name: "quorum", Value: "1" })
@@ -127,7 +127,7 @@ internal static class KeepalivedChecks
     {
         if (statement.Name == name && check.Exists(entry => entry.Item1 == name))
         {
-            file.Note(statement, "was skipped, because it is already set; keepalived ignores it too");
+            file.Note(statement, "was skipped, because the same block already sets it; keepalived also ignores the repetition");
         }
         else if (statement.Name == name)
         {

@@ -100,9 +100,13 @@ internal sealed class KeepalivedFile(
         {
             SendsMail |= !BooleanText.IsFalse(statement.Value);
         }
+        else if (statement.Name.StartsWith("lvs_sync_daemon", StringComparison.Ordinal))
+        {
+            Lose(statement, "was skipped, so IPVS connections are no longer synchronized; remove it if you do not use IPVS");
+        }
         else if (KeepalivedImport.IsMinor(statement.Name))
         {
-            Note(statement, "was skipped");
+            Note(statement, "was skipped; it does not affect which host has an address");
         }
         else if (!KeepalivedImport.IsHarmless(statement.Name))
         {

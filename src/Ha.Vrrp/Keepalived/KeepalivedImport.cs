@@ -24,9 +24,9 @@ public static class KeepalivedImport
     private static readonly HashSet<string> s_harmless = new(StringComparer.Ordinal)
     {
         "router_id", "dynamic_interfaces", "vrrp_rt_priority", "vrrp_priority",
-        "vrrp_no_swap", "vrrp_rlimit_rttime", "vrrp_garp_interval", "vrrp_gna_interval", "vrrp_version", "debug", "state",
+        "vrrp_no_swap", "vrrp_rlimit_rttime", "vrrp_version", "debug", "state",
         "smtp_connect_timeout", "max_auto_priority", "vrrp_skip_check_adv_addr",
-        "vmac_xmit_base", "accept", "native_ipv6", "checker_priority", "default_interface", "process_names",
+        "accept", "native_ipv6", "checker_priority", "default_interface", "process_names",
         "no_virtual_ipaddress", "checker_no_swap", "skip_check_adv_addr",
     };
 
@@ -34,7 +34,7 @@ public static class KeepalivedImport
     // balancer, and do not affect which host has an address. Dropping any other keyword is a problem.
     private static readonly string[] s_minorPrefixes =
     [
-        "lvs_", "checker_", "bfd_priority", "bfd_no_swap", "bfd_rt", "garp_", "vrrp_garp_", "vrrp_netlink_", "vrrp_rx_bufs",
+        "lvs_", "checker_", "bfd_priority", "bfd_no_swap", "bfd_rt", "garp_", "vrrp_garp_", "vrrp_gna_", "vrrp_netlink_", "vrrp_rx_bufs",
         "vrrp_cpu_", "vrrp_rlimit", "process_monitor_", "process_name", "vrrp_process_name", "kernel_rx_buf_size",
         "min_auto_priority", "smtp_helo_name", "no_email_faults", "vrrp_iptables", "vrrp_ipsets", "nftables", "linkbeat_",
         "promote_secondaries", "umask", "tmp_config_directory", "log_unknown_vrids", "vrrp_lower_prio_no_advert",
@@ -131,7 +131,7 @@ public static class KeepalivedImport
                 file.Lose(statement, "was skipped, because load balancing is not supported; keep running keepalived for load balancing only, with 'keepalived -C'");
                 break;
             case "static_ipaddress" or "static_routes" or "static_rules" when statement.Block is [_, ..]:
-                file.Lose(statement, "was skipped; move its entries to the host's network configuration");
+                file.Lose(statement, "was skipped, because ha does not manage static addresses, routes or rules; move its entries to the host's network configuration");
                 break;
             case "static_ipaddress" or "static_routes" or "static_rules":
                 break;
@@ -211,8 +211,8 @@ public static class KeepalivedImport
                     break;
                 case "vrrp_strict":
                     file.Lose(
-                        statement, "was skipped, so unlike keepalived in strict mode, ha accepts packets to the virtual IPs and uses passwords; "
-                        + "remove vrrp_strict, or set accept = false for the routers to drop those packets");
+                        statement, "was skipped, so unlike keepalived in strict mode, ha accepts packets to the virtual IPs and does not ignore auth_pass; "
+                        + "remove vrrp_strict, or, to drop those packets, set accept = false on each router");
                     break;
                 default:
                     file.Drop(statement);
@@ -242,6 +242,9 @@ public static class KeepalivedImport
                     break;
                 case "sync_group_tracking_weight" or "global_tracking":
                     hasWeights = true;
+                    break;
+                case var name when file.InstanceNames.Contains(name):
+                    file.Note(statement, "was not added to the sync group, because it is outside the 'group' block; keepalived ignores it too");
                     break;
                 default:
                     file.Drop(statement);

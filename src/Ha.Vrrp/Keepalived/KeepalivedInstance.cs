@@ -113,7 +113,7 @@ internal sealed class KeepalivedInstance
                     _member.Insert(0, ("priority", isHighest ? HoconWriter.Text("254") : priority));
                     if (isHighest)
                     {
-                        _file.Note(statement, "was changed to 254, because 255 is reserved for a host that has the virtual IP as a permanent address");
+                        _file.Note(statement, "was changed to 254, because 255 is reserved for a host that has the virtual IP as a permanent address; the other hosts need 253 or less");
                     }
                 }
 
@@ -226,7 +226,7 @@ internal sealed class KeepalivedInstance
         if (sent != seconds)
         {
             _file.Note(statement, string.Create(
-                CultureInfo.InvariantCulture, $"was changed to {sent:0.##}, as keepalived does, because VRRP version {_version} does not support {seconds}"));
+                CultureInfo.InvariantCulture, $"was changed to {sent:0.##}, as keepalived does, because VRRP version {_version} does not support an interval of {seconds} s"));
         }
 
         Add("advertise-interval", _file.Seconds(statement, sent.ToString(CultureInfo.InvariantCulture)));

@@ -52,7 +52,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (key == "notify" && kind == "GROUP")
         {
-            file.Lose(statement, "is called with INSTANCE and the first router's name, instead of GROUP and the group's name");
+            file.Lose(statement, "script now gets the arguments INSTANCE and the first router's name, instead of GROUP and the group's name");
         }
 
         _entries.Add((key, KeepalivedFile.Texts(KeepalivedFile.Command(statement.Value))));

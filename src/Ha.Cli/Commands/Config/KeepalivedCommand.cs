@@ -18,7 +18,7 @@ internal static class KeepalivedCommand
         var force = new Option<bool>("--force") { Description = "Overwrite the --out file if it exists" };
         var configId = new Option<string?>("--config-id", "-i")
         {
-            Description = "Select the lines that start with @ID, as 'keepalived -i' does (default: the host name)",
+            Description = "The ID that selects the conditional @ID lines of keepalived.conf, as with 'keepalived -i' (default: the host name)",
         };
         var command = new Command("keepalived", "Convert keepalived.conf for 'ha vrrp run', and report what cannot be converted")
         {
@@ -73,7 +73,8 @@ internal static class KeepalivedCommand
 
             call.Note(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{path}: {reply.Notes.Length} notes, {reply.Problems.Length} problems. Next, run 'ha vrrp check {output ?? "FILE"} --name {node}'."));
+                $"{path}: {reply.Notes.Length} note{(reply.Notes.Length == 1 ? "" : "s")}, {reply.Problems.Length} problem{(reply.Problems.Length == 1 ? "" : "s")}. "
+                + $"Next, run 'ha vrrp check {output ?? "FILE"} --name {node}'."));
         }
 
         return reply.Problems.Length > 0 ? ExitCode.BadConfiguration : ExitCode.Ok;

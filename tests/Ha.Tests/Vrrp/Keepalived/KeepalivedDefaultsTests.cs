@@ -28,10 +28,20 @@ public sealed class KeepalivedDefaultsTests
     [InlineData("", "use_vmac vrrp.51", "was imported without the device name vrrp.51")]
     [InlineData("", "virtual_routes {\n10.2.0.0/16\n}", "a gateway (via) or an interface (dev) is required")]
     [InlineData("", "notify /x/all.sh\nnotify_master /x/up.sh app", "runs as script-user")]
+    [InlineData("", "use_vmac\nvmac_xmit_base", "vmac_xmit_base is not supported")]
+    [InlineData("", "lvs_sync_daemon_interface eth1", "IPVS connections are no longer synchronized")]
     [InlineData("", "no_such_keyword", "no_such_keyword is not supported")]
     [InlineData("vrrp_instance V {\ninterface eth1\nvirtual_router_id 6\n}", "", "V is defined twice")]
     public void Lost_behavior_is_a_problem(string before, string lines, string expected) => Assert.Contains(
         Import(before, lines).Problems, problem => problem.Contains(expected, StringComparison.Ordinal));
+
+    [Fact]
+    public void An_instance_outside_the_group_block_is_only_noted()
+    {
+        var result = Import("vrrp_sync_group G {\nV\n}", "");
+        Assert.Empty(result.Problems);
+        Assert.Contains(result.Notes, note => note.Contains("outside the 'group' block", StringComparison.Ordinal));
+    }
 
     private static KeepalivedResult Import(string before, string lines) =>
         KeepalivedImport.Of($"{before}\nvrrp_instance V {{\ninterface eth0\nvirtual_router_id 5\n{lines}\n}}\n", "lb1");
