@@ -40,8 +40,8 @@ internal static class PatchRules
         {
             return held.Fail(view.Cib, held.Phase switch
             {
-                PatchPhase.Running => "its command did not finish in time",
-                PatchPhase.Rebooting => "it did not return from its reboot in time",
+                PatchPhase.Running => "the patch command did not finish in time",
+                PatchPhase.Rebooting => "the node did not return from its reboot in time",
                 _ => "the cluster did not become healthy in time",
             });
         }

@@ -36,7 +36,7 @@ public sealed record HistoryServer(Uri Address, string Owner)
         !Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Scheme is not (Postgres or MariaDb)
             || address.Host.Length == 0 || address.UserInfo.Length == 0 || address.AbsolutePath.Trim('/').Length == 0
             || address.AbsolutePath.Count(letter => letter == '/') != 1 || address.Fragment.Length > 0
-            ? "is not a database URL. Use none, postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE"
+            ? "is not a database URL. Use postgresql://USER@HOST/DATABASE, mariadb://USER@HOST/DATABASE or the word 'none'"
         : address.UserInfo.Contains(':', StringComparison.Ordinal)
             ? "must not contain a password. Store the password with 'ha secret set NAME', and set history-password = \"secret://NAME\""
         : address.Query.Length > 0 && !s_sslModes.Any(mode => address.Query == ModeKey + mode)

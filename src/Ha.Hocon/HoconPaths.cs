@@ -118,9 +118,9 @@ internal static class HoconPaths
         var what = isKey ? "key" : "path";
         var (message, fix) = (parts.Count, isLast) switch
         {
-            (0, false) => ($"a {what} may not begin with a dot", "write \"\" for an empty name"),
+            (0, false) => ($"a {what} may not begin with a dot", "remove the dot, or write \"\" before it for an empty name"),
             ( > 0, true) => ($"a {what} may not end with a dot", "remove the dot"),
-            ( > 0, false) => ($"a {what} may not contain two dots in a row", "write \"\" for an empty name"),
+            ( > 0, false) => ($"a {what} may not contain two dots in a row", "remove one dot, or write \"\" between the dots for an empty name"),
             _ when text.IsEnd || text.Here is '\n' or '}' => ($"a {what} is expected", ""),
             _ => ($"a {what} is expected, not '{HoconText.Show(text.Here)}'", text.Here == '*' ? "put it in quotes"
                 : ""),

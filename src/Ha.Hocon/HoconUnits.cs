@@ -131,7 +131,7 @@ public static class HoconUnits
                 value = new HoconPeriod(amount, 0, 0);
                 return "";
             default:
-                return $"'{unit}' is not a calendar unit (use d, w, m for months, or y)";
+                return $"'{unit}' is not a calendar unit (use d for days, w for weeks, m for months or y for years)";
         }
     }
 

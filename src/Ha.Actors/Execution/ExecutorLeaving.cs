@@ -30,7 +30,7 @@ public sealed partial class ExecutorActor
                 break;
             case LeaveStep.EnterMaintenance:
                 Propose(new CibChange.SetAttribute(
-                    _self, "maintenance", "true", IsPermanent: false, "paused resources depend on the remaining ones"));
+                    _self, "maintenance", "true", IsPermanent: false, "ha is stopping, but unmanaged resources prevent other resources on this node from being stopped"));
                 break;
             case LeaveStep.StopLocally:
                 _stopReason = LeavingReason;

@@ -170,7 +170,7 @@ public static class LeaveMachine
             ? new LeaveStep.Wait()
             : new LeaveStep.End(
                 IsClean: true,
-                $"{text} Other nodes rely on this host's watchdog, so it resets the host unless ha is started again. To avoid that, run 'ha pause' before stopping ha.");
+                $"{text} This host's watchdog stays armed for fencing, so it resets the host unless ha is started again. To avoid that, run 'ha pause' before stopping ha.");
     }
 
     /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>

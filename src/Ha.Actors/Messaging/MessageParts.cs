@@ -65,7 +65,7 @@ public sealed class PartCollector
         if (bytes.Length is < MessageParts.HeaderBytes or > MessageParts.HeaderBytes + MessageParts.MaxPartBytes
             || BinaryPrimitives.ReadUInt16BigEndian(bytes) != MessageParts.Magic)
         {
-            return "not a message fragment";
+            return "the packet has an invalid size or header";
         }
 
         var number = BinaryPrimitives.ReadUInt32BigEndian(bytes[2..]);
@@ -92,7 +92,7 @@ public sealed class PartCollector
             || begun.Parts.Count != index)
         {
             _unfinished.Remove(sender);
-            return "earlier fragments are missing";
+            return "earlier fragments of the message are missing";
         }
 
         var parts = _unfinished[sender].Parts;

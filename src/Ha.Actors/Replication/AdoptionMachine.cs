@@ -121,7 +121,7 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} has a different copy of the cluster state (CIB) than the one that the nodes agreed to synchronize to.");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the copy that all nodes are synchronizing to. Ignoring its report.");
                     return state;
                 }
 
@@ -174,7 +174,7 @@ internal static class AdoptionMachine
         if (before is null || last != adopting.Base.Hash
             || ReplicaLog.FirstBroken(before.Value, received.After, entries) is not null)
         {
-            return DiscardTransfer(step, state, adopting, "the received changes do not fit this node's copy");
+            return DiscardTransfer(step, state, adopting, "the checksums of the received changes do not match this node's copy or the expected result");
         }
 
         return Adopt(step, state, adopting, received.After, snapshot, entries);
@@ -241,7 +241,7 @@ internal static class AdoptionMachine
         {
             step.Log(
                 LogLevel.InfoLevel,
-                $"Setting aside {log.LastIndex - keepThrough} CIB changes that never took effect, because the rest of the cluster did not receive them.");
+                $"Discarding {log.LastIndex - keepThrough} CIB changes that never took effect, because the rest of the cluster did not receive them.");
             log = log.Truncate(keepThrough);
         }
 

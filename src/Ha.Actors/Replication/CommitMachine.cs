@@ -398,7 +398,7 @@ internal static class CommitMachine
             {
                 working = working with { Start = started };
                 step.Log(LogLevel.InfoLevel, EpochReasons.Started(started));
-                step.Log(LogLevel.DebugLevel, $"epoch {started.Epoch} starts at index {index}");
+                step.Log(LogLevel.DebugLevel, $"cluster membership number {started.Epoch} starts at entry {index} of the CIB change log");
             }
         }
 

@@ -104,7 +104,7 @@ public sealed record ReplicaLog
         {
             if (!SnapshotCodec.TryDecode(snapshot, out var read, out var error))
             {
-                return (new ReplicaLog(), $"the snapshot at {snapshot.Index} cannot be read: {error}");
+                return (new ReplicaLog(), $"the CIB snapshot at change number {snapshot.Index} cannot be read: {error}");
             }
 
             log = read!;
@@ -268,12 +268,12 @@ public sealed record ReplicaLog
         {
             if (entry.Index != beforeIndex + 1)
             {
-                return (beforeIndex + 1, $"entry {beforeIndex + 1} is missing, and the next entry is {entry.Index}");
+                return (beforeIndex + 1, $"CIB change log entry {beforeIndex + 1} is missing, and the next entry is {entry.Index}");
             }
 
             if (SharedWork.Of(entry, before.Hex, s_hashAfter) != entry.Hash.Hex)
             {
-                return (entry.Index, $"entry {entry.Index} has the wrong checksum");
+                return (entry.Index, $"CIB change log entry {entry.Index} has the wrong checksum");
             }
 
             (before, beforeIndex) = (entry.Hash, entry.Index);

@@ -160,7 +160,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         var length = Take(4) is { Length: 4 } bytes ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
         if (length < 0 || length > _left.Length)
         {
-            Fail("a length exceeds the message size");
+            Fail("a field's declared length exceeds the message size");
             return 0;
         }
 

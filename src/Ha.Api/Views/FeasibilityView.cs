@@ -66,7 +66,7 @@ internal static class FeasibilityView
             && resource.Targets.Except(resource.ActiveOn).Any(node => move.ToNode is not null || from.Contains(node)));
         return back is null ? null
             : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then immediately to {back.Targets.Except(back.ActiveOn).First()} ({back.Text}). "
-                + "A move leaves no constraint behind, so raise the resource-stickiness or change the location constraints first";
+                + "'ha move' creates no location constraint that would keep it in place, so raise its resource-stickiness or change its location constraints first";
     }
 
     private static string? WhyNotPlaced(Cib cib, CibChange change, long now)

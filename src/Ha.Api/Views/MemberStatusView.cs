@@ -57,6 +57,11 @@ internal static class MemberStatusView
         {
             attention.Add(new AttentionReply(failed.FailureText, failed.Advice));
         }
+        else if (PatchLock.Of(cib) is { Phase: PatchPhase.Running or PatchPhase.Rebooting } held)
+        {
+            attention.Add(new AttentionReply(
+                $"{held.Node} is being patched by 'ha node patch'.", "If that command was interrupted, run 'ha node patch --unlock'."));
+        }
 
         return attention.Count == 0 && nodes.SequenceEqual(status.Nodes) ? status : status with
         {
@@ -118,7 +123,7 @@ internal static class MemberStatusView
         return view.IsActive || view.EngineNodes.IsEmpty || unknown.Count == 0 ? [] :
         [
             new AttentionReply(
-                $"The cluster configuration lists {string.Join(", ", unknown)} as voting nodes, but the cluster's nodes are "
+                $"The cluster configuration lists {string.Join(", ", unknown)} as voting nodes, but the actual node list (nodes.conf or corosync.conf) has only "
                 + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If quorum cannot be reached, run 'ha cluster recover' on one node.",
                 "ha cluster recover --help"),
         ];

@@ -214,7 +214,7 @@ internal static class StatusView
         foreach (var (resource, nodes) in HealthRules.WithoutSpareNode(cib, plan))
         {
             yield return new AttentionReply(
-                $"{resource} cannot fail over, because it has failed on {nodes}. Correct the cause, then clear the failure.", $"ha cleanup {resource}");
+                $"{resource} cannot fail over, because it has failed on {nodes} and is banned there. Correct the cause, then clear the failure.", $"ha cleanup {resource}");
         }
 
         foreach (var note in AgentNotes.Of(cib))

@@ -47,7 +47,7 @@ internal static class AlertReader
 
         if (!alert.Attributes.IsEmpty && !alert.Events.Contains("attributes"))
         {
-            ReportError(body, "attributes", "has no effect unless events includes attributes", "add attributes to events");
+            ReportError(body, "attributes", "has no effect unless the alert's 'events' list includes 'attributes'", "add 'attributes' to the alert's 'events' list");
         }
 
         CheckSecrets(parameters, alert);

@@ -67,7 +67,7 @@ public static class PropertyCatalog
             "stonith-action"),
         new("fencing-timeout", ValueKind.Duration, "60s", "Time limit for a fence device, including retries, unless the device sets its own timeout",
             Alias: "stonith-timeout"),
-        new("fencing-max-attempts", ValueKind.Integer, "", "How many times each node tries to fence a target before further retries wait for cluster-recheck-interval. If unset, retries are at most a minute apart",
+        new("fencing-max-attempts", ValueKind.Integer, "", "Failed attempts per node after which fencing is retried only once per cluster-recheck-interval. If unset, retries are at most a minute apart",
             Alias: "stonith-max-attempts"),
         new("fencing-reaction", ValueKind.Word, "stop", "What a node does when it is notified that it has been fenced",
             ["stop", "panic"], "fence-reaction"),
@@ -112,14 +112,14 @@ public static class PropertyCatalog
             ["default", "utilization", "balanced", "minimal"]),
         new("node-health-strategy", ValueKind.Word, "none", "How node attributes whose names start with #health affect placement",
             ["none", "migrate-on-red", "only-green", "progressive", "custom"]),
-        new("node-health-base", ValueKind.Score, "0", "Initial health score of each node, with node-health-strategy = progressive"),
-        new("node-health-green", ValueKind.Score, "0", "Score of a health attribute that is green, with the progressive or custom strategy"),
-        new("node-health-yellow", ValueKind.Score, "0", "Score of a health attribute that is yellow, with the progressive or custom strategy"),
-        new("node-health-red", ValueKind.Score, "-INFINITY", "Score of a health attribute that is red, with the progressive or custom strategy"),
+        new("node-health-base", ValueKind.Score, "0", "Score to which a node's #health attributes are added. Used only if node-health-strategy is progressive"),
+        new("node-health-green", ValueKind.Score, "0", "Score of a #health node attribute whose value is green. Used if node-health-strategy is progressive or custom"),
+        new("node-health-yellow", ValueKind.Score, "0", "Score of a #health node attribute whose value is yellow. Used if node-health-strategy is progressive or custom"),
+        new("node-health-red", ValueKind.Score, "-INFINITY", "Score of a #health node attribute whose value is red. Used if node-health-strategy is progressive or custom"),
         new("pe-error-series-max", ValueKind.Integer, "-1", "Read for compatibility; has no effect"),
         new("pe-warn-series-max", ValueKind.Integer, "5000", "Read for compatibility; has no effect"),
         new("pe-input-series-max", ValueKind.Integer, "4000", "Read for compatibility; has no effect"),
-        new("access-admins", ValueKind.Text, "", "Users and @groups in the haclient group who have full access. If all access-* options are empty, all members of haclient have it"),
+        new("access-admins", ValueKind.Text, "", "Users and @groups who have full access; users must also be in haclient. If all access-* options are empty, all haclient members have full access"),
         new("access-operators", ValueKind.Text, "", "Users and @groups who may move, start, stop and clean up resources, drain nodes, and confirm that a node is powered off"),
         new("access-viewers", ValueKind.Text, "", "Users and @groups who have read-only access, with secrets hidden"),
         new("enable-acl", ValueKind.Boolean, "false", "Read for compatibility; use access-admins, access-operators and access-viewers instead"),
@@ -148,7 +148,7 @@ public static class PropertyCatalog
     public static IReadOnlyList<PropertyDefinition> Meta { get; } =
     [
         new("priority", ValueKind.Score, "0", "If not all resources can run, those with a higher priority are placed first"),
-        new("critical", ValueKind.Boolean, "true", "Whether this resource influences the placement of resources it is colocated with. If false, it is stopped when it cannot run on their node, and they stay"),
+        new("critical", ValueKind.Boolean, "true", "Whether this resource influences the placement of resources it is colocated with. If false and it cannot run on their node, it is stopped instead of moving them"),
         new("target-role", ValueKind.Word, "Started", "The state in which the cluster keeps the resource",
             ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"]),
         new("is-managed", ValueKind.Boolean, "true", "Whether the cluster may start and stop the resource. An unmanaged resource is still monitored"),
@@ -189,7 +189,7 @@ public static class PropertyCatalog
     /// <summary>The settings of an operation, which are set in a resource's op section or in op-defaults.</summary>
     public static IReadOnlyList<PropertyDefinition> Operation { get; } =
     [
-        new("name", ValueKind.Text, "", "The agent action, if it differs from the operation's key, as for a second monitor"),
+        new("name", ValueKind.Text, "", "The agent action to run (default: the operation's key). Needed to define an action twice, as in deep-check { name = monitor }"),
         new("interval", ValueKind.Duration, "0", "Time between runs of a recurring operation; 0 if it does not recur"),
         new("timeout", ValueKind.Duration, "20s", "Time after which the agent is killed and the operation fails"),
         new("role", ValueKind.Word, "", "The role that the resource must have for this recurring operation to run",
@@ -218,9 +218,9 @@ public static class PropertyCatalog
     public static IReadOnlyList<PropertyDefinition> Totem { get; } =
     [
         new("token", ValueKind.Duration, "3s", "Time without a response after which corosync declares a node failed"),
-        new("token-coefficient", ValueKind.Duration, "650ms", "Time that is added to token for each node beyond two"),
+        new("token-coefficient", ValueKind.Duration, "650ms", "Time that is added to corosync's token timeout for each node beyond two"),
         new("consensus", ValueKind.Duration, "",
-            "Time that corosync waits for the nodes to agree on a new membership (default: 1.2 times token)"),
+            "Time that corosync waits for the nodes to agree on a new membership (default: 1.2 times the token timeout)"),
         new("crypto-cipher", ValueKind.Word, "aes256", "Cipher that encrypts corosync's traffic",
             ["aes256", "aes192", "aes128", "none"]),
         new("crypto-hash", ValueKind.Word, "sha256", "Hash that authenticates corosync's traffic",

@@ -81,7 +81,7 @@ internal static class ResourceReader
             if (!seen.TryAdd((name, interval), at))
             {
                 operation.Diagnostics.Error(
-                    "HA2024", at, $"{operation.Path} is a second {name} with the interval {HoconUnits.Show(interval)}",
+                    "HA2024", at, $"{operation.Path} is a second {name} operation with the interval {HoconUnits.Show(interval)}",
                     "use different intervals, such as 10s and 11s",
                         new RelatedPlace(seen[(name, interval)], "first defined here"));
             }
@@ -106,7 +106,7 @@ internal static class ResourceReader
                 "HA2025", at, $"'{name}' is not a known agent action",
                 Suggestion.Nearest(name, Actions) is { } meant
                     ? $"did you mean {meant}?"
-                    : $"set name in {operation.Path} to one of: {string.Join(", ", Actions)}");
+                    : $"set the key 'name' in {operation.Path} to one of: {string.Join(", ", Actions)}");
         }
     }
 

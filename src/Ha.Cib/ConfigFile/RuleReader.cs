@@ -68,7 +68,7 @@ internal static class RuleReader
         if (test.Operation.Length == 0 || (test is { Value: null, Operation: not ("defined" or "not_defined") }))
         {
             body.Diagnostics.Error(
-                "HA2042", body.Place, $"{body.Path} needs an operation and a value",
+                "HA2042", body.Place, $"{body.Path} needs the keys 'operation' (the comparison) and 'value'",
                 "write { attribute = NAME, operation = eq, value = VALUE }, or operation = defined");
         }
 

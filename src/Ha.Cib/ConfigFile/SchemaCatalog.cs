@@ -33,7 +33,7 @@ public static class SchemaCatalog
         Object("clones", "Resources that run on several nodes, by id"),
         Object("bundles", "Pacemaker's container bundles; not supported"),
         Object("fencing", "Fence devices, by id"),
-        Object("fencing-levels", "For each node, \"/PATTERN/\" or \"ATTRIBUTE=VALUE\", the levels to try in order: [[first], [second, third]]. All devices of a level must succeed"),
+        Object("fencing-levels", "Levels of fence devices to try in order, such as n1 = [[ipmi], [pdu1, pdu2]]. All devices of a level must succeed. Each key is a node name, \"/PATTERN/\" or \"ATTRIBUTE=VALUE\""),
         Object("constraints", "Location, colocation, ordering and ticket constraints"),
         Object("alerts", "Notifications about cluster events, by id"),
         Object("tags", "Named lists of resource ids, for use in constraints"),
@@ -59,7 +59,7 @@ public static class SchemaCatalog
         Object("attributes", "Node attributes that rules can test, such as site = east"),
         Object("attributes-sets", "Named sets of attributes, each of which applies while its rule matches"),
         Object("utilization", "The node's capacity, such as cpu = 8. See placement-strategy"),
-        Object("utilization-sets", "Named sets of utilization, each of which applies while its rule matches"),
+        Object("utilization-sets", "Named sets of the node's capacities, each of which applies while its rule matches"),
     ]);
 
     /// <summary>The schema of a primitive resource.</summary>
@@ -67,12 +67,12 @@ public static class SchemaCatalog
     [
         Text("agent",
             "The resource agent, such as \"ocf:PROVIDER:TYPE\", \"systemd:UNIT\" or \"ha:vip\"; required unless the template sets it"),
-        Text("template", "The id of an entry in templates that supplies the settings that are not set here"),
+        Text("template", "The id of a template (from the 'templates' section) that supplies the settings that this resource does not set"),
         .. BlocksOf("params", "Parameters of the agent"),
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. The keys are listed under rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
         Object("limits", "Memory and process limits, which take effect at the resource's next start"),
-        Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or any name with name = ACTION. The settings are listed under op-defaults"),
+        Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or a label whose block sets name = ACTION. The settings are listed under op-defaults"),
     ]);
 
     /// <summary>The schema of the limits for a resource's processes.</summary>
@@ -112,32 +112,32 @@ public static class SchemaCatalog
     [
         Object("rule", "The rule that must match (default: the set always applies)"),
         new("score", ValueKind.Score, "0", "If several sets define the same name, the set with the highest score is used"),
-        Object("values", "The names and values"),
+        Object("values", "The settings that apply while the set's rule matches, as NAME = VALUE"),
     ]);
 
     /// <summary>The schema of an alert.</summary>
     public static SchemaSection Alert { get; } = new("alerts.ID", "A notification by email, webhook, journal entry or program",
     [
-        Text("path", "ha:mail, ha:webhook, ha:journal, or the path of a program that exists on every node. The coordinator runs it as root; required"),
+        Text("path", "How the alert is sent: ha:mail, ha:webhook, ha:journal, or the path of a program that exists on every node and that the coordinator runs as root; required"),
         List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. Use secret://NAME to hide one"),
         List("events", "The event types to send: nodes, fencing, resources, attributes (default: the first three)"),
         List("attributes", "Send attribute events only for these node attributes (default: all)"),
         new("timeout", ValueKind.Duration, "30s", "Time limit for one delivery attempt"),
         new("retry-for", ValueKind.Duration, "1h", "How long a failed delivery is retried. Later events for that recipient wait meanwhile"),
         Text("timestamp-format", "The format of CRM_alert_timestamp, as for date(1) (default: %H:%M:%S.%06N)"),
-        Object("params", "Environment variables for a program, or the settings in alerts.ID.params for ha:mail and ha:webhook"),
+        Object("params", "Environment variables for an alert program, or the settings of ha:mail and ha:webhook, such as the SMTP server (see alerts.ID.params)"),
     ]);
 
     /// <summary>The parameters of the built-in alert types ha:mail and ha:webhook.</summary>
     public static SchemaSection AlertParameters { get; } = new("alerts.ID.params", "Settings of ha:mail and ha:webhook",
     [
         Text("server", "For ha:mail, the SMTP server as HOST or HOST:PORT (default: localhost:25)"),
-        Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: always with a password, otherwise auto)"),
+        Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: 'always' if a password is set, otherwise 'auto')"),
         Text("from", "For ha:mail, the sender's address (default: ha@HOST)"),
         Text("user", "For ha:mail, the user name for SMTP authentication"),
         Text("password", "For ha:mail, the SMTP password, as secret://NAME, file:///PATH or cred://NAME"),
         Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization"),
-        Text("secret", "For ha:webhook, the value of that header, as secret://NAME, file:///PATH or cred://NAME"),
+        Text("secret", "For ha:webhook, the value of the HTTP header that the 'header' parameter names, as secret://NAME, file:///PATH or cred://NAME"),
     ]);
 
     /// <summary>All sections, in the order in which reference.conf lists them.</summary>

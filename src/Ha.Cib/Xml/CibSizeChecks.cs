@@ -85,7 +85,7 @@ internal static class CibSizeChecks
                 return Refuse(diagnostics, constraint.Origin, $"constraint '{constraint.Id}'", pairs > MaxPairs
                     ? $"the constraints with resource sets expand to more than the limit of {MaxPairs} pairs of resources"
                     : $"the number of rsc-pattern constraints times the number of resources exceeds the limit of {MaxMatches}",
-                    "use groups instead of large sets, or relate both sets to one intermediate resource");
+                    "use groups instead of large sets, or put one intermediate resource between two large sets in the constraint");
             }
         }
 

@@ -52,7 +52,7 @@ internal static class RehearsalPage
             + $"{report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours. {safety}</p>"));
         foreach (var never in report.NeverRan)
         {
-            html.AppendLine($"<p class=\"lead bad\">{Encode(never)} was not running even before the fault, so it was not measured.</p>");
+            html.AppendLine($"<p class=\"lead bad\">{Encode(never)} was not running even before the simulated failure, so its downtime was not measured.</p>");
         }
 
         AppendAdvice(html, report.Advice);

@@ -29,7 +29,7 @@ internal static class RehearsalText
 
         foreach (var name in report.NeverRan)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"{name} was not running even before the fault, so it was not measured.");
+            text.AppendLine(CultureInfo.InvariantCulture, $"{name} was not running even before the simulated failure, so its downtime was not measured.");
         }
 
         Table(text, "outage by fault", report.ByFault);

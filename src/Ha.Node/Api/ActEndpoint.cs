@@ -26,7 +26,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData,
-                "The body must be the arguments of one change as a JSON array, such as [\"move\",\"vip\",\"--to\",\"beta\"]. Other commands are available only on the command line.");
+                "The body must be the arguments of one ha command that changes the cluster, as a JSON array, such as [\"move\",\"vip\",\"--to\",\"beta\"]. Other commands are available only on the command line.");
             return;
         }
 

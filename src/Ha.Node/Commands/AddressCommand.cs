@@ -115,7 +115,7 @@ internal static class AddressCommand
                 !IPAddress.IsLoopback(address) && !LocalAddresses.All().Contains(address)) is { } missing
             ? $"This host does not have the address {missing}. Configure it first."
             : !isAlone && With(newest, changed.FindAll(node => node != own)) != newest
-            ? "Other nodes are running, but ha on this host is stopped or has no quorum, so it can change only this host's address. Run the command on a node with quorum."
+            ? "Other nodes are running, but ha on this host is stopped or has no quorum, so only this host's address can be changed here. Run the command on a node with quorum."
             : "";
         if (refusal.Length > 0)
         {

@@ -22,7 +22,7 @@ internal static class AgentCommands
     public static Command Create() => new("agent", "List and describe resource agents and fence agents") { List(), Describe() };
 
     private static Option<string> Config() =>
-        new("--config") { Description = $"Read the agent directories from this file (default: {NodeFile.DefaultPath})" };
+        new("--config") { Description = $"Look for agents in the directories that this node.conf file sets (default: {NodeFile.DefaultPath})" };
 
     private static Command List()
     {
@@ -87,7 +87,7 @@ internal static class AgentCommands
             .Where(one => string.Equals(one.Type, name, StringComparison.OrdinalIgnoreCase)).ToList();
         if (similar.Count > 1)
         {
-            return call.Fail(ExitCode.Usage, $"Several agents have this name. Use one of {string.Join(", ", similar.Select(NameOf))}.");
+            return call.Fail(ExitCode.Usage, $"Several agents are named '{UserText.Printable(name)}'. Use one of {string.Join(", ", similar.Select(NameOf))}.");
         }
 
         var agent = similar.Count == 1 ? similar[0] : AgentName.TryParse(name, out var written) ? written : null;

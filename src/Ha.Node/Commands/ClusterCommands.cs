@@ -186,7 +186,7 @@ internal static class ClusterCommands
         var own = LocalAddresses.All();
         if (list.Nodes.FirstOrDefault(node => node.Addresses.Any(own.Contains))?.Name is not { } self)
         {
-            return call.Fail(ExitCode.Usage, "This host has none of these addresses. Run the command on one of the nodes.");
+            return call.Fail(ExitCode.Usage, "This host has none of the addresses of the nodes that you listed. Run the command on one of those nodes.");
         }
 
         if (SetupSteps.Refusal(settings) is { Length: > 0 } refusal)
@@ -244,7 +244,7 @@ internal static class ClusterCommands
             var given = parsed.GetRequiredValue(text);
             if (JoinToken.Read(given == "-" ? Console.In.ReadLine() ?? "" : given) is not { } token)
             {
-                return call.Fail(ExitCode.Usage, "This is not a join token. Copy the whole line that 'ha cluster make' or 'ha node add' printed.");
+                return call.Fail(ExitCode.Usage, "The text that you entered is not a join token. Copy the whole line that 'ha cluster make' or 'ha node add' printed.");
             }
 
             return await JoinedList(settings, token, cancel) is { } list
@@ -316,7 +316,7 @@ internal static class ClusterCommands
         }
 
         var (directory, error) = StoredLog.SaveCopy(settings, "before-join", isMoved: true);
-        call.Note(error.Length > 0 ? "This host has cluster state (CIB) from an earlier membership, which cannot be moved aside."
+        call.Note(error.Length > 0 ? "This host has cluster state (CIB) from an earlier membership. It cannot join, because moving that state to a backup directory failed."
             : $"This host had cluster state (CIB) from an earlier membership, which is now in {directory}. If ha is running here, restart it.");
         return error;
     }

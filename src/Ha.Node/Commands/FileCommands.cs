@@ -101,7 +101,7 @@ internal static class FileCommands
         }
 
         diagnostics = [.. diagnostics, .. Hosting.HostWatchdog.CheckDevice(settings, path)];
-        DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "Run 'systemctl restart ha' to use it.");
+        DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "Run 'systemctl restart ha' to make the settings take effect.");
         return settings is null ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
 

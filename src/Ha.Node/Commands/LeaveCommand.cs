@@ -23,7 +23,7 @@ internal static class LeaveCommand
     public static Command Create()
     {
         var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());
-        var command = new Command("leave", "Remove this host from its cluster, and move the cluster's files aside")
+        var command = new Command("leave", "Remove this host from its cluster, and move its cluster key, node list and state to a backup directory")
         {
             config, dryRun, yes,
         };
@@ -62,7 +62,7 @@ internal static class LeaveCommand
     {
         using var client = call.Connect();
         var (state, cib, _) = await client.ReadCib(cancel);
-        var effect = $"{settings.Name} leaves the cluster permanently, and the cluster's files on this host are moved aside.";
+        var effect = $"{settings.Name} leaves the cluster permanently. Its cluster key, nodes.conf, CIB, history and shared secrets move to {settings.StateDirectory}/left-TIME.";
         if (state is not { Active: true } || MemberList.Of(cib!.Configuration) is not { } members)
         {
             return ("", effect + (state is null
@@ -73,7 +73,7 @@ internal static class LeaveCommand
         var present = cib.Status.Nodes.Where(node => node is { IsMember: true, IsProcessUp: true })
             .Select(node => node.Name).ToValueList();
         return (ShutdownRules.LeaveRefusal(cib, members, present, settings.Name),
-            $"{effect} Its resources first move to other nodes.");
+            $"{effect} The resources on this host first move to other nodes.");
     }
 
     private static async Task<int> Leave(

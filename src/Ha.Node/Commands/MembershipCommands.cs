@@ -187,7 +187,7 @@ internal static class MembershipCommands
             : session.Members.Find(node.Name) is not { } member ? await AddLearner(session, node, votes ?? 1, isWitness)
             : member.Addresses != TextsOf(node) ? session.Call.Fail(
                 ExitCode.Usage, $"{node.Name} is already a node, at {string.Join(", ", member.Addresses)}. "
-                    + "To change that, use 'ha node set-address' or 'ha node replace'.")
+                    + "To change its address, use 'ha node set-address'. To replace its host, use 'ha node replace'.")
             : votes is { } wanted ? await SetVotes(session, node.Name, wanted)
             : AddAgain(session, member);
     }

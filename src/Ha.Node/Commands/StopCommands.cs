@@ -28,7 +28,7 @@ internal static class StopCommands
         new Command("stop", "Stop all resources without failing them over, then stop ha on every node"), isDissolving: false);
 
     public static Command Dissolve() => Create(
-        new Command("dissolve", "Stop the cluster permanently, and move its files aside on every node"),
+        new Command("dissolve", "Stop the cluster permanently, and move each node's cluster key, node list and state to a backup directory"),
         isDissolving: true);
 
     private static Command Create(Command command, bool isDissolving)
@@ -49,7 +49,7 @@ internal static class StopCommands
 
                 var effect = $"This stops {(ShutdownRules.Active(session.Cib) is { Count: > 0 } active ? $"all resources ({string.Join(", ", active)}), and then " : "")}"
                     + $"ha on {string.Join(", ", nodes)}."
-                    + (isDissolving ? " Each host then disables ha.service and moves the cluster's files aside." : "");
+                    + (isDissolving ? " Each host then disables ha.service and moves its cluster key, node list and state to a backup directory." : "");
                 if (session.IsDryRun)
                 {
                     return session.Done(effect);

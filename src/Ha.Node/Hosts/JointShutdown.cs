@@ -31,7 +31,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
         var isDissolving = request.Kind == HostRequestKind.Dissolve;
         if (isDissolving && LeaveMachine.Remaining(node.View.Cib, settings.Name).Count > 0)
         {
-            return new HostAnswer(settings.Name, HostAnswer.Failed, "Resources are still running on that node, so it cannot leave the cluster.");
+            return new HostAnswer(settings.Name, HostAnswer.Failed, "The node cannot leave the cluster, because resources are still running on it.");
         }
 
         if (Interlocked.Exchange(ref _together, request.Nodes) is not null)
@@ -87,6 +87,6 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
             ? ClusterState.MoveAside(settings, "dissolved") : ("", "the shutdown was not clean");
         return error.Length == 0
             ? $"The cluster is dissolved. Its files are now in {directory}."
-            : $"The cluster's files were not moved aside ({error}). Run 'ha cluster leave' on this host.";
+            : $"Dissolving the cluster did not finish on this host: its cluster key, node list and state were not all moved to a backup directory ({error}). Run 'ha cluster leave' on this host.";
     }
 }

@@ -56,7 +56,7 @@ internal sealed class PeerClient(NodeSettings settings)
         }
         catch (JsonException)
         {
-            return new HostAnswer(node, HostAnswer.Failed, "The response of that node's ha daemon cannot be decoded. Install the same version of ha on all hosts.");
+            return new HostAnswer(node, HostAnswer.Failed, $"The response of the ha daemon on {node} cannot be decoded. Install the same version of ha on all hosts.");
         }
     }
 }

@@ -43,7 +43,7 @@ internal sealed class MetricsServer : IAsyncDisposable
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
                 query.Error.Length > 0 ? query.Error
-                    : $"Unknown format '{UserText.Printable(format)}'. Use {MetricsCollector.ExporterFormat}, or omit the parameter.");
+                    : $"Unknown format '{UserText.Printable(format)}'. Use ?format={MetricsCollector.ExporterFormat} in the URL, or omit ?format for ha's own metrics.");
             return;
         }
 

@@ -13,8 +13,8 @@ internal static partial class AkkaSection
     [
         ("loggers", "the daemon always logs to the journal"),
         ("stdout-logger-class", "the daemon always logs to the journal"),
-        ("loglevel", "write log-level = debug outside the akka section"),
-        ("stdout-loglevel", "write log-level = debug outside the akka section"),
+        ("loglevel", "to log more, write 'log-level = debug' outside the akka section"),
+        ("stdout-loglevel", "to log more, write 'log-level = debug' outside the akka section"),
         ("scheduler", "the ha daemon works only with its built-in value for this setting"),
         ("actor.provider", "the ha daemon works only with its built-in value for this setting"),
         ("actor.guardian-supervisor-strategy", "the daemon must exit when one of its internal components fails"),

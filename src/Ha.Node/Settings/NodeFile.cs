@@ -38,7 +38,7 @@ internal static class NodeFile
         new("history-database", "A database server that stores the event history instead of a local file, such as postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE. Nodes may share it",
             "none",
             Kind.Database, (settings, value) => settings with { HistoryDatabase = value == "none" ? null : new Uri(value) }),
-        new("history-password", "A reference to the password for history-database, such as secret://NAME. Store it with 'ha secret set NAME'",
+        new("history-password", "The password of the database server that stores the event history, as a reference such as secret://NAME. Store the password with 'ha secret set NAME'",
             "none",
             Kind.Secret, (settings, value) => settings with { HistoryPassword = value == "none" ? null : value }),
         new("socket", "The API socket of the ha daemon",
@@ -97,19 +97,19 @@ internal static class NodeFile
         new("metrics.otlp-interval", "How often metrics are pushed, at least 1s",
             "1m", Kind.Interval,
             (settings, value) => settings with { Metrics = settings.Metrics with { Interval = DurationOf(value) } }),
-        new("page.listen", "The address on which this node serves the web UI over TLS, such as \"0.0.0.0:7630\". Users sign in with a token from 'ha token add'. 'ha web' works without it",
+        new("page.listen", "The address on which this node serves the web UI over TLS, such as \"0.0.0.0:7630\". Users sign in with a token from 'ha token add'. 'ha web' does not need this setting",
             "none", Kind.Listener,
             (settings, value) => settings with
             {
                 Page = settings.Page with { Listen = value == "none" ? null : IPEndPoint.Parse(value) },
             }),
-        new("page.certificate", "The PEM file with the web UI's certificate and its chain. With none, the node creates a self-signed certificate",
+        new("page.certificate", "The PEM file with the web UI's certificate and its chain. If this is set to 'none', the node creates a self-signed certificate",
             "none", Kind.File,
             (settings, value) => settings with
             {
                 Page = settings.Page with { Certificate = value == "none" ? null : value },
             }),
-        new("page.key", "The PEM file with the certificate's private key. Use none if the key is in the certificate file",
+        new("page.key", "The PEM file with the private key of the web UI's certificate. Set this to 'none' if the key is in the certificate file",
             "none", Kind.File,
             (settings, value) => settings with { Page = settings.Page with { Key = value == "none" ? null : value } }),
     ];

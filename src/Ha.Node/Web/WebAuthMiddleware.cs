@@ -136,7 +136,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
 
         return ApiServer.Refuse(
             context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage,
-            $"{SessionPath} accepts only POST with a token, and DELETE.");
+            $"{SessionPath} accepts only POST with a token (to sign in) and DELETE (to sign out).");
     }
 
     private async Task SignIn(HttpContext context)

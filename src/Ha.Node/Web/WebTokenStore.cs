@@ -91,7 +91,7 @@ internal sealed class WebTokenStore(string path)
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"The token file is damaged ({e.Message}). Move it aside, and create the tokens again with 'ha token add'.", e);
+            throw new InvalidDataException($"The file with the web UI's sign-in tokens is damaged ({e.Message}). Rename or delete it, and create the tokens again with 'ha token add'.", e);
         }
     }
 }

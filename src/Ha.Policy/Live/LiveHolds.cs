@@ -184,7 +184,7 @@ internal sealed class LiveHolds
     {
         if (PromotedOnPendingNode(resource) is { } held)
         {
-            var why = new Why(Cause.NodePending, $"it may be promoted on {held.Name}, whose ha daemon has not joined the cluster yet");
+            var why = new Why(Cause.NodePending, $"it might already be promoted on {held.Name}, whose ha daemon has not joined the cluster yet");
             holds.Add(new Hold(why, null));
         }
 

@@ -32,7 +32,7 @@ public static class VirtualRouterParameters
             new AgentParameter
             {
                 Name = "track_resources",
-                ShortDescription = "Resources that must run on the active node; with RESOURCE:-50, a node without the resource can still become active, but its score is 50 lower",
+                ShortDescription = "Resources that must run on the active node; with RESOURCE:-50, a node without the resource can still become active, but its promotion score is 50 lower",
             },
             new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up on the active node" },
             Select("version", "VRRP version", "3", "2", "3"),
@@ -46,7 +46,7 @@ public static class VirtualRouterParameters
             Select("checksum", "Checksum variant for VRRP version 3 over IPv4; auto uses the same variant as the peers", "auto", "auto", "rfc9568", "rfc5798"),
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
-            Select("without_quorum", "With class = free, whether the active node keeps or releases the addresses when it loses quorum", "keep", "keep", "yield"),
+            Select("without_quorum", "With class = free, whether the active node keeps the virtual IPs (keep) or releases them (yield) when it loses quorum", "keep", "keep", "yield"),
             new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long a node stays active after the ha daemon last confirmed its promotion, 1s to 120s" },
             new AgentParameter
             {
@@ -152,12 +152,12 @@ public static class VirtualRouterParameters
         {
             from.AddError(
                 "addresses", "the first IPv6 address must be link-local (RFC 9568, section 5.2.9)",
-                "put an address such as fe80::10/64 first. Do that on all hosts at once, including any that run keepalived, or they ignore each other");
+                "put an address such as fe80::10/64 first. Change all hosts at once, including any that run keepalived, or they ignore each other's advertisements");
         }
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            from.AddError("password", "VRRP version 3 does not support passwords", "use secret instead, or set version = 2");
+            from.AddError("password", "VRRP version 3 does not support passwords", "use the parameter 'secret' instead, or set version = 2");
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > VrrpReader.MaxPassword)
         {
@@ -194,7 +194,7 @@ public static class VirtualRouterParameters
         if (router.Router.Preempt && !router.HasForeignPeers)
         {
             from.AddError(
-                "preempt", "preemption applies only with foreign = true, because the scheduler chooses among cluster nodes",
+                "preempt", "preemption applies only with foreign = true, because the scheduler chooses which cluster node is active",
                 "remove preempt, and use a location constraint for the Promoted role to prefer a node");
         }
 

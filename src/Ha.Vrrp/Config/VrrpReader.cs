@@ -82,7 +82,7 @@ public static class VrrpReader
             vrrp.Diagnostics.Warning(
                 "HA2156", new Position(router.Origin.File, router.Origin.Line, router.Origin.Column),
                 $"router '{router.Id}' has preemption disabled, so a failed check that only lowers the priority does not cause a failover",
-                "remove the weight from these checks, so that a failure puts the router in the fault state");
+                "remove the weight from the checks that the router tracks, so that a failure puts the router in the fault state");
         }
 
         var ids = routers.Select(router => router.Id).ToList();

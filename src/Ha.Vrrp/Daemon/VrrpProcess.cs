@@ -289,7 +289,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             case VrrpLinkEventKind.Discarded when ShouldLog(what):
                 _log.Write(
                     LogLevel.WarningLevel, id,
-                    $"Discarded an advertisement from {what.Address}, because it failed the '{((VrrpDiscard)what.Number).ToString().ToLowerInvariant()}' check. Compare the VRRP settings of both hosts.");
+                    $"Discarded an advertisement from {what.Address}, because {DiscardText.Of((VrrpDiscard)what.Number)}. Compare the VRRP settings of both hosts.");
                 break;
             case VrrpLinkEventKind.Conflict:
                 _log.Write(LogLevel.WarningLevel, id, $"Another host claims {what.Address}. Sent a gratuitous ARP or neighbor advertisement to reclaim it.");
@@ -395,8 +395,8 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
         VirtualRouterNote.ActiveBesideGrant => "another router is active although the cluster promoted this node",
         VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; check quorum, the bound_to resource and, with class = fenced, which node is promoted",
-        VirtualRouterNote.OldGrant => "ignored an outdated promotion from the cluster",
-        VirtualRouterNote.PriorityChanged => "this router's priority changed",
+        VirtualRouterNote.OldGrant => "ignored a promotion by the cluster, because it had already ended or been replaced by a newer one",
+        VirtualRouterNote.PriorityChanged => "this router's priority changed, because the result of a tracked check changed",
         VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",
         _ => "",
     };

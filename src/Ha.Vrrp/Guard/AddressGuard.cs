@@ -242,7 +242,7 @@ internal sealed class AddressGuard : IDisposable
                 _ = _netlink.Request(address.Remove);
             }
 
-            _log($"Removed the addresses of '{held.Router.Settings.Id}'.");
+            _log($"Removed the virtual IPs of router '{held.Router.Settings.Id}' from this host, because the VRRP process is not running.");
         }
 
         Forget(held);

@@ -36,7 +36,7 @@ public static class RequiredSysctls
         var v6 = $"net/ipv6/conf/{device}/";
         List<KernelSetting> settings =
         [
-            new(v4 + "arp_ignore", "1", "the virtual MAC device of the other address family must not answer ARP requests"),
+            new(v4 + "arp_ignore", "1", "a virtual MAC device must answer ARP requests only for its own addresses"),
             new(v4 + "arp_announce", "2", "ARP requests must use an address of the sending interface"),
             new(v4 + "accept_local", "0", "the previously active router must not answer the new one's gratuitous ARPs"),
             new(v4 + "rp_filter", "0", "reverse path filtering would drop packets whose replies leave through the parent interface"),
@@ -51,7 +51,7 @@ public static class RequiredSysctls
                 new(v6 + "accept_ra", "0", "the virtual MAC device must not configure itself from router advertisements"),
                 new(v6 + "autoconf", "0", "the virtual MAC device must not configure itself from router advertisements"),
                 new(v6 + "router_solicitations", "0", "a backup router must not send from the virtual MAC"),
-                new(v6 + "forwarding", isRouter ? "1" : "0", "the value sets the router flag in neighbor advertisements"),
+                new(v6 + "forwarding", isRouter ? "1" : "0", "the router flag in neighbor advertisements must show whether this host forwards packets"),
             ]
             : [new(v6 + "disable_ipv6", "1", "an IPv4 virtual MAC device must not send IPv6 packets")]);
         return settings;

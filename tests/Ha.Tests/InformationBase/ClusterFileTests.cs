@@ -169,7 +169,7 @@ public sealed class ClusterFileTests
     [InlineData("acls { role { } }", "1:6 HA2014 acls are not supported; remove the acls section, and use the cluster options access-admins, access-operators and access-viewers")]
     [InlineData(
         "resources.vip.op { monitor { interval = 10s }, m2 { name = monitor, interval = 10s } }",
-        "1:48 HA2024 resources.vip.op.m2 is a second monitor with the interval 10s; use different intervals, "
+        "1:48 HA2024 resources.vip.op.m2 is a second monitor operation with the interval 10s; use different intervals, "
         + "such as 10s and 11s")]
     [InlineData(
         "resources.vip.op { monitr { interval = 10s } }",

@@ -1,6 +1,7 @@
 using Ha.Actors.Execution;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
@@ -8,6 +9,7 @@ using Ha.Cli.Text;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
+using Ha.Node.Hosting;
 using Ha.Policy;
 using Ha.Tests.Policy;
 
@@ -224,6 +226,25 @@ public sealed class OutageAdviceTests
         var (view, local) = (Alone(hasVotes: true), new LocalFacts { WasActive = true });
         Assert.True(HealthRules.IsQuorate(view, local));
         Assert.False(HealthRules.IsQuorate(view, local with { HasLostQuorum = true }));
+    }
+
+    [Fact]
+    public void Status_shows_a_patch_in_progress()
+    {
+        _world.Apply(PatchLock.Replace(_world.Cib, new PatchLock("n2", PatchPhase.Running, _world.Now + 60), ""));
+        Assert.Contains(Status(Active()).Attention, item => item.Text == "n2 is being patched by 'ha node patch'.");
+    }
+
+    [Fact]
+    public void A_restarted_daemon_renews_only_the_addresses_of_its_own_node()
+    {
+        Assert.Equal("ok", _world.Do("cluster", Base + """
+            resources.ip { agent = "ha:vip", params.ip = 192.0.2.1 }
+            groups.g.members = [ip, web]
+            """));
+        Do("settle");
+        Assert.Equal("192.0.2.1", Assert.Single(InheritedAddresses.Probes(_world.Cib, "n1")).Parameters["ip"]);
+        Assert.Empty(InheritedAddresses.Probes(_world.Cib, "n2"));
     }
 
     [Fact]

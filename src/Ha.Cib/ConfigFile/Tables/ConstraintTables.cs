@@ -26,11 +26,11 @@ internal static class ConstraintTables
                 one => one.Sequential, (one, flag) => one with { Sequential = flag }, "true")
             .Key("require-all", s_flag, "Whether all members must be active before the next set starts. If false, one is enough",
                 one => one.RequireAll, (one, flag) => one with { RequireAll = flag }, "true")
-            .Key("role", s_role, "The role of the members to which the constraint applies", one => one.Role, (one, role) => one with { Role = role })
-            .Key("action", new WordForm(s_actions, "action"), "The action of the members that an ordering constraint applies to",
+            .Key("role", s_role, "Apply the constraint only to this role of the set's members", one => one.Role, (one, role) => one with { Role = role })
+            .Key("action", new WordForm(s_actions, "action"), "In an ordering constraint, which action of the set's members is ordered, such as start or promote",
                 one => one.Action, (one, action) => one with { Action = action }, before: "role")
             .Key("score", s_score, "The score of the colocation between the members", one => one.Score, (one, score) => one with { Score = score })
-            .Key("kind", new WordForm(s_kinds, "kind"), "How strictly the members are ordered, as for the kind of an ordering constraint",
+            .Key("kind", new WordForm(s_kinds, "kind"), "How strictly the set's members are ordered among themselves: Mandatory, Optional or Serialize",
                 one => one.Kind, (one, kind) => one with { Kind = kind })
             .Key("ordering", new WordForm(["group", "listed"], "ordering"), "The direction of a colocation in the set: each member depends on the previous one (group) or on the next one (listed)",
                 one => one.Ordering, (one, ordering) => one with { Ordering = ordering }, "group", before: "action");
@@ -52,10 +52,10 @@ internal static class ConstraintTables
             .Key("role", s_role, "Apply only to this role of the resource",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
-                "Whether to probe the resource on the node. With exclusive, the resource is probed and can run only on nodes whose constraint has this value",
+                "Whether to probe the resource on the node. If any of its location constraints says 'exclusive', the resource is probed and can run only on the nodes of those constraints",
                 one => one.ResourceDiscovery, (one, word) => one with { ResourceDiscovery = word }, "always")
             .SchemaOnly("rule", "Instead of node, a rule that gives a score to the nodes that match it", ValueKind.Object)
-            .Key("rules", new RulesForm("rule", "rule"), "Like rule, but a list of rules",
+            .Key("rules", new RulesForm("rule", "rule"), "Instead of a single node, a list of rules, each of which gives a score to the nodes that match it",
                 one => one.Rules, (one, rules) => one with { Rules = rules })
             .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
@@ -73,7 +73,7 @@ internal static class ConstraintTables
         new ElementTable<ColocationConstraint>("constraints.colocation.ID", "Places a resource on the same node as another resource, or away from it")
             .Key("rsc", new TargetForm("set rsc to the dependent resource"), "The dependent resource, which is placed relative to with-rsc",
                 one => one.Resource, (one, name) => one with { Resource = name })
-            .Key("with-rsc", new TargetForm("set with-rsc to the resource that it must be colocated with"), "The primary resource, which is placed first",
+            .Key("with-rsc", new TargetForm("set with-rsc to the resource that the dependent resource (rsc) is colocated with"), "The primary resource, which is placed first",
                 one => one.WithResource, (one, name) => one with { WithResource = name })
             .Key("rsc-role", s_role, "The role of rsc to which the constraint applies",
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started")
@@ -104,13 +104,13 @@ internal static class ConstraintTables
         "order", "rsc_order", "Constraints on the order in which resources start, stop, are promoted and are demoted",
         (id, at) => new OrderConstraint { Id = id, Origin = at },
         new ElementTable<OrderConstraint>("constraints.order.ID", "Makes an action of one resource wait for an action of another")
-            .Key("first", new TargetForm("set first to the resource whose action runs first"), "The resource whose action runs first",
+            .Key("first", new TargetForm("set the key 'first' to the resource whose action runs first"), "The resource whose action runs first",
                 one => one.First, (one, name) => one with { First = name })
-            .Key("then", new TargetForm("set then to the resource whose action runs afterwards"), "The resource whose action runs afterwards",
+            .Key("then", new TargetForm("set the key 'then' to the resource whose action runs afterwards"), "The resource whose action runs afterwards",
                 one => one.Then, (one, name) => one with { Then = name })
-            .Key("first-action", s_orderedAction, "The action of the first resource",
+            .Key("first-action", s_orderedAction, "The action of the 'first' resource that must finish before the 'then' resource acts",
                 one => one.FirstAction, (one, action) => one with { FirstAction = action }, "start")
-            .Key("then-action", s_orderedAction, "The action of the resource named in then (default: the same as first-action)",
+            .Key("then-action", s_orderedAction, "The action of the 'then' resource that waits for the 'first' resource (default: the same as first-action)",
                 one => one.ThenAction, (one, action) => one with { ThenAction = action })
             .XmlOnly("first-instance", s_text, "constraints on individual clone instances are not supported",
                 one => one.FirstInstance, (one, number) => one with { FirstInstance = number })
@@ -119,9 +119,9 @@ internal static class ConstraintTables
             .Key("kind", new WordForm(s_kinds), "Mandatory: the later action requires the first. Optional: they are ordered only if both are scheduled. Serialize: they never overlap",
                 one => one.Kind, (one, kind) => one with { Kind = kind }, "Mandatory")
             .XmlOnly("score", s_score, "", one => one.Score, (one, score) => one with { Score = score })
-            .Key("symmetrical", s_flag, "Whether the opposite actions run in reverse order, such as the stops for a start order",
+            .Key("symmetrical", s_flag, "Whether the opposite actions run in reverse order, so that starting A before B also means stopping B before A",
                 one => one.Symmetrical, (one, flag) => one with { Symmetrical = flag }, "true")
-            .Key("require-all", s_flag, "If first is a clone, whether all its instances must be active. If false, one is enough",
+            .Key("require-all", s_flag, "If the 'first' resource is a clone, whether all its instances must be active before the 'then' resource starts. If false, one is enough",
                 one => one.RequireAll, (one, flag) => one with { RequireAll = flag }, "true")
             .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets })
             .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",

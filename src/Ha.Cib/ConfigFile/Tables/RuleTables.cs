@@ -19,7 +19,7 @@ internal static class RuleTables
             .Key("score-attribute", s_text, "Instead of score, the node attribute that contains the score",
                 one => one.ScoreAttribute, (one, name) => one with { ScoreAttribute = name })
             .Key("role", new RoleForm(), "Apply only to this role of the resource", one => one.Role, (one, role) => one with { Role = role })
-            .SchemaOnly("expressions", "The conditions, in the forms below, or nested rules; required",
+            .SchemaOnly("expressions", "The rule's conditions: tests of a node attribute, the time, the agent or the operation, or nested rules; required",
                 ValueKind.List);
 
     /// <summary>The keys of a node attribute expression.</summary>
@@ -29,14 +29,14 @@ internal static class RuleTables
             .Key("attribute", new RequiredForm("write the name of a node attribute"),
                 "The name of a node attribute, or a built-in one such as #uname (the node's name) or #kind",
                 one => one.Attribute, (one, name) => one with { Attribute = name ?? "" })
-            .Key("operation", new ComparisonForm(), "The comparison",
+            .Key("operation", new ComparisonForm(), "How the node attribute is compared with the given value, or whether it must be defined",
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })
             .Key("value", s_text, "The value to compare the attribute with",
                 one => one.Value, (one, value) => one with { Value = value })
-            .Key("type", new WordForm(["string", "integer", "number", "version"]), "The data type to use for the comparison",
+            .Key("type", new WordForm(["string", "integer", "number", "version"]), "The data type as which the node attribute and the given value are compared",
                 one => one.Type, (one, type) => one with { Type = type })
             .Key("value-source", new WordForm(["literal", "param", "meta"]),
-                "Whether value is literal, or names a parameter or a meta attribute of the resource",
+                "Whether the expression's 'value' is literal, or names a parameter or a meta attribute of the resource",
                 one => one.ValueSource, (one, source) => one with { ValueSource = source }, "literal");
 
     /// <summary>The keys of a date-spec in a date expression. Each is a time unit that takes a number or a range, such
@@ -45,14 +45,14 @@ internal static class RuleTables
     [
         .. ((string[])["seconds", "minutes", "hours", "monthdays", "weekdays", "yeardays", "months", "weeks", "years",
             "weekyears", "moon"])
-            .Select(name => new PropertyDefinition(name, ValueKind.Text, "", "A number, or a range such as 1-5")),
+            .Select(name => new PropertyDefinition(name, ValueKind.Text, "", $"The value of '{name}' that the current time must have: a number, or a range such as 1-5")),
     ]);
 
     /// <summary>The keys of a duration in a date expression.</summary>
-    public static SchemaSection Length { get; } = new("duration", "The length of a period that begins at start. The given keys are added up",
+    public static SchemaSection Length { get; } = new("duration", "The length of a period that begins at the date expression's 'start'. The given keys are added up",
     [
         .. ((string[])["seconds", "minutes", "hours", "days", "weeks", "months", "years"])
-            .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", "The number of these time units in the period")),
+            .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", $"The number of {name} in the period")),
     ]);
 
     /// <summary>The keys of a date expression.</summary>
@@ -60,11 +60,11 @@ internal static class RuleTables
         new ElementTable<DateExpression>("expressions[] with start, end or date-spec", "A test of the time")
             .SchemaOnly("id", "An optional id")
             .Key("operation", new WordForm(["gt", "lt", "in_range", "date_spec"]),
-                "The comparison (default: derived from the other keys)",
+                "How the current time is tested: after 'start' (gt), before 'end' (lt), between them (in_range), or against 'date-spec' (date_spec). By default, it follows from which of these keys are set",
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })
             .Key("start", s_text, "The start of the period, as an ISO 8601 date and time", one => one.Start, (one, start) => one with { Start = start })
             .Key("end", s_text, "The end of the period, as an ISO 8601 date and time", one => one.End, (one, end) => one with { End = end })
-            .Key("duration", new UnitsForm("duration", "duration", Length), "Instead of end, the length of the period",
+            .Key("duration", new UnitsForm("duration", "duration", Length), "The length of the period, as an alternative to the key 'end'",
                 one => one.Duration, (one, length) => one with { Duration = length })
             .Key("date-spec", new UnitsForm("date_spec", "spec", Ranges), "Recurring times, such as certain hours or weekdays",
                 one => one.Specification, (one, ranges) => one with { Specification = ranges });

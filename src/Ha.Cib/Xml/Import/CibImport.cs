@@ -146,7 +146,7 @@ public static class CibImport
         {
             var references = tag.References.Where(name => names.IsResource(name)).ToValueList();
             notes.AddIf(references.Count < tag.References.Count, "HA4103", tag.Origin,
-                $"tag '{tag.Id}' keeps only the members that are imported resources: {string.Join(", ", references)}");
+                $"tag '{tag.Id}' has members that are not among the imported resources, so it keeps only these: {string.Join(", ", references)}");
             if (!references.IsEmpty)
             {
                 tags.Add(tag with { References = references });

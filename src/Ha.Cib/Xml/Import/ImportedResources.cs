@@ -247,7 +247,7 @@ internal static class ImportedResources
             if (isAgain || !ResourceReader.Actions.Contains(operation.Name))
             {
                 notes.Add("HA4118", operation.Origin, isAgain
-                    ? $"'{owner}': a second {operation.Name} with the interval {HoconUnits.Show(operation.Interval)} "
+                    ? $"'{owner}': a second {operation.Name} operation with the interval {HoconUnits.Show(operation.Interval)} "
                         + "is not imported; give it a different interval"
                     : $"'{owner}': operation '{operation.Name}' is not imported because it is not a known agent action");
                 continue;

@@ -33,8 +33,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained. Put -- before it", Arity = ArgumentArity.ZeroOrMore };
         var reboot = new Option<bool>("--reboot") { Description = "Reboot the host after the command has succeeded" };
-        var unlock = new Option<bool>("--unlock") { Description = "Release the lock of a patch that failed or was interrupted" };
-        var within = Arguments.DurationOption("--within", "Allow this long from the drain until the cluster is healthy again (default: 1h)");
+        var unlock = new Option<bool>("--unlock") { Description = "Let other nodes be patched again after 'ha node patch' failed or was interrupted" };
+        var within = Arguments.DurationOption("--within", "The time limit from the start of the drain until the cluster is healthy again (default: 1h)");
         var dryRun = Arguments.DryRun();
         var command = new Command("patch", "Drain this node, run a command and return the node to service, one node at a time")
         {
@@ -61,7 +61,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private int Preview(bool reboots)
     {
-        var obstacle = Held is { } held ? $"{held.Node} holds the patch lock" : PatchRules.WhyNotReady(_status);
+        var obstacle = Held is { } held ? $"patching is in progress or has failed on {held.Node}" : PatchRules.WhyNotReady(_status);
         return Done(
             (obstacle is null ? "" : $"Patching cannot begin now, because {obstacle}. ")
                 + $"Would drain {Self}, run the command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
@@ -87,15 +87,15 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (Held is not { } held || isDryRun)
         {
-            return Done($"{(Held is null ? "No node is being patched." : $"Would release the patch lock of {Held.Node}.")} Nothing was changed.", isChanged: false);
+            return Done($"{(Held is null ? "No node is being patched." : $"Would release the lock with which {Held.Node} keeps other nodes from being patched.")} Nothing was changed.", isChanged: false);
         }
 
-        if (!await Commit(PatchLock.Replace(_cib, null, $"released the patch lock of {held.Node}")))
+        if (!await Commit(PatchLock.Replace(_cib, null, $"released the 'ha node patch' lock of {held.Node}")))
         {
             return call.Fail(_error!);
         }
 
-        return Done($"Released the patch lock. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
+        return Done($"Released the patch lock, so other nodes can be patched again. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
     }
 
     private async Task<int> Patch(string[] program, bool reboots)
@@ -122,7 +122,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(ExitCode.Failed, $"{failed.FailureText} {failed.Advice}");
         }
 
-        return reboots ? Done($"Rebooting. The ha daemon will undrain {Self} and release the lock when the cluster is healthy.")
+        return reboots ? Done($"Rebooting. The ha daemon will then undrain {Self}. Other nodes can be patched once the cluster is healthy.")
             : await WaitForRelease();
     }
 
@@ -193,7 +193,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         }
 
         await Commit(() => PatchRules.Drain(Self, isOn: false));
-        return "some of its resources cannot run on another node, so the drain was undone";
+        return "some of the node's resources cannot run on another node, so the drain was undone";
     }
 
     private async Task<string?> Execute(string[] program)
@@ -229,7 +229,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the patch command on {Self}") : null)
-            ? null : "it lost the patch lock or its connection to the cluster";
+            ? null : "the command lost its connection to the cluster, or the lock that lets only one node be patched at a time";
     }
 
     private async Task<int> WaitForRelease()

@@ -50,7 +50,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
             node => !replicas.Contains(node) && node != primary && database.HasFailedOn(node)) is { } failed)
         {
             return _call.Fail(
-                ExitCode.Refused, $"{database.Id} has failed on {failed}, and restarting another replica could block commits. Repair it first. Run 'ha why {database.Id}' for details.");
+                ExitCode.Refused, $"{database.Id} has failed on {failed}, and restarting another replica could block commits. Repair the failed server first. Run 'ha why {database.Id}' for details.");
         }
 
         if (replicas.TrueForAll(node => database.WhyNotPromotable(node) is not null))
@@ -61,7 +61,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
         if (replicas is [var only])
         {
-            _call.Note($"Warning: {only} is the only replica. Unless when_alone is go-on, commits block during each restart.");
+            _call.Note($"Warning: {only} is the only replica. Unless the resource has when_alone = go-on, commits block during each restart.");
         }
 
         if (parsed.GetValue(flags.DryRun))
@@ -94,7 +94,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
         {
             _call.Note(pending.Count == 0 ? "The rolling restart is complete."
                 : $"All servers were restarted, but a restart is still pending on {string.Join(", ", pending.Select(server => server.Node))} "
-                    + $"({pending[0].RestartPending}). A PostgreSQL standby cannot start with a lower limit than its primary has. The PostgreSQL guide shows how to lower one.");
+                    + $"({pending[0].RestartPending}). A PostgreSQL standby cannot start with a lower max_connections or similar limit than its primary. The PostgreSQL guide shows how to lower such a limit.");
         }
 
         return code;

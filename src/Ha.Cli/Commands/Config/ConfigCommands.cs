@@ -86,7 +86,7 @@ internal static class ConfigCommands
         var target = output ?? "the result";
         call.Note(reply.Problems.Length > 0
             ? string.Create(CultureInfo.InvariantCulture,
-                $"Converted {path}. Fix the errors above ({reply.Problems.Length}) in {target} before you apply it.")
+                $"Converted {path}. Before you apply {target}, fix the errors listed above ({reply.Problems.Length} in total).")
             : reply.Notes.Length > 0
                 ? string.Create(CultureInfo.InvariantCulture,
                     $"Converted {path}. Read the notes above ({reply.Notes.Length}), then run 'ha check {output ?? "FILE"}'.")

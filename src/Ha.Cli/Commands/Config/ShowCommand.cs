@@ -17,7 +17,7 @@ internal static class ShowCommand
             Description = "The revision to show (default: the current one)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var output = new Option<string?>("--out") { Description = "Write the text to this file. An existing file is moved aside" };
+        var output = new Option<string?>("--out") { Description = "Write the configuration to this file. An existing file that differs is kept as FILE.old1, FILE.old2 and so on" };
         var command = new Command("show", "Show the configuration file as it was applied, with its comments") { revision, output };
         command.SetAction((parsed, cancel) =>
             Show(CommandRoot.InvocationOf(parsed), parsed.GetValue(revision), parsed.GetValue(output), cancel));

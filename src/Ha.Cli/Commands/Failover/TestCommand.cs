@@ -27,10 +27,10 @@ internal sealed class TestCommand(CommandRoot root)
     };
 
     private readonly Option<int?> _port = new("--port") { Description = "Connect to this port (default: the standard port; required for tcp)" };
-    private readonly Option<string> _database = new("--database") { Description = "Write to this database (default: postgres; test for mariadb; 0 for redis)" };
+    private readonly Option<string> _database = new("--database") { Description = "Write to this database (default: 'postgres' for PostgreSQL, 'test' for MariaDB, 0 for Redis)" };
     private readonly Option<string> _user = new("--user")
     {
-        Description = "Connect as this database user (default: postgres; root for mariadb; default for redis). The password is read from PGPASSWORD or .pgpass, MYSQL_PWD, or REDISCLI_AUTH",
+        Description = "Connect as this database user (default: 'postgres' for PostgreSQL, 'root' for MariaDB, 'default' for Redis). The password is read from PGPASSWORD or .pgpass, MYSQL_PWD, or REDISCLI_AUTH",
     };
 
     private readonly Option<string> _length = Arguments.DurationOption("--for", "Run the test for this long (default: 30s)");
@@ -42,7 +42,7 @@ internal sealed class TestCommand(CommandRoot root)
     private readonly Option<string> _run = new("--run") { Description = "Run this shell command during the test to cause the failover", HelpName = "COMMAND" };
     private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Start the --run command after this long (default: a third of --for)");
     private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test this long after the --run command exits");
-    private readonly Option<bool> _keep = new("--keep") { Description = "Keep the database table ha_test_failover" };
+    private readonly Option<bool> _keep = new("--keep") { Description = "Do not drop the table ha_test_failover at the end of the test" };
 
     // This is a property, not a field, so that the agents are loaded only when this command runs and not on every start
     // of ha. The first kind is the default.

@@ -26,7 +26,7 @@ internal static class CommandManual
         ("0", "Success"),
         ("1", "The command failed"),
         ("10", "There are differences ('ha diff', or 'ha apply --dry-run --exit-code')"),
-        ("20", "The cluster is degraded ('ha status --exit-code'), or has weak points ('ha rehearse --exit-code')"),
+        ("20", "The cluster is degraded ('ha status --exit-code'), or simulated failures revealed weak points in the configuration ('ha rehearse --exit-code')"),
         ("21", "A resource is down ('ha status --exit-code')"),
         ("22", "The change was accepted, but a resource did not reach the requested state"),
         ("64", "The command line is invalid"),
@@ -64,7 +64,7 @@ internal static class CommandManual
             the ha daemon, and prints a join command for each of the other hosts.
             """,
             ("Create a cluster of two nodes", "ha cluster make n1=10.0.0.11 n2=10.0.0.12"),
-            ("Join it from the second host, with the printed token", "ha cluster join TOKEN"),
+            ("Join the second host to the cluster, with the token that 'ha cluster make' printed", "ha cluster join TOKEN"),
             ("Stop all resources and all nodes, as before a planned power outage", "ha cluster stop"),
             ("Replace the cluster key", "ha cluster rotate-key")),
         new("init", Setup, """
@@ -99,19 +99,19 @@ internal static class CommandManual
             """,
             ("Show the whole cluster", "ha status"),
             ("Watch one resource", "ha status web --watch"),
-            ("Use it as a monitoring check", "ha status --check")),
+            ("Check the cluster from a monitoring system such as Nagios", "ha status --check")),
         new("why", Inspect, """
             Explains the scheduler's decision about a resource or node. It names the constraints, failures and settings
             that are responsible, with their lines in the configuration file.
             """,
             ("Explain the state of a resource", "ha why web"),
-            ("Explain why it does not run on n2", "ha why web --on n2"),
+            ("Explain why the resource web does not run on n2", "ha why web --on n2"),
             ("Explain its state 20 minutes ago", "ha why web --at 20m")),
         new("events", Inspect, """
             Shows configuration changes, resource operations, fencing and membership changes, oldest first. Times are in
             UTC.
             """,
-            ("Show the last hour", "ha events --since 1h"),
+            ("Show the events of the last hour", "ha events --since 1h"),
             ("Follow the events of one resource", "ha events --follow --resource web")),
         new("web", Inspect, """
             Serves the web UI on the loopback address and prints a link that signs you in once. To reach it from another
@@ -123,7 +123,7 @@ internal static class CommandManual
             Known secrets are removed. Review the archive before you share it.
             """,
             ("Create a support bundle for all nodes", "ha report"),
-            ("Limit it to the last two hours", "ha report --from 2h")),
+            ("Create a support bundle that covers the last two hours", "ha report --from 2h")),
         new("version", Inspect, """
             Shows the version of this program and, if the ha daemon is running, the version on each node. Use it to
             follow a rolling upgrade.
@@ -139,7 +139,7 @@ internal static class CommandManual
             start'. If other resources would stop or move too, the command is refused unless you name them with --allow
             or add --yes.
             """,
-            ("See what else would stop", "ha stop db --dry-run"),
+            ("Preview which other resources would stop with db", "ha stop db --dry-run"),
             ("Stop a resource and one that depends on it", "ha stop db --allow web")),
         new("restart", Resources, """
             Stops a resource and starts it again. Resources that depend on it restart too. To restart a replicated
@@ -169,7 +169,7 @@ internal static class CommandManual
             Ends the maintenance mode that 'ha pause' started. A resource that was paused by name must be resumed by
             name.
             """,
-            ("Preview what the cluster would do", "ha resume --dry-run"),
+            ("Preview what the cluster would do on leaving maintenance mode", "ha resume --dry-run"),
             ("Resume one resource", "ha resume web")),
         new("node", Resources, """
             Manages single nodes. Draining a node moves its resources away, like Pacemaker's standby. Maintenance mode
@@ -214,13 +214,13 @@ internal static class CommandManual
             protect a script against concurrent changes.
             """,
             ("Preview the effects of /etc/ha/cluster.conf", "ha apply --dry-run"),
-            ("Apply it", "ha apply"),
+            ("Apply /etc/ha/cluster.conf", "ha apply"),
             ("Apply a file from a script, only if revision 7 is still current", "ha apply cluster.conf --expect-rev 7 --wait --json")),
         new("config", Configure, """
             The cluster stores the text of the applied file, so 'ha config show' returns it on any node. Drop-ins and
             included files are not stored as text, but 'ha config export --as conf' includes their settings.
             """,
-            ("Get the current file on this node", "ha config show --out /etc/ha/cluster.conf"),
+            ("Save the cluster's current configuration to this node's cluster.conf", "ha config show --out /etc/ha/cluster.conf"),
             ("Convert a Pacemaker configuration", "ha config import cib cib.xml --out cluster.conf"),
             ("Export the configuration and status as Pacemaker XML", "ha config export")),
         new("history", Configure, """
@@ -290,7 +290,7 @@ internal static class CommandManual
             or admin.
             """,
             ("Create a token that is valid for 90 days", "ha token add ana --role operator --for 90d"),
-            ("Revoke it", "ha token remove ana")),
+            ("Revoke the token named ana", "ha token remove ana")),
         new("vrrp", Other, """
             Runs and inspects virtual routers (VRRP), which can replace keepalived. They work with or without a cluster.
             """,
@@ -300,7 +300,7 @@ internal static class CommandManual
             Listens to ARP and IPv6 neighbor discovery on a network interface. Use it to see which MAC address has a
             virtual IP, and to find address conflicts.
             """,
-            ("Watch one address", "ha arp watch eth0 10.0.0.100")),
+            ("Watch which MAC address answers for one IP address", "ha arp watch eth0 10.0.0.100")),
         new("run", Other, """
             Runs the ha daemon. Normally systemd does this, so use 'systemctl start ha' instead.
             """,
@@ -309,7 +309,7 @@ internal static class CommandManual
             Prints a script that completes commands, options, and the names of resources and nodes. The packages install
             these scripts already.
             """,
-            ("Print the script for bash", "ha completion bash")),
+            ("Print the completion script for bash", "ha completion bash")),
         new("help", Other, """
             Explains a command, an agent, a diagnostic code, or the settings of cluster.conf and node.conf.
             """,

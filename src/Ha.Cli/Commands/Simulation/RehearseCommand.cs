@@ -42,7 +42,7 @@ internal static class RehearseCommand
         "--operation-time", "Assume that a normal start or stop takes at most this long (default: 2s)");
 
     private static readonly Option<string> s_detection = Arguments.DurationOption(
-        "--detection-time", "Assume that a failed node is detected after this long (default: the running cluster's setting if it has the file's nodes, otherwise corosync's)");
+        "--detection-time", "Assume that a failed node is detected after this long (default: as in the running cluster, or corosync's token plus consensus timeout for a file with other nodes)");
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
@@ -59,12 +59,12 @@ internal static class RehearseCommand
 
     private static readonly Option<bool> s_exitCode = new("--exit-code")
     {
-        Description = $"Exit with status {ExitCode.Degraded} if the configuration has weak points",
+        Description = $"Exit with status {ExitCode.Degraded} if the simulation finds weak points in the configuration",
     };
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
-        Description = "Allow the file to use these environment variables",
+        Description = "Allow the configuration file to use these environment variables",
         AllowMultipleArgumentsPerToken = true,
     };
 

@@ -20,7 +20,7 @@ internal static class VrrpCommands
         var file = new Argument<string>("file") { Description = "Packet capture file (pcap or pcapng), for example from tcpdump" };
         var config = new Option<string?>("--config")
         {
-            Description = "Show whether the routers in this file's vrrp section would accept each frame, and why not",
+            Description = "Show whether the routers in this file's vrrp section would accept each frame, and the reason for each rejection",
         };
         var name = Arguments.NameOption("--name", "With --config, check the frames as the host with this name would (default: the hostname)");
         var command = new Command("decode", "Decode a packet capture and print one JSON object per frame")

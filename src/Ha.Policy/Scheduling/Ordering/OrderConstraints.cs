@@ -44,7 +44,7 @@ internal static class OrderConstraints
 
         if (order.First is null || order.Then is null)
         {
-            run.Warnings.Add($"order '{order.Id}' is ignored: it needs a first and a then resource");
+            run.Warnings.Add($"order '{order.Id}' is ignored: it must name a resource in both 'first' and 'then'");
             return;
         }
 
@@ -108,7 +108,7 @@ internal static class OrderConstraints
         }
         else
         {
-            run.Warnings.Add($"order '{order.Id}': '{firstAction}' then '{thenAction}' has no opposite actions, so no reverse order is applied; set symmetrical = false");
+            run.Warnings.Add($"order '{order.Id}': the reverse order is not applied, because the action '{firstAction}' or '{thenAction}' has no opposite (as stop is to start); set symmetrical = false");
         }
     }
 

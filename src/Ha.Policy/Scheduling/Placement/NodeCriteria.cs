@@ -115,7 +115,7 @@ internal static class NodeCriteria
             {
                 Locations.ApplyNow(
                     run, resource, node, Scores.MinusInfinity, Cause.ShutdownLock,
-                    $"shutdown-lock reserves it for {locked.Name}, which was shut down",
+                    $"it may run only on {locked.Name}, which was shut down while the cluster property shutdown-lock was enabled",
                     SettingOrigins.OfOption(run, "shutdown-lock"));
             }
         }

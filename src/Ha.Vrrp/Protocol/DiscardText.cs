@@ -1,0 +1,28 @@
+namespace Ha.Vrrp.Protocol;
+
+/// <summary>Explains in the log why an advertisement was discarded.</summary>
+internal static class DiscardText
+{
+    /// <summary>Returns a clause that follows "because".</summary>
+    public static string Of(VrrpDiscard reason) => reason switch
+    {
+        VrrpDiscard.Fragment => "it is an IP fragment",
+        VrrpDiscard.Length => "it is truncated",
+        VrrpDiscard.Version => "its VRRP version differs from this router's",
+        VrrpDiscard.Type => "its message type is unknown",
+        VrrpDiscard.Vrid => "no router on this interface has its VRID",
+        VrrpDiscard.Ttl => "its TTL is outside the allowed range, as when a packet was routed from another network",
+        VrrpDiscard.Checksum => "its checksum is wrong",
+        VrrpDiscard.AuthType => "its authentication type differs from this router's",
+        VrrpDiscard.Auth => "its password differs from this router's",
+        VrrpDiscard.Interval => "its advertisement interval is zero or differs from this router's",
+        VrrpDiscard.Count => "it contains no address",
+        VrrpDiscard.FirstAddress => "its first IPv6 address is not link-local",
+        VrrpDiscard.Addresses => "its virtual addresses differ from this router's",
+        VrrpDiscard.Destination => "one host uses multicast and the other unicast",
+        VrrpDiscard.Own => "its source address belongs to this host",
+        VrrpDiscard.Peer => "the sender is not one of this router's unicast peers",
+        VrrpDiscard.Trailer => "its HMAC signature is missing or invalid",
+        _ => "it is invalid",
+    };
+}
