@@ -22,6 +22,7 @@ internal static class ConfigurationChecks
         CheckOrders(configuration, diagnostics);
         CheckFencing(configuration, diagnostics);
         ExposureChecks.Check(configuration, diagnostics);
+        SiteChecks.Check(configuration, diagnostics);
         if (configuration.Properties.FindFirst(ClusterTimeZone.Option) is { Value: { } zone } option
             && ClusterTimeZone.Find(zone) is null)
         {

@@ -48,8 +48,16 @@ public sealed class ImportSafetyTests
     }
 
     [Fact]
-    public void A_remote_node_is_left_out_of_an_import() =>
-        Assert.Empty(Import("<primitive id='r' class='ocf' provider='pacemaker' type='remote'/>").Resources);
+    public void A_remote_node_becomes_a_worker_with_its_bans_and_its_device()
+    {
+        var imported = Import(
+            $"<primitive id='r' class='ocf' provider='pacemaker' type='remote'/>{Dummy}{Device(Parameter("pcmk_host_list", "r"))}",
+            "<rsc_location id='ban' rsc='app' node='r' score='-INFINITY'/>");
+        Assert.Equal(("r", "3", 0), (imported.Nodes[^1].Name, imported.Nodes[^1].Id, imported.Nodes[^1].Votes));
+        Assert.DoesNotContain(imported.Resources, resource => resource.Id == "r");
+        Assert.Equal("r", imported.Resources[^1].Parameters.EffectiveValue("pcmk_host_list"));
+        Assert.Equal("r", Assert.IsType<LocationConstraint>(Assert.Single(imported.Constraints)).Node);
+    }
 
     [Theory]
     [InlineData("resources.r.agent = \"ocf:pacemaker:remote\"", "HA2014")]

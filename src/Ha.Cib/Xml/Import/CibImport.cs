@@ -34,8 +34,8 @@ public static class CibImport
     public static ImportedCluster ToClusterFile(
         Configuration original, AgentValidation? agents = null)
     {
-        var imported = WithDefaults(original);
         var notes = new ImportNotes();
+        var imported = ImportedWorkers.Convert(WithDefaults(original), notes);
         var nodes = NodesOf(imported, notes);
         var resources = ImportedResources.Of(imported, nodes, notes);
         var names = new ImportedNames(nodes, resources, imported.Tags);
@@ -108,7 +108,7 @@ public static class CibImport
         {
             if (node.Kind != NodeKind.Member)
             {
-                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is not imported because it is not a full cluster member (remote and guest nodes are not supported)");
+                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is not imported because it is neither a cluster member nor a remote node with a connection resource");
                 continue;
             }
 
@@ -161,6 +161,7 @@ public static class CibImport
     internal static ValueList<FencingLevel> LevelsOf(Configuration imported, ImportedNames names, ImportNotes notes)
     {
         var levels = new List<FencingLevel>();
+        imported = ImportedWorkers.WithoutLostNotifiers(imported, names, notes);
         foreach (var level in imported.FencingLevels)
         {
             // Part of a level does not isolate a node, and a node without levels would use any single device. An

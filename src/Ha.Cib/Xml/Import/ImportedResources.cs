@@ -193,8 +193,7 @@ internal static class ImportedResources
 
         if (SupportChecks.IsRemoteConnection(agent))
         {
-            notes.Add("HA4127", primitive.Origin,
-                $"'{primitive.Id}' is not imported, because remote nodes are not supported", SupportChecks.InsteadOfRemoteNodes);
+            // Its node has become a worker; see ImportedWorkers.
             return null;
         }
 
