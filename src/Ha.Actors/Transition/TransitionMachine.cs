@@ -44,7 +44,9 @@ public static class TransitionMachine
                 ResumeProbes.Plan(running.PlannedFor, cib, now) ?? plan().Graph, cib, pending);
         }
 
-        var changes = new List<CibChange>();
+        // A lock must be in the log before the stop, after which the history no longer shows where the resource ran.
+        var changes = isNew ? ShutdownLocks.Updates(cib, now).ToList() : [];
+        running = running with { Expected = running.Expected.AddRange(changes) };
 
         // Bookkeeping precedes the intents in the log, so the operations that wait for it can be in the same batch.
         var ready = Ready(running, pending);

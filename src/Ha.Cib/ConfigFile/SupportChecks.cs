@@ -19,8 +19,7 @@ internal static class SupportChecks
     [
         "fencing-reaction",
         "load-threshold", "cluster-delay",
-        "transition-delay", "shutdown-escalation", "fence-remote-without-quorum", "shutdown-lock",
-        "shutdown-lock-limit",
+        "transition-delay", "shutdown-escalation", "fence-remote-without-quorum",
     ];
 
     // Remote and guest nodes would need a remote executor, which is not implemented.

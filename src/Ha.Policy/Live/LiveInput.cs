@@ -31,6 +31,7 @@ internal static class LiveInput
                 MarkIncompleteShutdown(cib, DampenedValues.At(cib.Status, state, now)), configured, isStartupFencing,
                 now) is { } node)
             {
+                node = ShutdownLocks.AddTo(node, configured, cib, now);
                 nodes.Add(IsToBeFenced(cib, state) ? WithTerminateAttribute(node) : node);
             }
         }

@@ -39,7 +39,8 @@ internal static class HistoryEffects
             }
         }
 
-        foreach (var (resource, node) in run.ExpiredLocks)
+        // A running cluster does not store its locks in the history.
+        foreach (var (resource, node) in run.IsLive ? [] : run.ExpiredLocks)
         {
             ActionTable.Get(run, resource, Tasks.LrmDelete, node, isOptional: false);
         }

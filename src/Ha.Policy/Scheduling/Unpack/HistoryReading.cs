@@ -79,7 +79,11 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
     private void ReadNode(PolicyNode node, NodeState state)
     {
         var hasRemovedLaunched = false;
-        foreach (var history in state.History)
+
+        // Without fencing, an offline node is assumed to run nothing. A running cluster reads only its shutdown locks.
+        var hasOnlyLocks = run.IsLive && !run.Options.IsFencingEnabled && !node.IsOnline;
+        var histories = hasOnlyLocks ? state.History.Where(one => one.ShutdownLock > 0).ToValueList() : state.History;
+        foreach (var history in histories)
         {
             hasRemovedLaunched |= ReadResource(node, history) is { IsRemoved: true, IsRemovedLaunched: true };
         }

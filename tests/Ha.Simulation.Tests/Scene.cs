@@ -1,0 +1,74 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary>A simulated cluster that a test configures with a file and then drives step by step.</summary>
+internal sealed class Scene : IDisposable
+{
+    private int _requests;
+
+    /// <summary>Boots the nodes n1, n2 and so on, and waits for their epoch.</summary>
+    public Scene(int nodes, bool isEmbedded = false, TimeSpan? watchdog = null)
+    {
+        Cluster = new SimulatedCluster(1, Scenario.Hosts(nodes), Knobs.Default with { IsEmbedded = isEmbedded })
+        {
+            WatchdogTimeout = watchdog,
+        };
+        Cluster.Hosts.ToList().ForEach(host => Cluster.Boot(host.Name));
+        Until(() => Cluster.Hosts.All(host =>
+            host.View?.Epoch is EpochState.Active active && active.Members.Count == nodes));
+    }
+
+    public SimulatedCluster Cluster { get; }
+
+    /// <summary>The committed state of a node that is in an epoch.</summary>
+    public Cib Cib => Active.View!.Cib;
+
+    /// <summary>The cluster time in Unix seconds.</summary>
+    public long Now => Active.Seconds;
+
+    private SimulatedHost Active => Cluster.Hosts.First(host => host.View is { IsActive: true });
+
+    public void Dispose() => Cluster.Dispose();
+
+    /// <summary>Applies a file, to which the cluster's name and nodes are added.</summary>
+    public void Apply(string text)
+    {
+        var nodes = string.Concat(Cluster.Hosts.Select(host => $"nodes.{host.Name}.id = {host.Number}\n"));
+        var read = ClusterFileReader.ReadText($"cluster.name = scene\n{nodes}{text}");
+        Assert.True(read.Configuration is not null, string.Join('\n', read.Diagnostics));
+        Commit(new CibChange.SetConfiguration(read.Configuration, "", null, ""));
+    }
+
+    public void Commit(CibChange change)
+    {
+        ChangeOutcome? outcome = null;
+        Cluster.Propose(Active.Name, $"scene-{_requests++}", change, answer => outcome = answer);
+        Until(() => outcome is not null);
+        Assert.IsType<ChangeOutcome.Ok>(outcome);
+    }
+
+    /// <summary>Returns the hosts that really run a resource, separated by spaces.</summary>
+    public string Where(string resource) => string.Join(' ', Cluster.World.WhereIs(resource));
+
+    public ResourcePlan PlanOf(string resource) =>
+        PolicyEngine.Plan(Cib, Now).Resources.Single(one => one.Id == resource);
+
+    public void Until(Func<bool> isReached, int seconds = 120)
+    {
+        var wasReached = Cluster.Scheduler.RunUntil(
+            () => Cluster.World.Violation.Length > 0 || isReached(), TimeSpan.FromSeconds(seconds));
+        Check(wasReached);
+    }
+
+    /// <summary>Asserts that a condition holds at every step of the given time.</summary>
+    public void Stays(Func<bool> holds, int seconds = 60) => Check(!Cluster.Scheduler.RunUntil(
+        () => Cluster.World.Violation.Length > 0 || !holds(), TimeSpan.FromSeconds(seconds)));
+
+    private void Check(bool isGood) => Assert.True(
+        isGood && Cluster.World.Violation.Length == 0,
+        $"{Cluster.World.Violation}\n{Cluster.Timeline.Render([.. Cluster.Hosts.Select(host => host.Name)], 50)}");
+}
