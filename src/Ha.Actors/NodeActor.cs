@@ -5,6 +5,7 @@ using Ha.Actors.Fencing;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 
 namespace Ha.Actors;
@@ -34,6 +35,9 @@ public sealed record NodePorts(
 
     /// <summary>The watchdog that resets the host, or null if there is none.</summary>
     public NodeWatchdog? Watchdog { get; init; }
+
+    /// <summary>Returns why these <c>fence_sbd</c> devices could not reset this host, or an empty string.</summary>
+    public Func<ValueList<Primitive>, Task<string>> SbdProblem { get; init; } = static _ => Task.FromResult("");
 
     /// <summary>Returns true while the daemon is about to deliver alerts. A node that is shutting down waits for the
     /// delivery, because the next coordinator would send the alerts again. The wait is short, even if a recipient does
@@ -72,6 +76,7 @@ public sealed class NodeActor : UntypedActor
             Context.ActorOf(Props.Create(() => new WatchdogActor(replica, actorPorts, watchdog)), "watchdog");
         }
 
+        Context.ActorOf(Props.Create(() => new SbdActor(replica, actorPorts)), "sbd");
         if (ports.Members is { } members)
         {
             Context.ActorOf(Props.Create(() => new MembershipActor(replica, members, incarnation)), "membership");

@@ -143,6 +143,9 @@ public static class Cause
     /// <summary>The node's health attributes lower its score or ban it.</summary>
     public const string NodeUnhealthy = "node-unhealthy";
 
+    /// <summary>The node has reported that fencing it would have no effect.</summary>
+    public const string NodeUnfenceable = "node-unfenceable";
+
     /// <summary>The resource is locked to a node that was shut down (shutdown-lock).</summary>
     public const string ShutdownLock = "shutdown-lock";
 

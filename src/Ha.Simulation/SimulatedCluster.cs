@@ -235,6 +235,7 @@ public sealed partial class SimulatedCluster : IDisposable
             Random = Streams.Of($"devices {incarnation}"),
             Fail = reason => Violate($"the daemon on {name} exited: {reason}"),
             End = running.End,
+            SbdProblem = devices => Task.FromResult(devices.IsEmpty ? "" : host.SbdProblem),
             InheritsResources = host.Truth.Started.MayRunAny,
             Members = (Network as EmbeddedNetwork)?.Lists?.PortOf(host.Number),
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,

@@ -46,6 +46,9 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     /// <summary>The faults that currently affect this host's resource agents.</summary>
     public AgentFaults AgentFaults { get; set; } = AgentFaults.None;
 
+    /// <summary>Why <c>fence_sbd</c> could not reset this host; empty if it could.</summary>
+    public string SbdProblem { get; set; } = "";
+
     /// <summary>The total offset by which the host's wall clock has been stepped.</summary>
     public TimeSpan WallClockJump { get; internal set; }
 

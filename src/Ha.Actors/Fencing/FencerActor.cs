@@ -356,6 +356,13 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             return;
         }
 
+        if (FencingDevices.IsSbd(step.Device) && SbdReport.ProblemOf(_view!.Cib.Status.Find(work.Target)) is { } why)
+        {
+            Advance(work, FencingMachine.After(
+                work.Progress, succeeded: false, $"not used, because {work.Target} last reported that {why}", isTimeOver: true));
+            return;
+        }
+
         var parameters = FencingDevices.ParametersOf(step.Device);
         if (work.Progress.Tries == 0)
         {

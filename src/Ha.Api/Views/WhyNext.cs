@@ -95,6 +95,8 @@ internal static class WhyNext
                 view, resource),
             Cause.Location or Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
                 EditConfiguration(resource.Origin),
+            Cause.ShutdownLock => [$"ha move {resource.Id} --to NODE     to release the lock and start it on another node"],
+            Cause.NodeUnfenceable => ["ha fence test     run on each node to see the problem"],
             Cause.NoFencingDevice => ["ha apply     after you have added a fence device for each node to cluster.conf"],
             _ => [],
         };

@@ -9,7 +9,7 @@ internal static class FencingChecks
 {
     // Fence agents that report success without powering anything off. They are safe only in a fencing level that also
     // has a real device.
-    private static readonly string[] s_noOpAgents = ["fence_heuristics_ping", "fence_dummy"];
+    private static readonly string[] s_noOpAgents = ["fence_heuristics_ping", "fence_dummy", "fence_compute", "fence_evacuate"];
 
     // These agents remove a node's reservation key from the shared disks, so each node must have registered its key
     // first (unfencing).
@@ -27,6 +27,7 @@ internal static class FencingChecks
             CheckUnfencing(device, diagnostics);
             CheckActions(device, diagnostics);
             CheckSharedPlugs(device, diagnostics);
+            FalseSuccessChecks.Check(device, diagnostics);
             if (s_noOpAgents.Contains(device.Agent?.Type) && LacksRealDevice(configuration, device))
             {
                 Warn(
@@ -81,13 +82,6 @@ internal static class FencingChecks
                     "HA2135", pair.Origin, $"'{device.Id}': {pair.Name}={done} does not power off the node, but the node would be considered fenced",
                     $"write {pair.Name} = off", diagnostics);
             }
-        }
-
-        if (device.Agent?.Type == "fence_sbd")
-        {
-            Warn(
-                "HA2179", device.Origin, $"'{device.Id}': fence_sbd reports success even if the target's sbd daemon is not running, "
-                + "and ha neither starts nor checks that daemon, so two nodes could write to the same data", InsteadOfUnfencing, diagnostics);
         }
 
         // method=cycle is safe for fence_sbd: the sender of the poison pill waits until the target must have reset

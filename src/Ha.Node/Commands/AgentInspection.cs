@@ -2,10 +2,12 @@ using Ha.Cli;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Node.Commands.HostChecks;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
 using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Fencing;
+using Ha.Resources.Linux;
 using Ha.Resources.Secrets;
 
 namespace Ha.Node.Commands;
@@ -46,6 +48,11 @@ internal static class AgentInspection
         found.AddRange(MissingAlerts(configuration, settings.Name));
         found.AddRange(Alerts.AlertProgramChecks.Check(configuration));
         found.AddRange(HostWatchdog.Check(configuration, settings));
+        if (!settings.IsEmbedded && configuration.Nodes.Any(node => node.Name == settings.Name))
+        {
+            found.AddRange(HostInspection.OfCorosync(NodeSettings.CorosyncFile, new HostReader()));
+        }
+
         var isWrong = found.Any(item => item.Severity == Severity.Error);
         var monitored = DefaultMonitors.AddTo(
             configuration, agent => (known.GetValueOrDefault(agent) as AgentDescription.Known)?.Metadata);
@@ -101,7 +108,8 @@ internal static class AgentInspection
             }
         }
 
-        return diagnostics.Items;
+        var storage = await HostInspection.OfResources(configuration, primitives, self, new HostReader(), cancel);
+        return [.. diagnostics.Items, .. storage];
     }
 
     // A directory that cannot be read has already been reported by the agent's checks.

@@ -93,7 +93,10 @@ internal static class FenceCommands
             var test = new FenceTest(
                 new FenceAgents(settings.FenceDirectory, settings.OpenSecrets()),
                 new AgentDescriptions(
-                    settings.OcfRoot, settings.FenceDirectory, settings.InitDirectory, settings.RunDirectory));
+                    settings.OcfRoot, settings.FenceDirectory, settings.InitDirectory, settings.RunDirectory))
+            {
+                Status = found.Cib.Status,
+            };
             var reply = await test.Run(found.Cib.Configuration, only, found.Self, found.Online, cancel);
             call.Print(reply, ReplyJson.Default.FenceTestReply, FenceText.Test);
             return reply.Good ? ExitCode.Ok : ExitCode.Failed;

@@ -3,6 +3,7 @@ using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Fencing;
+using Ha.Resources.Linux;
 
 namespace Ha.Node.Commands;
 
@@ -17,6 +18,12 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
     private const int MaxConcurrentDevices = 4;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>This host, whose sbd daemon and disks are verified.</summary>
+    public IHostReader Host { get; init; } = new HostReader();
+
+    /// <summary>The cluster's status, with the problems that the other nodes report about their sbd daemons.</summary>
+    public Status Status { get; init; } = Status.Empty;
 
     /// <summary>Runs the test.</summary>
     /// <param name="configuration">The devices, levels and nodes.</param>
@@ -44,6 +51,17 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         }
 
         var findings = Findings(configuration, uses, probes, [.. online.Append(self).Distinct()]);
+        foreach (var device in devices.Where(FencingDevices.IsSbd))
+        {
+            findings.AddRange((await SbdInspection.Of(configuration, device, self, Host, cancel))
+                .Select(finding => $"{device.Id} on {self}: {finding.Text}. To correct this, {finding.Fix}."));
+        }
+
+        findings.AddRange(
+            from node in nodes
+            let problem = SbdReport.ProblemOf(Status.Find(node))
+            where node != self && problem is not null
+            select $"{node} reports that {problem}. Run 'ha fence test' there.");
         return new FenceTestReply
         {
             From = self,

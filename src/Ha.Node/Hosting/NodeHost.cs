@@ -6,6 +6,7 @@ using Akka.Event;
 using Ha.Actors;
 using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
+using Ha.Actors.Fencing;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
@@ -27,6 +28,7 @@ using Ha.Resources.Agents.Ocf;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Agents.Vip;
 using Ha.Resources.Fencing;
+using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Secrets;
 using Ha.Resources.Watchdog;
@@ -146,16 +148,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         Subscribe<EverythingStopped>(OnEverythingStopped);
         Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
         Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}."));
-        var ports = new NodePorts(config, _link, _store, agents, fenceAgents)
-        {
-            Watcher = new CallbackRef(_system, OnReplica),
-            Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
-            Fail = Exit,
-            Watchdog = watchdog,
-            InheritsResources = started.MayRunAny,
-            HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
-            IsSendingAlerts = () => _alerts.IsFlushing,
-        };
+        var ports = PortsOf(config, agents, fenceAgents, watchdog, started);
         _node = _system.ActorOf(Props.Create(() => new NodeActor(ports)), Uri.EscapeDataString(settings.Name));
         _ = ExitWithActors();
         RegisterShutdownTasks();
@@ -277,6 +270,23 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _addresses.Dispose();
         _clients.Dispose();
         CloseStore();
+    }
+
+    private NodePorts PortsOf(
+        ReplicaConfig config, HostAgents agents, FenceAgents fenceAgents, NodeWatchdog? watchdog, StartRecord started)
+    {
+        var sbd = new SbdGuard(agents, new HostReader(), () => View.Cib.Configuration);
+        return new NodePorts(config, _link, _store, sbd, fenceAgents)
+        {
+            Watcher = new CallbackRef(_system, OnReplica),
+            Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
+            Fail = Exit,
+            Watchdog = watchdog,
+            SbdProblem = devices => Task.Run(() => sbd.Problem(devices)),
+            InheritsResources = started.MayRunAny,
+            HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
+            IsSendingAlerts = () => _alerts.IsFlushing,
+        };
     }
 
     // Registers the shutdown steps whose order matters with Akka's coordinated shutdown, which applies a timeout to

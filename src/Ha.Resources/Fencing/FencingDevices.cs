@@ -52,6 +52,15 @@ public static class FencingDevices
     /// <summary>True if the agent is <c>fence_watchdog</c>.</summary>
     public static bool IsWatchdog(AgentName agent) => agent is { IsFencing: true, Type: WatchdogAgent };
 
+    /// <summary>True if the device's agent is <c>fence_sbd</c>.</summary>
+    public static bool IsSbd(Primitive device) => device.Agent?.Type == SbdReport.Agent;
+
+    /// <summary>Returns the <c>fence_sbd</c> devices that the cluster would use against a node.</summary>
+    public static ValueList<Primitive> SbdDevicesFor(Configuration configuration, string node) =>
+        !All(configuration).Any(IsSbd) || !configuration.IsFencingEnabled ? []
+        : Attempts(configuration, node).SelectMany(devices => devices).Where(IsSbd)
+            .DistinctBy(device => device.Id).ToValueList();
+
     // An explicitly configured watchdog device limits watchdog fencing to the nodes that it lists.
     private static Primitive? WatchdogOf(Configuration configuration, string target) =>
         !WatchdogPromise.IsUsable(configuration) || Witnesses.Contains(configuration, target) ? null

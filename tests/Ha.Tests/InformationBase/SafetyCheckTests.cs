@@ -16,7 +16,7 @@ public sealed class SafetyCheckTests
     [InlineData("pgdata = /d", Clone, "fencing { p { agent = fence_x, targets = [a], params.pcmk_reboot_action = status } }", "HA2135")]
     [InlineData("pgdata = /d", Clone, "fencing { p { agent = fence_x, targets = [a], params.pcmk_reboot_action = off } }", "")]
     [InlineData("pgdata = /d", Clone, "fencing { p { agent = fence_heuristics_ping, targets = [a] } }", "HA2136")]
-    [InlineData("pgdata = /d", Clone, "fencing { p { agent = fence_sbd, targets = [a], params.devices = /dev/sdb } }", "HA2179")]
+    [InlineData("pgdata = /d", Clone, "fencing { p { agent = fence_sbd, targets = [a], params { devices = /dev/sdb, method = cycle } } }", "")]
     [InlineData("pgdata = /d", Clone,
         "fencing { h { agent = fence_heuristics_ping, targets = [a] }, p { agent = fence_x, targets = [a] } }, fencing-levels.a = [[h, p]]", "")]
     [InlineData("pgdata = /d", Clone, "fencing { p { agent = fence_x, targets = [a], params.pcmk_host_map = \"a:1;b:1\" } }", "HA2137")]
@@ -39,6 +39,6 @@ public sealed class SafetyCheckTests
             new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
         Assert.NotNull(file.Configuration);
         Assert.Equal(expected, string.Join(' ', file.Diagnostics.Select(item => item.Code)
-            .Where(code => code.StartsWith("HA213", StringComparison.Ordinal) || code == "HA2179")));
+            .Where(code => code.StartsWith("HA213", StringComparison.Ordinal))));
     }
 }

@@ -24,6 +24,7 @@ internal static class NodeCriteria
             Locations.Apply(location, location.Resource);
         }
 
+        UnfenceableNodes.Apply(run);
         foreach (var resource in run.Resources)
         {
             ApplyStickiness(run, resource);
@@ -104,8 +105,11 @@ internal static class NodeCriteria
             return;
         }
 
+        var until = "";
         if (run.Options.ShutdownLockLimit > 0)
         {
+            var end = Math.Clamp(resource.LockTime + run.Options.ShutdownLockLimit, 0, uint.MaxValue);
+            until = DateTimeOffset.FromUnixTimeSeconds(end).ToString("', until 'yyyy-MM-dd HH:mm:ss' UTC'", CultureInfo.InvariantCulture);
             run.Recheck(resource.LockTime + run.Options.ShutdownLockLimit + 1, "shutdown lock expiration");
         }
 
@@ -115,7 +119,7 @@ internal static class NodeCriteria
             {
                 Locations.ApplyNow(
                     run, resource, node, Scores.MinusInfinity, Cause.ShutdownLock,
-                    $"shutdown-lock reserves it for {locked.Name}, which was shut down",
+                    $"shutdown-lock reserves it for {locked.Name}, which was shut down{until}",
                     SettingOrigins.OfOption(run, "shutdown-lock"));
             }
         }

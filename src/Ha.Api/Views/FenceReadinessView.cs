@@ -1,0 +1,21 @@
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api.Views;
+
+/// <summary>Shows the problems that nodes have reported about their own fencing.</summary>
+internal static class FenceReadinessView
+{
+    public static IEnumerable<AttentionReply> Attention(Cib cib)
+    {
+        foreach (var state in cib.Status.Nodes.Where(state => state.IsMember == true))
+        {
+            if (SbdReport.ProblemOf(state) is { } problem)
+            {
+                yield return new AttentionReply(
+                    $"{state.Name} starts no resources and cannot be fenced by fence_sbd, because {problem} there.",
+                    $"ha check  (on {state.Name})");
+            }
+        }
+    }
+}

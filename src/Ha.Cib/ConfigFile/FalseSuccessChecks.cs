@@ -1,0 +1,72 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>Warns about packaged fence agents, and their parameters, that report success while the target can still be
+/// running. Source: the agents and manual pages of fence-agents 4.12.1.</summary>
+internal static class FalseSuccessChecks
+{
+    // These agents disable a switch port. The host keeps running, with whatever does not use that port.
+    private static readonly string[] s_fabricAgents = ["fence_brocade", "fence_cisco_mds", "fence_ifmib", "fence_sanbox2"];
+
+    public static void Check(Primitive device, DiagnosticList diagnostics)
+    {
+        var agent = device.Agent?.Type;
+        if (s_fabricAgents.Contains(agent))
+        {
+            Warn(
+                device.Origin, $"{agent} only disables a switch port, so the node keeps running, with the addresses and disks that do not use that port",
+                "put a power fence device in the same fencing level, unless all resources depend on that port");
+        }
+
+        if (agent == "fence_rcd_serial")
+        {
+            Warn(
+                device.Origin, $"{agent} cannot verify the reset, and reports success even if its cable is unplugged",
+                "use a device that reports the power state");
+        }
+
+        if (Enabled(device, "missing_as_off") is { } missing)
+        {
+            Warn(
+                missing.Origin, $"with {missing.Name}, a wrong plug or a virtual machine that has moved to another hypervisor counts as fenced",
+                $"remove {missing.Name}");
+        }
+
+        if (Enabled(device, "network_fencing") is { } network)
+        {
+            Warn(
+                network.Origin, $"with {network.Name}, the node counts as fenced once its network is blocked, while it can still write to its disks",
+                $"remove {network.Name} if the nodes share a disk");
+        }
+
+        foreach (var name in (string[])["pcmk_off_action", "pcmk_reboot_action"])
+        {
+            if (device.Parameters.FindFirst(name) is { Value: "diag" } diag)
+            {
+                Warn(
+                    diag.Origin, $"{name}=diag only sends an interrupt, and the agent cannot verify that the kernel has stopped",
+                    $"write {name} = off, and use fence_kdump in an earlier fencing level to get a crash dump");
+            }
+        }
+
+        if (agent == "fence_gce" && device.Parameters.FindFirst("method") is null)
+        {
+            diagnostics.Warning(
+                "HA2130", PlaceOf(device.Origin),
+                $"'{device.Id}': {agent} uses method=cycle by default, which can report success while the node is still running",
+                "write method = onoff");
+        }
+
+        void Warn(Origin at, string text, string fix) =>
+            diagnostics.Warning("HA2192", PlaceOf(at), $"'{device.Id}': {text}", fix);
+    }
+
+    // The agents accept a dash in place of an underscore.
+    private static NameValue? Enabled(Primitive device, string name) =>
+        (device.Parameters.FindFirst(name) ?? device.Parameters.FindFirst(name.Replace('_', '-'))) is { } pair
+        && BooleanText.IsTrue(pair.Value) ? pair : null;
+
+    private static Position PlaceOf(Origin at) => new(at.File ?? "", at.Line, at.Column);
+}

@@ -1,0 +1,81 @@
+using System.IO.Enumeration;
+using System.Text.RegularExpressions;
+using Ha.Resources.Linux;
+
+namespace Ha.Node.Commands.HostChecks;
+
+/// <summary>The settings of drbd.conf and the files that it includes. Source: drbd.conf(5), for DRBD 8.4 and
+/// 9.</summary>
+internal sealed partial class DrbdConfiguration
+{
+    /// <summary>Ends a loop of includes.</summary>
+    private const int MaxFiles = 1000;
+
+    private const string Common = "common";
+
+    // The values, by the top-level section ("common" or "resource NAME") and the keyword. DRBD has moved keywords
+    // between inner sections, as fencing from disk to net, so those are not distinguished.
+    private readonly Dictionary<(string Section, string Keyword), string> _values = [];
+    private readonly List<string> _open = [];
+    private int _files;
+
+    /// <summary>Reads a file. What cannot be read or parsed is left out.</summary>
+    public static DrbdConfiguration Read(IHostReader host, string path)
+    {
+        var configuration = new DrbdConfiguration();
+        configuration.Add(host, path);
+        return configuration;
+    }
+
+    /// <summary>True if the resource is defined.</summary>
+    public bool Has(string resource) => _values.Keys.Any(key => key.Section == $"resource {resource}");
+
+    /// <summary>Returns a resource's own or inherited setting; empty if it is not set.</summary>
+    public string Value(string resource, string keyword) =>
+        _values.GetValueOrDefault(($"resource {resource}", keyword)) ?? _values.GetValueOrDefault((Common, keyword)) ?? "";
+
+    [GeneratedRegex("""#.*|"(?:[^"\\]|\\.)*"|[{};]|[^\s{};"#]+""", RegexOptions.NonBacktracking)]
+    private static partial Regex Token();
+
+    private void Add(IHostReader host, string path)
+    {
+        var words = new List<string>();
+        foreach (var token in Token().Matches(++_files > MaxFiles ? "" : host.Read(path)).Select(match => match.Value))
+        {
+            switch (token)
+            {
+                case ['#', ..]:
+                    continue;
+                case "{":
+                    _open.Add(string.Join(' ', words));
+                    break;
+                case "}" when _open.Count > 0:
+                    _open.RemoveAt(_open.Count - 1);
+                    break;
+                case ";" when _open.Contains("skip"):
+                    break;
+                case ";" when words is ["include" or "template-file", var pattern]:
+                    Include(host, Path.Combine(Path.GetDirectoryName(path) ?? "/", pattern));
+                    break;
+                case ";" when words.Count > 0 && _open.Count > 0:
+                    _values[(_open[0], words[0])] = string.Join(' ', words.Skip(1));
+                    break;
+                case not (";" or "}"):
+                    words.Add(token.Trim('"'));
+                    continue;
+            }
+
+            words.Clear();
+        }
+    }
+
+    private void Include(IHostReader host, string pattern)
+    {
+        var directory = Path.GetDirectoryName(pattern) ?? "/";
+        foreach (var name in host.List(directory)
+            .Where(name => FileSystemName.MatchesSimpleExpression(Path.GetFileName(pattern), name, ignoreCase: false)))
+        {
+            Add(host, Path.Combine(directory, name));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Linux;
+
+namespace Ha.Node.Commands.HostChecks;
+
+/// <summary>Verifies that DRBD keeps the cluster from promoting outdated data. If only DRBD's own link fails, the
+/// cluster fences no node, and DRBD's fence-peer handler must ban the promoted role from the peer.</summary>
+internal static class DrbdInspection
+{
+    private const string Code = "HA2194";
+    private const string Tools = "/run/ha/tools";
+
+    /// <summary>Returns the problems of an <c>ocf:linbit:drbd</c> resource on this host.</summary>
+    public static IEnumerable<HostFinding> Of(ValueMap<string> parameters, IHostReader host)
+    {
+        if (parameters.GetValueOrDefault("drbd_resource") is not { Length: > 0 } name)
+        {
+            yield break;
+        }
+
+        var file = parameters.GetValueOrDefault("drbdconf") ?? "/etc/drbd.conf";
+        var drbd = DrbdConfiguration.Read(host, file);
+        if (!drbd.Has(name))
+        {
+            yield return new HostFinding(
+                Code, $"{file} and the files that it includes do not define the DRBD resource {name}", "use the same DRBD configuration on both nodes");
+            yield break;
+        }
+
+        if (drbd.Value(name, "protocol").ToUpperInvariant() is ("A" or "B") and var protocol)
+        {
+            yield return new HostFinding(
+                Code, $"{name} uses protocol {protocol}, so a failover can lose acknowledged writes", "write 'protocol C;'");
+        }
+
+        if (drbd.Value(name, "fencing") is "resource-and-stonith" or "resource-only")
+        {
+            var unfence = $"{drbd.Value(name, "unfence-peer")} {drbd.Value(name, "after-resync-target")}";
+            foreach (var finding in OfHandler(name, "fence-peer", drbd.Value(name, "fence-peer"))
+                .Concat(OfHandler(name, "unfence-peer", unfence)))
+            {
+                yield return finding;
+            }
+        }
+        else if (drbd.Value(name, "quorum") is "" or "off")
+        {
+            // DRBD 9's own quorum gives the same protection.
+            yield return new HostFinding(
+                Code, $"{name} has no fencing policy, so outdated data can be promoted after DRBD's link has failed",
+                "write 'fencing resource-and-stonith;' in its disk section (net section in DRBD 9), and set the fence-peer and unfence-peer handlers");
+        }
+    }
+
+    private static IEnumerable<HostFinding> OfHandler(string resource, string handler, string command)
+    {
+        var fix = $"write {handler} \"PATH={Tools}:$PATH /usr/lib/drbd/crm-{handler}.9.sh\"; in its handlers section";
+        if (command.Trim().Length == 0)
+        {
+            yield return new HostFinding(Code, $"{resource} has a fencing policy, but no {handler} handler", fix);
+        }
+        else if (command.Contains($"crm-{handler}", StringComparison.Ordinal) && !command.Contains(Tools, StringComparison.Ordinal))
+        {
+            yield return new HostFinding(
+                Code, $"the {handler} handler of {resource} cannot reach the cluster, because {Tools} is not in its PATH", fix);
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using System.Text.RegularExpressions;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Fencing;
+using Ha.Resources.Linux;
+
+namespace Ha.Node.Commands.HostChecks;
+
+/// <summary>Compares a configuration with the host's own settings for storage, SBD and corosync.</summary>
+internal static partial class HostInspection
+{
+    /// <summary>Returns warnings about the resources and fence devices. They apply only to a node that runs
+    /// resources.</summary>
+    /// <param name="configuration">The configuration.</param>
+    /// <param name="primitives">Its primitives, with their templates applied.</param>
+    /// <param name="self">This host's node name.</param>
+    /// <param name="host">This host.</param>
+    /// <param name="cancel">Cancels the queries.</param>
+    public static async Task<IReadOnlyList<Diagnostic>> OfResources(
+        Configuration configuration, IEnumerable<Primitive> primitives, string self, IHostReader host,
+        CancellationToken cancel)
+    {
+        var diagnostics = new DiagnosticList();
+        var cloned = configuration.Resources.OfType<Clone>().SelectMany(ResourceTree.Of).Select(one => one.Id).ToList();
+        foreach (var primitive in primitives)
+        {
+            var parameters = FencingDevices.ParametersOf(primitive);
+            var findings = primitive.Agent switch
+            {
+                { IsFencing: true, Type: SbdReport.Agent } =>
+                    await SbdInspection.Of(configuration, primitive, self, host, cancel),
+                { Class: "ocf", Type: "drbd" } =>
+                    DrbdInspection.Of(parameters, host).Concat(BootActivation.OfUnits(host, "drbd.service")),
+
+                // Cloned storage is meant to be active on several nodes.
+                { Class: "ocf" } agent when !cloned.Contains(primitive.Id) =>
+                    await OfExclusiveStorage(agent.Type, parameters, host, cancel),
+                _ => [],
+            };
+            var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
+            foreach (var finding in findings)
+            {
+                diagnostics.Warning(finding.Code, at, $"'{primitive.Id}' on {self}: {finding.Text}", finding.Fix);
+            }
+        }
+
+        return diagnostics.Items;
+    }
+
+    /// <summary>Returns a warning if corosync.conf has a quorum device, whose vote ha does not count.</summary>
+    public static IReadOnlyList<Diagnostic> OfCorosync(string file, IHostReader host) =>
+        host.Read(file).Split('\n').Index().Where(line => DeviceSection().IsMatch(line.Item)).Take(1)
+            .Select(line => new Diagnostic(
+                Severity.Warning, "HA2196", new Position(file, line.Index + 1, 1),
+                "ha does not count the vote of corosync's quorum device, so half of the nodes can continue only after a fence device has fenced the others",
+                "replace the quorum device with a third corosync node that runs ha, and set nodes.NAME.witness = true for it"))
+            .ToList();
+
+    private static async Task<IEnumerable<HostFinding>> OfExclusiveStorage(
+        string agent, ValueMap<string> parameters, IHostReader host, CancellationToken cancel) => agent switch
+        {
+            "Filesystem" => BootActivation.OfFileSystem(parameters, host),
+            "LVM-activate" => await BootActivation.OfVolumeGroup(
+                parameters.GetValueOrDefault("vgname"), parameters.GetValueOrDefault("lvname"), host, cancel),
+            "LVM" => await BootActivation.OfVolumeGroup(parameters.GetValueOrDefault("volgrpname"), null, host, cancel),
+            "nfsserver" => BootActivation.OfUnits(host, "nfs-server.service"),
+            _ => [],
+        };
+
+    // Only the quorum section has a subsection with this name.
+    [GeneratedRegex(@"^\s*device\s*\{")]
+    private static partial Regex DeviceSection();
+}

@@ -1,0 +1,107 @@
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Node.Commands.HostChecks;
+using Ha.Tests.Resources;
+
+namespace Ha.Tests.Node;
+
+/// <summary>What <c>ha check</c> finds in a host's DRBD, mount, LVM and corosync settings.</summary>
+public sealed class HostInspectionTests
+{
+    private const string Drbd = """resources.r { agent = "ocf:linbit:drbd", params.drbd_resource = r0 }""";
+    private const string Files = """resources.r { agent = "ocf:heartbeat:Filesystem", params { device = /dev/vg/data, directory = /srv/data } }""";
+    private const string Volume = """resources.r { agent = "ocf:heartbeat:LVM-activate", params.vgname = vg }""";
+    private const string Policy = "disk { fencing resource-and-stonith; }";
+    private const string Fence = """fence-peer "PATH=/run/ha/tools:$PATH /usr/lib/drbd/crm-fence-peer.9.sh";""";
+    private const string Unfence = """unfence-peer "PATH=/run/ha/tools:$PATH /usr/lib/drbd/crm-unfence-peer.9.sh";""";
+    private const string Handlers = $"handlers {{ {Fence} {Unfence} }}";
+    private const string Lvs = "lvs --readonly --foreign --noheadings --separator : -o lv_name";
+
+    private readonly FakeHost _host = new();
+
+    [Theory]
+    [InlineData("", $"resource r0 {{ {Policy} {Handlers} }}", null)]
+    [InlineData($"net {{ fencing resource-only; }} {Handlers}", "resource \"r0\" { device minor 0; }", null)]
+    [InlineData("", "resource r0 { options { quorum majority; } }", null)]
+    [InlineData("", $"resource r1 {{ {Policy} {Handlers} }}", "do not define the DRBD resource r0")]
+    [InlineData("", $"resource r0 {{ # {Policy}\n {Handlers} }}", "has no fencing policy")]
+    [InlineData($"{Policy} {Handlers}", "resource r0 { disk { fencing dont-care; } }", "has no fencing policy")]
+    [InlineData(Policy, $"resource r0 {{ handlers {{ {Unfence} }} }}", "no fence-peer handler")]
+    [InlineData(Policy, $"resource r0 {{ handlers {{ {Fence} }} }}", "no unfence-peer handler")]
+    [InlineData(Policy, $"resource r0 {{ handlers {{ fence-peer /usr/lib/drbd/crm-fence-peer.9.sh; {Unfence} }} }}", "not in its PATH")]
+    [InlineData($"{Policy} {Handlers}", "resource r0 { net { protocol A; } }", "uses protocol A")]
+    [InlineData("", "} ; { \"", "do not define the DRBD resource r0")]
+    [InlineData("", "include \"r0.res\";", "do not define the DRBD resource r0")]
+    public async Task DRBD_needs_a_fencing_policy_and_handlers(string common, string resource, string? expected)
+    {
+        _host.Files["/etc/drbd.conf"] = "include \"drbd.d/global_common.conf\";\ninclude \"drbd.d/*.res\";\n";
+        _host.Files["/etc/drbd.d/global_common.conf"] = $"global {{ usage-count no; }}\ncommon {{ {common} }}\n";
+        _host.Files["/etc/drbd.d/r0.res"] = resource;
+        await AssertFinds(expected, Drbd);
+    }
+
+    [Theory]
+    [InlineData("/dev/sda1 / ext4 defaults 0 1\n#/dev/vg/data /srv/data ext4 defaults", null)]
+    [InlineData("/dev/vg/data /srv/data ext4 noauto 0 0", null)]
+    [InlineData("\n/dev/sdc /srv/data/ ext4 defaults 0 0", "line 2 of /etc/fstab")]
+    [InlineData("UUID=12ab /mnt ext4 nofail", "mounts UUID=12ab on /mnt")]
+    [InlineData("/dev/vg/data /srv/data ext4 noauto,x-systemd.automount", "line 1 of /etc/fstab")]
+    public async Task A_file_system_must_not_be_mounted_by_fstab(string fstab, string? expected)
+    {
+        _host.Files["/etc/fstab"] = fstab;
+        _host.Links["/dev/vg/data"] = _host.Links["/dev/disk/by-uuid/12ab"] = "/dev/dm-1";
+        await AssertFinds(expected, Files);
+        await AssertFinds(null, $"{Files}\nclones.c.of = r");
+    }
+
+    [Theory]
+    [InlineData("srv-data.mount", Files)]
+    [InlineData("srv-data.automount", Files)]
+    [InlineData("nfs-server.service", "resources.r.agent = \"ocf:heartbeat:nfsserver\"")]
+    public async Task An_enabled_unit_is_reported(string unit, string resource)
+    {
+        _host.Files["/etc/systemd/system/srv-data.mount"] = "[Mount]\nWhat=/dev/vg/data\nWhere=/srv/data\n";
+        await AssertFinds(null, resource);
+        _host.Links[$"/etc/systemd/system/multi-user.target.wants/{unit}"] = unit;
+        await AssertFinds($"systemd starts {unit} at boot", resource);
+    }
+
+    [Theory]
+    [InlineData($"{Lvs},vg_autoactivation,lv_autoactivation vg", "  data:enabled:enabled\n", null, true)]
+    [InlineData($"{Lvs},vg_autoactivation,lv_autoactivation vg", "  data::enabled\n", null, false)]
+    [InlineData($"{Lvs} vg", "  data\n", null, true)]
+    [InlineData($"{Lvs} vg", "  data\n", "auto_activation_volume_list=[\"vg0\"]", false)]
+    [InlineData($"{Lvs} vg", "  data\n", "auto_activation_volume_list=[\"vg0\",\"vg/data\"]", true)]
+    [InlineData("", "", null, false)]
+    public async Task A_volume_group_must_not_be_autoactivated(
+        string command, string output, string? list, bool isFound)
+    {
+        _host.Outputs[command] = output;
+        if (list is not null)
+        {
+            _host.Outputs["lvmconfig activation/auto_activation_volume_list"] = list;
+        }
+
+        await AssertFinds(isFound ? "LVM activates vg/data at boot" : null, Volume);
+    }
+
+    [Theory]
+    [InlineData("quorum {\n  provider: corosync_votequorum\n  device {\n    model: net\n  }\n}\n", 1)]
+    [InlineData("quorum {\n  provider: corosync_votequorum\n  # device {\n}\n", 0)]
+    public void A_quorum_device_is_reported_with_its_alternative(string text, int count)
+    {
+        _host.Files["corosync.conf"] = text;
+        var found = HostInspection.OfCorosync("corosync.conf", _host);
+        Assert.Equal(count, found.Count);
+        Assert.All(found, one => Assert.Contains("witness = true", one.Fix, StringComparison.Ordinal));
+    }
+
+    private async Task AssertFinds(string? expected, string resources)
+    {
+        var configuration = ClusterFileReader.ReadText($"cluster.name = x\nnodes.n1.id = 1\n{resources}").Configuration!;
+        var found = await HostInspection.OfResources(
+            configuration, configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles), "n1", _host, default);
+        Assert.Equal(expected is null ? 0 : 1, found.Count);
+        Assert.All(found, one => Assert.Contains(expected!, one.Message, StringComparison.Ordinal));
+    }
+}
