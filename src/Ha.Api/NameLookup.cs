@@ -46,7 +46,8 @@ internal static class NameLookup
 
     // Names are short, so an edit distance of 1 is accepted even for a two-letter name.
     private static string? Nearest(string name, IEnumerable<string> known) => known
-        .Select(candidate => (Name: candidate, Distance: Suggestion.Distance(name, candidate)))
+        .Select(candidate => (Name: candidate,
+            Distance: Suggestion.Distance(name.ToLowerInvariant(), candidate.ToLowerInvariant())))
         .Where(candidate => candidate.Distance <= Math.Max(1, Math.Min(2, candidate.Name.Length / 3)))
         .OrderBy(candidate => candidate.Distance)
         .ThenBy(candidate => candidate.Name, StringComparer.Ordinal)

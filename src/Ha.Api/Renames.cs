@@ -1,5 +1,6 @@
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
+using Ha.Policy.Live;
 
 namespace Ha.Api;
 
@@ -42,6 +43,12 @@ internal static class Renames
             }
         }
 
+        foreach (var id in Running(cib).Except(kept).Order(StringComparer.Ordinal).Where(id =>
+            MaintenanceRules.IsUnmanaged(cib, id, "") && !MaintenanceRules.IsUnmanaged(after, id, "")))
+        {
+            yield return $"{id} is unmanaged or in maintenance mode, but removing or renaming it stops it now.";
+        }
+
         foreach (var (old, added) in Pairs(cib.Configuration, after.Configuration))
         {
             if (cib.Status.Nodes.Any(state => MaintenanceRules.IsNodeInMaintenance(cib, state.Name)
@@ -50,21 +57,6 @@ internal static class Renames
                 yield return $"Renaming {old.Id} to {added.Id} restarts it when maintenance mode ends.";
             }
         }
-    }
-
-    /// <summary>Returns the new name under which a removed resource was found running on a node, or null.</summary>
-    public static string? NewNameOf(Cib cib, string removed, string node)
-    {
-        if (cib.Status.Former.LastOrDefault(one => one.Id == removed) is not { } former
-            || IdentityOf(former) is not { } identity || cib.Status.Find(node) is not { } state
-            || All(cib.Configuration).Any(one => one.Id == removed))
-        {
-            return null;
-        }
-
-        var running = ActivityChecks.PossiblyRunning(state).ToHashSet(StringComparer.Ordinal);
-        return All(cib.Configuration)
-            .FirstOrDefault(one => running.Contains(one.Id) && IdentityOf(one) == identity)?.Id;
     }
 
     // A removed and an added resource are a pair if they alone have the same identity.
@@ -79,20 +71,10 @@ internal static class Renames
             .Select(old => (old.First(), added[old.Key].First()));
     }
 
-    // Null for an OCF agent without parameters, which can identify its service only by the resource's name.
-    private static string? IdentityOf(Resource resource)
-    {
-        if (resource is not Primitive primitive)
-        {
-            return string.Join('\n', ResourceTree.Of(resource)
-                .Select(one => one is Primitive ? IdentityOf(one) ?? one.Id : one.GetType().Name));
-        }
-
-        var parameters = primitive.Parameters.SelectMany(set => set.Values).Select(pair => $"{pair.Name}={pair.Value}")
-            .Order(StringComparer.Ordinal).ToList();
-        return parameters.Count == 0 && primitive.Agent is null or { Class: "ocf" } ? null
-            : $"{primitive.Agent} {primitive.TemplateId} {string.Join('\0', parameters)}";
-    }
+    private static string? IdentityOf(Resource resource) => resource is Primitive primitive
+        ? RenamedResources.IdentityOf(primitive) is { } identity ? $"{primitive.TemplateId} {identity}" : null
+        : string.Join('\n', ResourceTree.Of(resource)
+            .Select(one => one is Primitive ? IdentityOf(one) ?? one.Id : one.GetType().Name));
 
     private static HashSet<string> Running(Cib cib) =>
         [.. cib.Status.Nodes.SelectMany(ActivityChecks.PossiblyRunning).Select(InstanceId.ResourceOf)];

@@ -10,9 +10,9 @@ namespace Ha.Api.Views;
 internal static class FeasibilityView
 {
     /// <summary>Returns why the requested state cannot be reached at present, or would not last. Returns null if it
-    /// can, or if the change is not a move, a start or an undrain.</summary>
+    /// can, or if the change is not a move, a start, an undrain or a resume.</summary>
     public static string? WhyUnachievable(Cib cib, CibChange change, long now) =>
-        WhyNotPlaced(cib, change, now) ?? change switch
+        WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? change switch
         {
             CibChange.RequestMove move => WhyNotPromoted(cib, move) ?? WhyMovedBack(cib, move, now),
             CibChange.SetAttribute { Name: "standby" } undrain when !BooleanText.IsTrue(undrain.Value) =>
@@ -25,6 +25,24 @@ internal static class FeasibilityView
         .Where(history => history.Entries.Any(entry => entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal)))
         .Select(history => InstanceId.ResourceOf(history.ResourceId)).Distinct().ToList() is [var only]
             ? $"ha cleanup {only} --node {node}" : $"ha cleanup --node {node}";
+
+    // Undraining and resuming only remove a runtime override. An imported file often has the setting itself.
+    private static string? WhySetByFile(Cib cib, CibChange change)
+    {
+        var (sets, name) = change switch
+        {
+            CibChange.SetAttribute { Name: "standby" or "maintenance", Value: null, IsPermanent: true } set =>
+                (cib.Configuration.Nodes.FirstOrDefault(node => node.Name == set.Node)?.Attributes ?? [], set.Name),
+            CibChange.SetProperty { Name: "maintenance-mode", Value: null } set =>
+                (cib.Configuration.Properties, set.Name),
+            _ => (ValueList<AttributeSet>.Empty, ""),
+        };
+        var pair = sets
+            .Where(set => set.Rule is null && !set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal))
+            .SelectMany(set => set.Values).FirstOrDefault(one => one.Name == name && BooleanText.IsTrue(one.Value));
+        return pair.Name is null ? null
+            : $"This command has no effect, because the configuration file sets '{name}'{(pair.Origin.File is { Length: > 0 } ? $" at {pair.Origin}" : "")}. Remove that setting and run 'ha apply'";
+    }
 
     // Undraining a node that is also drained does change something, so it is allowed.
     private static string? WhyStillStandby(Cib cib, string name, long now) =>

@@ -3,6 +3,7 @@ using Ha.Api.Replies;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Policy.Live;
 
 namespace Ha.Api.Views;
 
@@ -28,7 +29,9 @@ internal static class PreviewView
         var applied = CibChanges.Apply(cib, change);
         var before = PolicyEngine.Plan(cib, now, withReasons: false);
         var plan = PolicyEngine.Plan(
-            change is CibChange.Cleanup ? WithProbeResults(cib, applied.Cib) : applied.Cib, now);
+            change is CibChange.Cleanup ? WithProbeResults(cib, applied.Cib)
+                : EndsMaintenance(change) ? RenamedResources.WithoutProbesOfNewNames(applied.Cib) : applied.Cib,
+            now);
         var members = TopLevelParents(cib.Configuration);
         var fenced = FencedOnResume(cib, change, now);
         var actions = fenced.Select(node => $"fence {node}     {WhyFenced(cib, node)}").ToList();
@@ -44,11 +47,6 @@ internal static class PreviewView
             if (action.Task is OperationName.Stop or OperationName.Demote && action.Agent is not { IsFencing: true })
             {
                 touched.Add(members.GetValueOrDefault(InstanceId.ResourceOf(action.ResourceId)) ?? action.ResourceId);
-                if (Renames.NewNameOf(cib, action.ResourceId, action.Node) is { } renamed)
-                {
-                    actions.Add($"restart {renamed} on {action.Node}     it is the same service as {action.ResourceId}");
-                    touched.Add(members.GetValueOrDefault(renamed) ?? renamed);
-                }
             }
         }
 

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 
@@ -26,6 +27,18 @@ public static class ResumeProbes
         var graph = PolicyEngine.Plan(
             cib with { Status = cib.Status with { Nodes = unknown.ToValueList() } }, now, withReasons: false).Graph;
         var probes = new List<GraphAction>();
+        foreach (var state in cib.Status.Nodes)
+        {
+            foreach (var id in RenamedResources.NewNames(cib, state).Where(id => resumed.Remove((id, state.Name))))
+            {
+                probes.Add(new GraphAction
+                {
+                    Id = probes.Count, Kind = ActionKind.Event, Task = Tasks.LrmDelete, Key = $"{id}_delete_0",
+                    Node = state.Name, ResourceId = id, TopLevelId = id,
+                });
+            }
+        }
+
         foreach (var action in graph.Actions)
         {
             if (action is { Kind: ActionKind.Operation, Task: OperationName.Monitor, Interval.Ticks: 0 }

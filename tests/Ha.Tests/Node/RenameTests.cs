@@ -63,23 +63,46 @@ public sealed class RenameTests
     }
 
     [Fact]
-    public void A_rename_in_maintenance_mode_announces_the_restart()
+    public void A_rename_in_maintenance_mode_restarts_the_service_on_resume_as_previewed()
     {
-        _world.Apply(new CibChange.SetProperty("maintenance-mode", "true", ""));
-        var change = Edit("lone", "other");
+        Do("pass 30", "property maintenance-mode true", "settle");
+        var node = _world.Cib.Status.Nodes
+            .Single(state => ActivityChecks.PossiblyRunning(state).Contains("front")).Name;
+        var change = Edit("front", "other");
         Assert.Equal(
-            ["Renaming lone to other restarts it when maintenance mode ends."], Renames.Warnings(_world.Cib, change));
+            ["Renaming front to other restarts it when maintenance mode ends."], Renames.Warnings(_world.Cib, change));
+        _world.Apply(change);
+        Do($"answer monitor other on {node} rc 0", "settle", $"answer monitor other on {node} ok");
 
-        // The probe of the new name has the same result as the last operation of the old one.
-        var cib = CibChanges.Apply(_world.Cib, change).Cib;
-        var nodes = cib.Status.Nodes.Select(state => state with
-        {
-            History = state.History.Add(state.History.Single(one => one.ResourceId == "lone") with { ResourceId = "other" }),
-        });
-        cib = cib with { Status = cib.Status with { Nodes = nodes.ToValueList() } };
-        var preview = PreviewView.Of(cib, new CibChange.SetProperty("maintenance-mode", null, ""), _world.Now);
-        Assert.Contains(preview.Reply.Actions, line => line.EndsWith("it is the same service as lone", StringComparison.Ordinal));
-        Assert.Equal(["other"], preview.Disturbed(["lone"]));
+        var preview = PreviewView.Of(_world.Cib, new CibChange.SetProperty("maintenance-mode", null, ""), _world.Now);
+        Assert.Equal(["shop"], preview.Disturbed(["front"]));
+        var log = Do("property maintenance-mode -", "settle");
+        Assert.Equal(
+            ["stop back", "stop front", "start other", "start back"],
+            log.Split('\n').Select(line => line.Split(' ')).Where(words => words is ["start" or "stop", not "power", _])
+                .Select(words => $"{words[0]} {words[1]}"));
+        Assert.Empty(FailCounts.Of(_world.Cib));
+    }
+
+    [Fact]
+    public void Renaming_a_paused_resource_causes_a_warning()
+    {
+        _world.Apply(new CibChange.SetMeta("lone", "maintenance", "true", ""));
+        Assert.Equal(
+            ["lone is unmanaged or in maintenance mode, but removing or renaming it stops it now."],
+            Renames.Warnings(_world.Cib, Edit("lone", "other")));
+    }
+
+    [Theory]
+    [InlineData("nodes.n2.attributes.standby = on", "standby")]
+    [InlineData("cluster.properties.maintenance-mode = true", "maintenance-mode")]
+    public void A_command_cannot_undo_a_setting_of_the_file(string line, string name)
+    {
+        CibChange change = name == "standby"
+            ? new CibChange.SetAttribute("n2", name, null, true, "") : new CibChange.SetProperty(name, null, "");
+        Assert.Null(FeasibilityView.WhyUnachievable(_world.Cib, change, _world.Now));
+        Assert.Equal("ok", _world.Do("cluster", $"{File}\n{line}"));
+        Assert.Matches($"sets '{name}' at .*:11:", FeasibilityView.WhyUnachievable(_world.Cib, change, _world.Now));
     }
 
     [Theory]
@@ -91,6 +114,8 @@ public sealed class RenameTests
         _world.Apply(new CibChange.SetMeta("shop", "maintenance", "true", ""));
         Assert.Equal(warning, DisruptionPrompt.StillPaused(_world.Cib, new CibChange.SetMeta(id, "maintenance", null, "")));
     }
+
+    private string Do(params string[] commands) => string.Join('\n', commands.Select(one => _world.Do(one, "")));
 
     private CibChange.SetConfiguration Edit(string from, string to)
     {
