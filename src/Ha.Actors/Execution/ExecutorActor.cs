@@ -53,6 +53,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly NodePorts _ports;
     private readonly string _self;
     private readonly RecurringOperations _recurring;
+    private readonly InheritedHistory _inherited = new();
     private ReplicaView? _view;
     /// <summary>The private CIB that this node plans from while it stops resources on its own; otherwise null.
     /// Invariant: it is never replicated, and discarding it increments <see cref="_generation"/>.</summary>
@@ -278,6 +279,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
 
         _reportedEpoch = active.Number;
+        _inherited.Save(_view.Cib.Status.Find(_self), Incarnation);
         var doing = _running.Keys
             .Concat(_results.Keys)
             .Concat(_queued.Values.SelectMany(queue => queue).Select(queued => queued.Intent.Id))
@@ -313,7 +315,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _recurring.Cancel(recurring => recurring.Intent.ResourceId == intent.ResourceId);
         }
 
-        Enqueue(intent);
+        Enqueue(_inherited.First(intent, _view!.Cib));
     }
 
     private void Enqueue(OperationIntent intent)
@@ -372,6 +374,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         if (!_running.Remove(operationId, out var intent))
         {
+            return;
+        }
+
+        if (_inherited.Next(operationId, result) is { } requested)
+        {
+            Enqueue(requested);
             return;
         }
 

@@ -40,7 +40,9 @@ internal static class PreviewView
             action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
             && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
         {
-            actions.Add(StepView.Phrase(action.Task, action.ResourceId, action.Node, 0)
+            var task = action.Kind == ActionKind.Fence && change is CibChange.RequestFencing { Record: var record }
+                && record.Target == action.Node ? record.Action : action.Task;
+            actions.Add(StepView.Phrase(task, action.ResourceId, action.Node, 0)
                 + (action.Reason.Length > 0 ? $"     {ReasonOf(plan, action)}" : ""));
 
             // Moving a fence device does not disrupt any service.
@@ -55,7 +57,7 @@ internal static class PreviewView
             {
                 Changes = [],
                 Actions = actions,
-                Summary = (fenced.Count > 0 ? $"{string.Join(", ", fenced)} would be fenced."
+                Summary = QuorumLoss(cib, change) ?? (fenced.Count > 0 ? $"{string.Join(", ", fenced)} would be fenced."
                     : actions.Count == 0 ? "Nothing would be started, stopped or moved." : SummaryOf(plan.Graph))
                     + (EndsMaintenance(change) ? ProbeWarning : ""),
                 Revision = applied.Cib.Revision,
@@ -84,6 +86,14 @@ internal static class PreviewView
             or CibChange.SetAttribute { Name: "maintenance" }
             ? [.. Fenced(CibChanges.Apply(cib, change).Cib).Except(Fenced(cib))] : [];
     }
+
+    /// <summary>Returns a warning if manual fencing would leave less than half of the votes online, or null.</summary>
+    public static string? QuorumLoss(Cib cib, CibChange change) =>
+        change is CibChange.RequestFencing { Record.Target: var target }
+        && cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Sum(node =>
+            node.Name != target && cib.Status.Find(node.Name) is { IsProcessUp: true } ? node.Votes : -node.Votes) < 0
+            ? $"Without {target}, the remaining nodes lose quorum. They start nothing and, by default, stop all resources until another node returns."
+            : null;
 
     /// <summary>Returns the resources that a drain would stop because no other node can run them.</summary>
     public static List<string> StoppedByDrain(Cib cib, CibChange change, long now) =>

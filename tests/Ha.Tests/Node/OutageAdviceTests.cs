@@ -229,6 +229,17 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
+    public void The_preview_of_manual_fencing_shows_its_action_and_a_loss_of_quorum()
+    {
+        var fence = new CibChange.RequestFencing(new FencingRecord { Id = "f", Target = "n3", Action = "off" });
+        Assert.Null(PreviewView.QuorumLoss(_world.Cib, fence));
+        Do("leave n2", "settle");
+        var preview = PreviewView.Of(_world.Cib, fence, _world.Now).Reply;
+        Assert.StartsWith("Without n3, the remaining nodes lose quorum.", preview.Summary, StringComparison.Ordinal);
+        Assert.Contains(preview.Actions, line => line.StartsWith("fence n3 (off)", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Status_shows_a_patch_in_progress()
     {
         _world.Apply(PatchLock.Replace(_world.Cib, new PatchLock("n2", PatchPhase.Running, _world.Now + 60), ""));

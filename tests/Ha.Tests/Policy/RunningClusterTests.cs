@@ -1,7 +1,9 @@
+using Ha.Actors.Execution;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Policy.Live;
+using Ha.Resources.Agents;
 
 namespace Ha.Tests.Policy;
 
@@ -78,6 +80,55 @@ public sealed class RunningClusterTests
         Configure(App);
         var log = OfApp(Do("settle"));
         Assert.Matches("(?s)stop app n1 by the former agent\n.*start app n1\nmonitor app n1$", log);
+    }
+
+    [Fact]
+    public void A_promoted_instance_whose_agent_changes_is_demoted_after_its_dependents_have_stopped()
+    {
+        static string File(string agent) => App + $$"""
+            resources.db { agent = "ocf:lab:{{agent}}" }
+            clones.ms { of = db, meta.promotable = true }
+            constraints.colocation.with { rsc = app, with-rsc = ms, with-rsc-role = Promoted, score = INFINITY }
+            constraints.order.after { first = ms, first-action = promote, then = app, then-action = start }
+            """;
+        Begin(File("former"));
+        Do("prefer db on n1 10", "settle");
+        Configure(File("store"));
+        Assert.Equal(
+            ["stop app", "demote db", "stop db", "start db", "promote db", "start app"],
+            Do("settle").Split('\n').Select(line => line.Split(' '))
+                .Where(words => words is ["start" or "stop" or "promote" or "demote", _, "n1", ..])
+                .Select(words => $"{words[0]} {words[1]}"));
+    }
+
+    [Theory]
+    [InlineData("params.port = 2", "app", "1")]
+    [InlineData("agent = \"ocf:lab:other\"", "app", "1")]
+    [InlineData("meta.priority = 1", null, null)]
+    public void A_new_daemon_first_probes_with_the_definition_that_a_resource_was_started_with(
+        string change, string? agent, string? port)
+    {
+        const string First = App + "resources.app.params.port = 1\nresources.app.";
+        Begin(First + "meta.priority = 0");
+        Configure(First + change);
+        var (state, inherited) = (_world.Cib.Status.Find("n1")!, new InheritedHistory());
+        inherited.Save(state, "new");
+        var nodes = _world.Cib.Status.Nodes.Select(one => one == state ? one with { History = [] } : one);
+        var restarted = _world.Cib with { Status = _world.Cib.Status with { Nodes = nodes.ToValueList() } };
+        var action = PolicyEngine.Plan(restarted, _world.Now).Graph.Actions
+            .Single(one => one is { Key: "app_monitor_0", Node: "n1" });
+        var probe = new OperationIntent
+        {
+            Node = "n1", ResourceId = "app", Agent = action.Agent!, Parameters = action.Parameters,
+            Entry = new HistoryEntry { Id = "p", Operation = "monitor", TransitionKey = "p", Digest = action.Digest },
+        };
+
+        var first = inherited.First(probe, restarted);
+        Assert.Equal((agent, port), first == probe ? (null, null) : (first.Agent.Type, first.Parameters["port"]));
+        Assert.Equal(
+            agent is null ? null : probe,
+            inherited.Next(probe.Id, new AgentResult(OperationStatus.Done, OcfExit.NotRunning, "", TimeSpan.Zero)));
+        Assert.Equal(probe, inherited.First(probe, restarted));
     }
 
     [Theory]

@@ -82,6 +82,12 @@ internal static class ChangeRun
             return refused;
         }
 
+        // A script cannot fence without --yes, so that option must not hide this warning.
+        if (request.IsForced && PreviewView.QuorumLoss(cib, change) is { } loss)
+        {
+            call.Note($"Warning: {loss}");
+        }
+
         if (!request.IsForced && await DisruptionPrompt.Refusal(call, client, cib, change, now, cancel) is { } refusal)
         {
             return call.Fail(ExitCode.Refused, refusal);

@@ -6,8 +6,8 @@ using Ha.Policy;
 
 namespace Ha.Cli.Commands.Changes;
 
-/// <summary>Warns if leaving maintenance mode would fence a node or have no effect, or if a drain would stop a service.
-/// At a terminal it asks for confirmation.</summary>
+/// <summary>Warns if leaving maintenance mode would fence a node or have no effect, or if a drain or manual fencing
+/// would stop a service. At a terminal it asks for confirmation.</summary>
 internal static class DisruptionPrompt
 {
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
@@ -38,6 +38,7 @@ internal static class DisruptionPrompt
             .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
         warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
             ? $"No other node can run {string.Join(", ", stopped)}, so the drain causes an outage. " : "";
+        warning += PreviewView.QuorumLoss(cib, change) is { } loss ? $"{loss} " : "";
         if (warning.Length > 0 && !call.Interactive)
         {
             call.Note($"Warning: {warning.TrimEnd()}");

@@ -166,7 +166,12 @@ internal static class ChangeStages
         }
 
         Unfencing.Trigger(run, resource, node, "Device definition changed");
-        if (isActive)
+        if (isActive && run.IsLive && resource.Top().Kind == ResourceKind.Clone)
+        {
+            // A bare stop would skip the demotion, the notifications and the clone's ordering constraints.
+            ForceRestart(run, resource, node, Tasks.Start, 0);
+        }
+        else if (isActive)
         {
             ActionTable.Get(run, resource, Tasks.Stop, node, isOptional: false);
             resource.IsStartPending = true;
