@@ -14,6 +14,11 @@ public sealed record ResolvedVrrpConfig(
     IReadOnlyList<ResolvedRouter> Routers, IReadOnlyList<VrrpCheck> Checks, IReadOnlyList<RouterGroup> Groups,
     VrrpAlerts Alerts)
 {
+    /// <summary>The interfaces that carry advertisements or a virtual IP.</summary>
+    public IEnumerable<string> InterfaceNames => Routers.Select(router => router.Settings.Interface)
+        .Concat(Routers.SelectMany(router => router.Settings.Addresses).Select(address => address.Interface))
+        .Where(name => name.Length > 0).Distinct(StringComparer.Ordinal);
+
     /// <summary>Returns the configuration without the sync groups of the named routers.</summary>
     public ResolvedVrrpConfig Without(IReadOnlyCollection<string> names)
     {

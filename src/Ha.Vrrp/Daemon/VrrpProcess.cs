@@ -258,7 +258,8 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 }
             }
 
-            if (!IsOutdated && !_ended.Task.IsCompleted && _link.IsOutdated)
+            // If there is a guard, it reloads the routers instead.
+            if (!IsOutdated && !_ended.Task.IsCompleted && _sharedMemory is null && _link.IsOutdated)
             {
                 IsOutdated = true;
                 _log.Write(LogLevel.WarningLevel, "link", "An interface was re-created. Restarting the virtual routers.");

@@ -299,14 +299,8 @@ public sealed class VrrpLink : IDisposable
     // Opens a socket on every interface that carries advertisements or a virtual IP.
     private void OpenPorts()
     {
-        var advertising = _config.Routers.Select(router => router.Settings.Interface);
-        var names = advertising
-            .Concat(
-                _config.Routers.SelectMany(router => router.Settings.Addresses).Select(address => address.Interface))
-            .Where(name => name.Length > 0)
-            .Distinct(StringComparer.Ordinal);
         var problems = new List<string>();
-        foreach (var name in names)
+        foreach (var name in _config.InterfaceNames)
         {
             var device = LinkDevice.Find(name)
                 ?? throw new LinkException($"Interface {name} does not exist on this host, or has no MAC address.");

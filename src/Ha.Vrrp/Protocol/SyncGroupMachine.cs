@@ -20,6 +20,17 @@ public static class SyncGroupMachine
         in VirtualRouterEvent happened, long nowNs, ref EffectBuffer effects)
     {
         Must.Hold(routers.Length == states.Length);
+        if (happened is { Kind: VirtualRouterEventKind.Stop, IsKept: true })
+        {
+            // Before a reload, the group stops as a whole. One by one, the first stop would demote the other routers.
+            for (var member = 0; member < routers.Length; member++)
+            {
+                StepOne(routers, states, member, happened, nowNs, ref effects);
+            }
+
+            return;
+        }
+
         var cause = StepOne(routers, states, index, happened, nowNs, ref effects);
         if (routers.Length == 1)
         {

@@ -3,6 +3,7 @@ using Akka.Event;
 using Ha.Api;
 using Ha.InformationBase.Model;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Rtnetlink;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Daemon;
 using Ha.Vrrp.Guard;
@@ -184,12 +185,15 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         }
     }
 
-    // Waits until the file has been reloaded, a waiting router can run, or the service is stopping.
+    // Waits until the file has been reloaded, a waiting router can run, an interface has been re-created, or the
+    // service is stopping.
     private RouterFile NextChange(RouterFile file)
     {
+        var running = file.Runnable;
+        var indexes = running.InterfaceNames.ToDictionary(name => name, Netlink.IndexOf);
         while (!_isEnding)
         {
-            _ = _signaled.Wait(file.Waiting.IsEmpty ? Timeout.InfiniteTimeSpan : s_pollInterval);
+            _ = _signaled.Wait(s_pollInterval);
             if (Interlocked.Exchange(ref _isReloadRequested, false))
             {
                 if (Read(out _) is { } reloaded)
@@ -199,6 +203,20 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
                 }
 
                 log.Write(LogLevel.ErrorLevel, "guard", $"{path} was not reloaded, because it has errors. The virtual routers keep their previous configuration.");
+            }
+
+            // The sockets still refer to the old interface. A reload reopens them, and moves no other router's address.
+            if (indexes.Any(known => Netlink.IndexOf(known.Key) != known.Value)
+                && indexes.Keys.All(name => LinkDevice.Find(name) is not null)
+                && VrrpConfigResolver.Fits(running, InterfaceAddresses.Of))
+            {
+                log.Write(LogLevel.WarningLevel, "guard", "An interface was re-created. Reloading the virtual routers.");
+                return file;
+            }
+
+            if (file.Waiting.IsEmpty)
+            {
+                continue;
             }
 
             // A running router stays, even if its interface is gone: the protocol handles that.

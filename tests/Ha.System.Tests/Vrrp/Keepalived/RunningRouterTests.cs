@@ -55,6 +55,7 @@ public sealed class RunningRouterTests
     [Theory, Requires(Need.Namespaces)]
     [InlineData(nameof(Inside_an_imported_router_behaves_as_under_keepalived))]
     [InlineData(nameof(Inside_SIGHUP_reloads_the_file_and_moves_nothing))]
+    [InlineData(nameof(Inside_a_sync_group_stays_active_through_a_reload_and_another_interface_being_recreated))]
     public Task The_service_runs(string test) => OwnNamespace.Run($"{typeof(RunningRouterTests).FullName}.{test}");
 
     [Fact, Trait("Tier", "inner")]
@@ -100,6 +101,40 @@ public sealed class RunningRouterTests
         Assert.Contains("10.66.0.101/24", Assert.Single(deleted), StringComparison.Ordinal);
 
         // The reload causes no call. By default, a stop passes through the backup role.
+        Assert.Equal(["backup", "active", "backup", "stopped"], await service.Stop());
+    }
+
+    [Fact, Trait("Tier", "inner")]
+    public async Task Inside_a_sync_group_stays_active_through_a_reload_and_another_interface_being_recreated()
+    {
+        if (!OwnNamespace.IsHere())
+        {
+            return;
+        }
+
+        static async Task CreateInterface()
+        {
+            await Ip("link add late0 up type veth peer name late1");
+            await Ip("link set late1 up");
+            await Ip("addr add 10.67.0.1/24 dev late0");
+        }
+
+        const string Config = Handwritten + """
+
+            vrrp.routers.mail { vrid = 52, interface = v0, members.a { }, addresses = ["10.66.0.110/24"] }
+            vrrp.routers.late { vrid = 53, interface = late0, members.a { }, addresses = ["10.67.0.100/24"] }
+            vrrp.sync-groups.both.routers = [mail, web]
+            """;
+        await CreateInterface();
+        using var service = new Service(Config);
+        await Shows("addr", "10.66.0.101/24");
+        await Shows("addr", "10.67.0.100/24");
+        await service.Reload(Config.Replace("10.66.0.101", "10.66.0.102", StringComparison.Ordinal));
+        await Shows("addr", "10.66.0.102/24");
+
+        await Ip("link del late0");
+        await CreateInterface();
+        await Shows("addr", "10.67.0.100/24");
         Assert.Equal(["backup", "active", "backup", "stopped"], await service.Stop());
     }
 
