@@ -146,10 +146,14 @@ internal static class LiveMigrations
         return false;
     }
 
+    private static bool IsFinishedProbe(HistoryEntry entry) =>
+        entry is { Operation: OperationName.Monitor, Interval.Ticks: 0, Status: not OperationStatus.Pending };
+
     // A migrate_from stays in force during the next migrate_to, because it records how the resource was started.
+    // A probe at the end of maintenance mode replaces the stop that ended a migration, so it supersedes that too.
     private static bool IsSuperseded(ResourceHistory history, HistoryEntry entry) =>
         entry.Status != OperationStatus.Pending && history.Entries.Any(other =>
-            other.CallId > entry.CallId && IsRoleChange(other)
+            other.CallId > entry.CallId && (IsRoleChange(other) || IsFinishedProbe(other))
             && (other.Operation != OperationName.MigrateTo || entry.Operation == OperationName.MigrateTo));
 
     // A failure still counts, but no longer says anything about the other node.

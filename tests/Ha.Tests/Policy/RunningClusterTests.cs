@@ -73,6 +73,24 @@ public sealed class RunningClusterTests
         Assert.Matches("(?s)fence n2.*start app n", log);
     }
 
+    [Theory]
+    [InlineData("n2")]
+    [InlineData("n2 n1")]
+    [InlineData("n2 n3")]
+    [InlineData("n2 n3 n2")]
+    [InlineData("n3 n2 n1 n2")]
+    public void The_end_of_maintenance_mode_does_not_reopen_finished_migrations(string path)
+    {
+        Begin(Guest);
+        Array.ForEach(path.Split(' '), node => Do($"move app {node}", "settle"));
+        for (var round = 0; round < 2; round++)
+        {
+            var log = Do("property maintenance-mode true", "settle", "property maintenance-mode -", "settle");
+            Assert.DoesNotMatch("(stop|start|migrate_to) app", log);
+            Assert.Equal($"app on {path[^2..]}", Do("state"));
+        }
+    }
+
     [Fact]
     public void The_agent_that_started_a_resource_stops_it()
     {
