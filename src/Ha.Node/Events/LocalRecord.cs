@@ -70,5 +70,6 @@ internal sealed record PendingRecord(
 /// <summary>JSON serializers for what a node stores about its own observations.</summary>
 [JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(List<PendingRecord>))]
+[JsonSerializable(typeof(List<string>))]
 [JsonSerializable(typeof(Dictionary<string, StateTime>))]
 internal sealed partial class LocalJson : JsonSerializerContext;

@@ -388,23 +388,6 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
     private bool MayRunSomething(Cib cib) => LeaveMachine.Remaining(cib, _settings.Name).Count > 0;
 
-    private Action<CommitBatch>[] CreateCommitListeners()
-    {
-        var prefetch = new CgroupPrefetch(_cgroups, () => View, Now);
-        var warmUp = new WarmUp(() => View, Now);
-        return
-        [
-            // Creating cgroups in advance comes first, because a resource cannot start until its cgroup exists.
-            batch => prefetch.OnCommitted(batch.Changes),
-            _history.OnCommitted,
-            batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
-            batch => _metrics?.OnCommitted(batch.View, batch.Changes),
-            batch => _stateTimes.OnCommitted(batch.Before, batch.View, batch.Changes),
-            _ => _localEvents.OnStateChanged(),
-            _ => warmUp.OnStateChanged(),
-        ];
-    }
-
     private void OnReplica(object happened)
     {
         if (happened is ReplicaEvent.DirectMessageReceived direct && !_clients.TryHandleMessage(direct.Content))

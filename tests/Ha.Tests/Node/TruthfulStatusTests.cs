@@ -269,6 +269,27 @@ public sealed class TruthfulStatusTests : IDisposable
     }
 
     [Fact]
+    public void A_new_daemon_restores_the_attributes_that_agents_set_once()
+    {
+        Begin();
+        static ValueList<CommittedChange> Committed(params CibChange[] changes) =>
+            changes.Select(change => new CommittedChange(1, 1, "", "", change, "")).ToValueList();
+        CibChange[] set =
+        [
+            new CibChange.SetAttribute("n1", "ready", "1", false, InheritedAttributes.Reason),
+            new CibChange.SetAttribute("n1", "shutdown", "1", false, ""),
+        ];
+        var report = Committed(new CibChange.ReportNode("n1", "new.0", [], 0, 0));
+        Array.ForEach(set, change => _world.Apply(change));
+        var afterBoot = new InheritedAttributes(_folder, "new", Assert.Fail);
+        Assert.Empty(afterBoot.OnCommitted(_world.Cib, "n1", Committed(set).AddRange(report)));
+
+        var afterRestart = new InheritedAttributes(_folder, "new", Assert.Fail);
+        Assert.Equal([set[0]], afterRestart.OnCommitted(_world.Cib, "n1", report));
+        Assert.Empty(afterRestart.OnCommitted(_world.Cib, "n1", report));
+    }
+
+    [Fact]
     public void Local_events_are_alerted_once_survive_a_restart_and_reach_every_history()
     {
         Begin();

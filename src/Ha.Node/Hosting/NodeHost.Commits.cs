@@ -1,0 +1,28 @@
+using Ha.Node.Events;
+
+namespace Ha.Node.Hosting;
+
+/// <summary>Lists the parts of the daemon that follow the committed changes.</summary>
+internal sealed partial class NodeHost
+{
+    private Action<CommitBatch>[] CreateCommitListeners()
+    {
+        var prefetch = new CgroupPrefetch(_cgroups, () => View, Now);
+        var warmUp = new WarmUp(() => View, Now);
+        var attributes = new InheritedAttributes(
+            Path.GetDirectoryName(_settings.Socket) ?? _settings.RunDirectory, _incarnation, Warn);
+        return
+        [
+            // Creating cgroups in advance comes first, because a resource cannot start until its cgroup exists.
+            batch => prefetch.OnCommitted(batch.Changes),
+            batch => attributes.OnCommitted(batch.Before, _settings.Name, batch.Changes)
+                .ForEach(change => _ = Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None)),
+            _history.OnCommitted,
+            batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
+            batch => _metrics?.OnCommitted(batch.View, batch.Changes),
+            batch => _stateTimes.OnCommitted(batch.Before, batch.View, batch.Changes),
+            _ => _localEvents.OnStateChanged(),
+            _ => warmUp.OnStateChanged(),
+        ];
+    }
+}
