@@ -1,6 +1,5 @@
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Policy.Live;
 
 namespace Ha.Api;
 
@@ -9,13 +8,10 @@ namespace Ha.Api;
 internal static class Renames
 {
     /// <summary>Returns the change with the runtime overrides of each renamed resource under its new name.</summary>
-    /// <remarks>A running primitive is excepted. It is stopped under its old name, and would stay down if the new name
-    /// were in maintenance mode.</remarks>
     public static CibChange.SetConfiguration WithOverrides(Cib cib, CibChange.SetConfiguration set)
     {
-        var running = Running(cib);
         var overrides = Pairs(cib.Configuration, set.Configuration)
-            .Where(pair => !running.Contains(pair.Old.Id) && !pair.New.Meta.Any(IsOverride))
+            .Where(pair => !pair.New.Meta.Any(IsOverride))
             .SelectMany(
                 pair => pair.Old.Meta.Where(IsOverride).SelectMany(one => one.Values),
                 (pair, value) => new CibChange.SetMeta(pair.New.Id, value.Name, value.Value, ""));
@@ -46,12 +42,12 @@ internal static class Renames
         foreach (var id in Running(cib).Except(kept).Order(StringComparer.Ordinal).Where(id =>
             MaintenanceRules.IsUnmanaged(cib, id, "") && !MaintenanceRules.IsUnmanaged(after, id, "")))
         {
-            yield return $"{id} is unmanaged or in maintenance mode, but removing or renaming it stops it now.";
+            yield return $"{id} is unmanaged or in maintenance mode, but removing it stops it now.";
         }
 
         foreach (var (old, added) in Pairs(cib.Configuration, after.Configuration))
         {
-            if (cib.Status.Nodes.Any(state => MaintenanceRules.IsNodeInMaintenance(cib, state.Name)
+            if (cib.Status.Nodes.Any(state => MaintenanceRules.IsUnmanaged(after, added.Id, state.Name)
                 && ActivityChecks.PossiblyRunning(state).Contains(old.Id)))
             {
                 yield return $"Renaming {old.Id} to {added.Id} restarts it when maintenance mode ends.";
@@ -72,7 +68,7 @@ internal static class Renames
     }
 
     private static string? IdentityOf(Resource resource) => resource is Primitive primitive
-        ? RenamedResources.IdentityOf(primitive) is { } identity ? $"{primitive.TemplateId} {identity}" : null
+        ? ServiceIdentity.Of(primitive) is { } identity ? $"{primitive.TemplateId} {identity}" : null
         : string.Join('\n', ResourceTree.Of(resource)
             .Select(one => one is Primitive ? IdentityOf(one) ?? one.Id : one.GetType().Name));
 

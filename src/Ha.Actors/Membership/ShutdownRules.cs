@@ -5,6 +5,15 @@ namespace Ha.Actors.Membership;
 /// <summary>Decides whether the whole cluster may be stopped, and whether a node may leave it.</summary>
 public static class ShutdownRules
 {
+    /// <summary>The cluster option that stops all resources.</summary>
+    public const string StopAllOption = "stop-all-resources";
+
+    /// <summary>The spelling of true that marks <see cref="StopAllOption"/> as set by <c>ha cluster stop</c>.</summary>
+    public const string ClusterStopValue = "on";
+
+    /// <summary>True if <c>ha cluster stop</c> is stopping the resources, or was interrupted while it did.</summary>
+    public static bool IsClusterStopping(Cib cib) => cib.Configuration.Property(StopAllOption) == ClusterStopValue;
+
     /// <summary>Returns why the cluster cannot be stopped; empty if it can.</summary>
     /// <param name="cib">The committed state.</param>
     /// <param name="present">The online nodes.</param>

@@ -39,7 +39,8 @@ internal static class HealthRules
     /// <summary>Returns the last failed fencing of each node that has neither returned nor been fenced since.</summary>
     public static IEnumerable<FencingRecord> FailedFencing(ReplicaView view, Plan plan) => UnloggedFailures(view)
         .Concat(LastFailures(view.Cib.Status.Fencing).Where(record =>
-            !plan.Nodes.Any(node => node is { IsOnline: true, IsUnclean: false } && node.Name == record.Target)
+            plan.Nodes.Any(node => node is not { IsOnline: true, IsUnclean: false } && node.Name == record.Target)
+            && record.Error != FencingRecord.JoinedAgain
             && !IsOfEarlierAbsence(view.Cib, plan, record)))
         .DistinctBy(record => record.Target);
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
@@ -150,6 +151,13 @@ internal static class StatusView
         {
             yield return new AttentionReply(
                 "Fencing is disabled, so a split brain can corrupt data.", "Set 'fencing-enabled = true' in cluster.conf.");
+        }
+
+        if (BooleanText.IsTrue(cib.Configuration.Property(ShutdownRules.StopAllOption)))
+        {
+            yield return ShutdownRules.IsClusterStopping(cib)
+                ? new AttentionReply("No resource may run, because 'ha cluster stop' is running or was interrupted.", "ha cluster stop --cancel")
+                : new AttentionReply("No resource may run, because the cluster option stop-all-resources is set.", "Remove it from cluster.conf.");
         }
 
         var isPaused = IsInMaintenance(cib);

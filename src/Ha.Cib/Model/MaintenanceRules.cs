@@ -17,7 +17,8 @@ public static class MaintenanceRules
             return true;
         }
 
-        var meta = MetaOf(cib.Configuration, resourceId);
+        // The old name of a renamed resource must not be stopped while the new one is unmanaged.
+        var meta = MetaOf(cib.Configuration, ServiceIdentity.NewNameOf(cib, resourceId) ?? resourceId);
         var managed = meta.Select(sets => FirstValue(sets, "is-managed")).FirstOrDefault(value => value is not null);
         var maintenance = meta.Select(sets => FirstValue(sets, "maintenance")).FirstOrDefault(value => value is not null);
         return BooleanText.IsTrue(maintenance) || BooleanText.IsFalse(managed);

@@ -16,10 +16,8 @@ namespace Ha.Node.Commands;
 /// shutdown.</remarks>
 internal static class StopCommands
 {
-    private const string StopAll = "stop-all-resources";
-
-    // This spelling of true marks the option as set by an earlier, interrupted run, which a new run must remove too.
-    private const string OwnValue = "on";
+    private const string StopAll = ShutdownRules.StopAllOption;
+    private const string OwnValue = ShutdownRules.ClusterStopValue;
 
     private static readonly TimeSpan s_defaultWait = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan s_exitTimeout = TimeSpan.FromMinutes(1);
@@ -36,12 +34,23 @@ internal static class StopCommands
         var yes = Arguments.Yes();
         var wait = Arguments.DurationOption("--wait", "Give up if the resources have not stopped within this time (default 10m)");
         command.Add(yes);
+        var cancel = new Option<bool>("--cancel") { Description = "Start the resources again after this command was interrupted" };
         command.Add(wait);
+        if (!isDissolving)
+        {
+            command.Add(cancel);
+        }
+
         return MemberSession.Run(
             command,
             async (session, parsed) =>
             {
                 var nodes = session.Present;
+                if (!isDissolving && parsed.GetValue(cancel))
+                {
+                    return await Cancel(session);
+                }
+
                 if (await Refusal(session, isDissolving) is { Length: > 0 } refusal)
                 {
                     return session.Call.Fail(session.IsActive ? ExitCode.Refused : ExitCode.NoQuorum, refusal);
@@ -65,6 +74,20 @@ internal static class StopCommands
                 return code == ExitCode.Ok ? await StopDaemons(session, nodes, isDissolving) : code;
             },
             allowsCorosync: !isDissolving);
+    }
+
+    private static async Task<int> Cancel(MemberSession session)
+    {
+        if (!ShutdownRules.IsClusterStopping(session.Cib))
+        {
+            return session.Call.Fail(ExitCode.Refused, "No cluster stop is in progress. Run 'ha why NAME' to see why a resource is stopped.");
+        }
+
+        const string reason = "the cluster stop was canceled";
+        var code = session.IsDryRun ? ExitCode.Ok : await Mark(session, session.Present, null, reason);
+        code = session.IsDryRun || code != ExitCode.Ok ? code
+            : await session.Commit(() => new MemberDecision(new CibChange.SetProperty(StopAll, null, reason), ""));
+        return code == ExitCode.Ok ? session.Done("Canceling the cluster stop starts the resources again.") : code;
     }
 
     private static async Task<string> Refusal(MemberSession session, bool isDissolving)
@@ -139,7 +162,7 @@ internal static class StopCommands
                     && await SetOption(null) == ExitCode.Ok;
                 session.Call.Note(isUndone
                     ? "The cluster stop was canceled, and stopped resources are starting again."
-                    : "The cluster stop is incomplete, and resources may stay stopped. Repeat the command when the cluster has quorum.");
+                    : "The cluster stop is incomplete, and resources may stay stopped. When the cluster has quorum, repeat the command or run 'ha cluster stop --cancel'.");
             }
         }
     }

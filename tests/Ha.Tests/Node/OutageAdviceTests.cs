@@ -239,6 +239,28 @@ public sealed class OutageAdviceTests
         Assert.Contains(preview.Actions, line => line.StartsWith("fence n3 (off)", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("on", "ha cluster stop --cancel")]
+    [InlineData("true", "Remove it from cluster.conf.")]
+    public void A_cluster_that_stops_all_resources_is_not_healthy(string value, string advice)
+    {
+        Do($"property stop-all-resources {value}", "settle");
+        Assert.Equal("DEGRADED", Status(Active()).State);
+        Assert.Contains(Status(Active()).Attention, item => item.Next == advice);
+    }
+
+    [Theory]
+    [InlineData("n3", "connection refused", true)]
+    [InlineData("n3", FencingRecord.JoinedAgain, false)]
+    [InlineData("removed", "connection refused", false)]
+    public void Status_reports_only_failed_fencing_of_a_member(string target, string error, bool isReported)
+    {
+        Do("leave n3", "settle");
+        _world.Apply(new CibChange.RequestFencing(new FencingRecord { Id = "f", Target = target, Action = "off" }));
+        _world.Apply(new CibChange.RecordFencing("f", FencingState.Failed, "power", error, _world.Now));
+        Assert.Equal(isReported, Status(Active()).Attention.Any(item => item.Text.StartsWith("Fencing of", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Status_shows_a_patch_in_progress()
     {

@@ -62,21 +62,29 @@ public sealed class RenameTests
         Assert.Equal(role, after.Resources.Single(one => one.Id == "other").Meta.EffectiveValue("target-role"));
     }
 
-    [Fact]
-    public void A_rename_in_maintenance_mode_restarts_the_service_on_resume_as_previewed()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("shop")]
+    public void A_rename_in_maintenance_mode_restarts_the_service_on_resume_as_previewed(string? paused)
     {
-        Do("pass 30", "property maintenance-mode true", "settle");
+        CibChange Pause(string? value) => paused is null ? new CibChange.SetProperty("maintenance-mode", value, "")
+            : new CibChange.SetMeta(paused, "maintenance", value, "");
+        Do("pass 30");
+        _world.Apply(Pause("true"));
+        Do("settle");
         var node = _world.Cib.Status.Nodes
             .Single(state => ActivityChecks.PossiblyRunning(state).Contains("front")).Name;
         var change = Edit("front", "other");
         Assert.Equal(
             ["Renaming front to other restarts it when maintenance mode ends."], Renames.Warnings(_world.Cib, change));
         _world.Apply(change);
-        Do($"answer monitor other on {node} rc 0", "settle", $"answer monitor other on {node} ok");
+        var log = Do($"answer monitor other on {node} rc 0", "settle", $"answer monitor other on {node} ok");
+        Assert.DoesNotContain("stop", log, StringComparison.Ordinal);
 
-        var preview = PreviewView.Of(_world.Cib, new CibChange.SetProperty("maintenance-mode", null, ""), _world.Now);
-        Assert.Equal(["shop"], preview.Disturbed(["front"]));
-        var log = Do("property maintenance-mode -", "settle");
+        var preview = PreviewView.Of(_world.Cib, Pause(null), _world.Now);
+        Assert.Contains(preview.Reply.Actions, line => line.StartsWith("stop back", StringComparison.Ordinal));
+        _world.Apply(Pause(null));
+        log = Do("settle");
         Assert.Equal(
             ["stop back", "stop front", "start other", "start back"],
             log.Split('\n').Select(line => line.Split(' ')).Where(words => words is ["start" or "stop", not "power", _])
@@ -85,12 +93,15 @@ public sealed class RenameTests
     }
 
     [Fact]
-    public void Renaming_a_paused_resource_causes_a_warning()
+    public void A_paused_resource_stays_paused_if_its_parameters_identify_it()
     {
-        _world.Apply(new CibChange.SetMeta("lone", "maintenance", "true", ""));
+        Do("meta lone maintenance true", "meta plain maintenance true");
         Assert.Equal(
-            ["lone is unmanaged or in maintenance mode, but removing or renaming it stops it now."],
+            ["Renaming lone to other restarts it when maintenance mode ends."],
             Renames.Warnings(_world.Cib, Edit("lone", "other")));
+        Assert.Equal(
+            ["plain is unmanaged or in maintenance mode, but removing it stops it now."],
+            Renames.Warnings(_world.Cib, Edit("plain", "other")));
     }
 
     [Theory]

@@ -176,7 +176,9 @@ internal sealed class ResourceReading
 
         resource.IsRemoved = true;
         resource.IsRemovedLaunched = history.Container is not null;
-        if (_run.Options.IsStoppingRemoved)
+        var isPausedUnderNewName = _run.IsLive && ServiceIdentity.NewNameOf(_run.Cib, source.Id) is { } renamed
+            && MaintenanceRules.IsUnmanaged(_run.Cib, renamed, "");
+        if (_run.Options.IsStoppingRemoved && !isPausedUnderNewName)
         {
             Bans.Add(_run, resource, null, Cause.Removed, "it was removed from the configuration", history.Origin);
         }
