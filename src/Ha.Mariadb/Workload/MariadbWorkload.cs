@@ -19,11 +19,14 @@ public static class MariadbWorkload
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
         var probe = new PortProbe(plan, time);
+
+        // An unreachable address is reported soon, but a loaded primary gets more time to create the table.
+        await ExecuteWithRetry(plan, "select 1", s_timeout * 2, TimeSpan.Zero, time);
         await ExecuteWithRetry(
             plan,
             $"create database if not exists `{plan.Database}`; drop table if exists {TableOf(plan)}; create table {TableOf(plan)} "
             + "(writer int, number int, server int unsigned, primary key (writer, number)) engine = InnoDB",
-            TimeSpan.Zero, time);
+            WorkloadPlan.PrepareTimeout, s_timeout, time);
         var connectTimeout = await MeasureConnectTimeout(plan, probe, time);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
@@ -39,7 +42,7 @@ public static class MariadbWorkload
         clients.ForEach(client => client.Dispose());
 
         // Commit one write first, so that the final rows are read from a working primary.
-        await ExecuteWithRetry(plan, $"replace into {TableOf(plan)} values (0, 0, 0)", plan.SettleTimeout, time);
+        await ExecuteWithRetry(plan, $"replace into {TableOf(plan)} values (0, 0, 0)", s_timeout, plan.SettleTimeout, time);
         var rows = await WithRetry(
             plan, (connection, _) => Rows(plan, connection), plan.SettleTimeout, plan.SettleTimeout,
                 time);
@@ -48,7 +51,7 @@ public static class MariadbWorkload
 
     /// <summary>Drops the test table.</summary>
     public static Task Clean(WorkloadPlan plan, TimeProvider time) => ExecuteWithRetry(
-        plan, $"drop table if exists {TableOf(plan)}", TimeSpan.Zero, time);
+        plan, $"drop table if exists {TableOf(plan)}", s_timeout, TimeSpan.Zero, time);
 
     /// <summary>Returns the test table's name, qualified with its database.</summary>
     internal static string TableOf(WorkloadPlan plan) => $"`{plan.Database.Replace("`", "``", StringComparison.Ordinal)}`.{plan.Table}";
@@ -170,14 +173,14 @@ public static class MariadbWorkload
     }
 
     private static Task ExecuteWithRetry(
-        WorkloadPlan plan, string text, TimeSpan limit, TimeProvider time) => WithRetry(
+        WorkloadPlan plan, string text, TimeSpan each, TimeSpan limit, TimeProvider time) => WithRetry(
         plan,
         async (connection, _) =>
         {
             await using var command = new MySqlCommand(text, connection);
             return await command.ExecuteNonQueryAsync(CancellationToken.None);
         },
-        s_timeout, limit, time);
+        each, limit, time);
 
     // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
     // request.

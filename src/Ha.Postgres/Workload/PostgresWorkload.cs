@@ -19,11 +19,14 @@ public static class PostgresWorkload
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
         var connector = ConnectorOf(plan, time);
+
+        // An unreachable address is reported soon, but a loaded primary gets more time to create the table.
+        await ExecuteWithRetry(connector, "select 1", s_timeout * 2, TimeSpan.Zero, time);
         await ExecuteWithRetry(
             connector,
             $"drop table if exists {plan.Table}; create table {plan.Table} "
             + "(writer int, number int, timeline int, primary key (writer, number))",
-            TimeSpan.Zero, time);
+            WorkloadPlan.PrepareTimeout, s_timeout, time);
         using var limit = new CancellationTokenSource(plan.Length, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
         var began = time.GetTimestamp();
@@ -46,7 +49,7 @@ public static class PostgresWorkload
         // index, which could hide duplicates.
         await ExecuteWithRetry(
             connector, $"insert into {plan.Table} values (0, 0, 0) on conflict do nothing",
-            plan.SettleTimeout, time);
+            s_timeout, plan.SettleTimeout, time);
         return new WorkloadHistory(attempts, reads, await Rows(plan, connector, time), length);
     }
 
@@ -81,15 +84,15 @@ public static class PostgresWorkload
         ApplicationName = "ha test failover",
     };
 
-    private static Task ExecuteWithRetry(PrimaryConnector connector, string text, TimeSpan limit, TimeProvider time) =>
-        WithRetry(
+    private static Task ExecuteWithRetry(
+        PrimaryConnector connector, string text, TimeSpan each, TimeSpan limit, TimeProvider time) => WithRetry(
         async cancel =>
         {
             await using var connection = await connector.Open(cancel);
             await using var command = new NpgsqlCommand(text, connection);
             return await command.ExecuteNonQueryAsync(cancel);
         },
-        s_timeout, limit, time);
+        each, limit, time);
 
     // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
     // request.

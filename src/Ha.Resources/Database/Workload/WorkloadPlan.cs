@@ -6,6 +6,9 @@ public sealed record WorkloadPlan
     /// <summary>The maximum number of writers, and of readers.</summary>
     public const int MaxClients = 64;
 
+    /// <summary>How long a reachable primary may take to create the test table.</summary>
+    public static readonly TimeSpan PrepareTimeout = TimeSpan.FromSeconds(60);
+
     /// <summary>The primary's address: either a virtual IP that moves with it, or a comma-separated list of hosts, of
     /// which the writable one is used.</summary>
     public required string Host { get; init; }
