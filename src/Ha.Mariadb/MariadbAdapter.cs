@@ -20,6 +20,8 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     private readonly MariadbDemotion _demotion;
     private readonly MariadbDrifts _drifts;
     private readonly ScheduledEvents _events;
+    private readonly DatabaseList _databases;
+    private readonly RelayLogRecovery _relayLog;
 
     public MariadbAdapter(MariadbServer server)
     {
@@ -27,6 +29,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         (_promotion, _demotion) = (new MariadbPromotion(server), new MariadbDemotion(server));
         (_drifts, _events, _cloning) =
             (new MariadbDrifts(server), new ScheduledEvents(server), new MariadbCloning(server));
+        (_databases, _relayLog) = (new DatabaseList(server), new RelayLogRecovery(server));
     }
 
     public MariadbServer Mariadb => _server;
@@ -51,6 +54,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 
     /// <inheritdoc/>
     public bool IsUrgent => _follower.NeedsRepoint;
+
+    /// <inheritdoc/>
+    public bool IsBusy => _server.IsBusy;
+
+    /// <inheritdoc/>
+    public string MissingData => _databases.Missing;
 
     /// <inheritdoc/>
     public bool IsExpected(Exception failure) => MariadbServer.IsExpected(failure);
@@ -93,16 +102,22 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     }
 
     /// <inheritdoc/>
+    public void Resume() => _primaryLoop.Resume();
+
+    /// <inheritdoc/>
     public async Task<ServerView> Observe(ServerRole role, CancellationToken cancel)
     {
         var isRunning = _server.Process.Find();
         var status = isRunning ? await _server.QueryStatus(cancel) : null;
-        status = status is null ? null : await _cloning.RestoreBinlogPosition(status, cancel);
+        await UnloggedWrites.Check(_server, status, cancel);
+        var mayChange = !_server.Facts.IsPaused;
+        status = status is null || !mayChange ? status : await _cloning.RestoreBinlogPosition(status, cancel);
         var (kind, (identity, isOwn)) = (_server.DataDirectory.Kind, _server.Identify());
         var view = new ServerView(!isRunning ? ServerPhase.Down : status is null ? ServerPhase.Silent : ServerPhase.Up)
         {
             Identity = identity,
             CanStart = kind != DataKind.None,
+            IsUnmarked = kind == DataKind.Unmarked,
             NeedsFirstCopy = kind is DataKind.None or DataKind.Fresh && _server.Facts.Record is not null,
             DiskWarning = _server.DiskWarning(),
         };
@@ -124,20 +139,43 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         }
 
         await _server.External.Track(status, cancel);
+        return role == ServerRole.Standby && mayChange && await _relayLog.Continue(status, cancel)
+            ? view with { Phase = ServerPhase.Silent, Problem = "the server is applying its relay log" }
+            : await ObserveRunning(
+                view, role, status, isComplete: kind == DataKind.Marked ? _server.IsComplete : isOwn, cancel);
+    }
+
+    private async Task<ServerView> ObserveRunning(
+        ServerView view, ServerRole role, MariadbStatus status, bool isComplete, CancellationToken cancel)
+    {
         var isReplica = role == ServerRole.Standby;
+        if (isReplica)
+        {
+            _databases.Check(status);
+        }
+        else if (status.IsOurs)
+        {
+            _primaryLoop.TrackLog(status);
+        }
+
         var errant = isReplica ? await _follower.Errant.Check(status, cancel) : null;
+        var drifts = _drifts.Of(role, status);
         return view with
         {
-            IsWritable = !isReplica || !status.IsSealed,
-            Position = identity == 0 ? default : _server.PositionAt(status.Number),
-            IsComplete = !isReplica || ((kind == DataKind.Marked ? _server.IsComplete : isOwn)
+            IsWritable = isReplica ? !status.IsSealed : !status.IsReadOnly || status.Source is null,
+            Position = view.Identity == 0 ? default : _server.PositionAt(status.Number),
+            MissingData = isReplica ? MissingData : "",
+            Failure = status.IsOurs ? "" : ForeignServerError,
+            SkipsReplicas = !isReplica && !status.IsReadOnly
+                && (!status.IsWaiting || MariadbDrifts.EndsWaiting(drifts)),
+            IsComplete = !isReplica || (isComplete
                 && status.Source?.ApplyError.Number is not > 0),
             IsReplicating = _follower.IsReplicating(status),
             IsAcknowledging = status.MayAcknowledge,
             Progress = status.Source is null ? default : (status.Number, status.AppliedNumber),
             Divergence = errant ?? _follower.Divergence,
             Problem = isReplica ? _follower.Error : "",
-            Drifts = [.. _drifts.Of(role, status), .. _follower.Errant.Drifts, .. isReplica ? [] : _events.Drifts],
+            Drifts = [.. drifts, .. _follower.Errant.Drifts, .. isReplica ? [] : _events.Drifts],
             RestartReason = _drifts.RestartReason,
         };
     }
@@ -169,6 +207,16 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         Task.WhenAll(_follower.Hold(cancel), _server.External.Finish(cancel));
 
     /// <inheritdoc/>
+    public Task Watch(ServerRole role, CancellationToken cancel)
+    {
+        var status = _server.Process.IsAlive() ? _server.LastStatus : null;
+        return Task.WhenAll(
+            _server.External.Finish(cancel),
+            role != ServerRole.Primary ? _follower.Watch(status, cancel)
+            : status is { IsOurs: true } ? _databases.Record(_drifts.HasBinlogFilter, cancel) : Task.CompletedTask);
+    }
+
+    /// <inheritdoc/>
     public async Task<string> Seal(CancellationToken cancel)
     {
         await _server.Execute(sql => sql.ReadOnlySql, cancel);
@@ -192,12 +240,15 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public async Task<string> Lead(CancellationToken cancel)
     {
         await _events.Lead(cancel);
-        return _server.LastStatus is { } status ? await _primaryLoop.Reconcile(status, cancel) : "";
+        var warnings = _server.LastStatus is { } status ? await _primaryLoop.Reconcile(status, cancel) : "";
+        await _databases.Record(_drifts.HasBinlogFilter, cancel);
+        return warnings;
     }
 
     /// <inheritdoc/>
     public Task<DataReport?> GetDataReport(CancellationToken cancel) =>
-        _server.GetDataReport(_follower.Errant.IsDiverged, cancel);
+        _relayLog.IsActive ? Task.FromResult<DataReport?>(null)
+            : _server.GetDataReport(_follower.Errant.IsDiverged, cancel);
 
     /// <inheritdoc/>
     public Task<bool> Detach(bool isCandidate, CancellationToken cancel) => _server.Detach(cancel);
@@ -231,8 +282,22 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public Task<long?> CountCommits() => _promotion.CountCommits();
 
     /// <inheritdoc/>
-    public Task<StopOutcome> Demote(TimeSpan limit) => _demotion.Demote(limit);
+    public Task<StopOutcome> Demote(TimeSpan limit) => EndRole(() => _demotion.Demote(limit));
 
     /// <inheritdoc/>
-    public Task<StopOutcome> Stop(TimeSpan limit) => _demotion.Stop(limit, _follower.Errant.IsDiverged);
+    public Task<StopOutcome> Stop(TimeSpan limit) => EndRole(() => _demotion.Stop(limit, _follower.Errant.IsDiverged));
+
+    // The files of a server that has exited by itself may be gone for another reason than DROP DATABASE.
+    private async Task<StopOutcome> EndRole(Func<Task<StopOutcome>> end)
+    {
+        var wasRunning = _server.Process.Find();
+        await UnloggedWrites.Check(_server, wasRunning ? _server.LastStatus : null, CancellationToken.None);
+        var outcome = await end();
+        if (wasRunning && outcome == StopOutcome.Clean)
+        {
+            await _databases.Finish();
+        }
+
+        return outcome;
+    }
 }

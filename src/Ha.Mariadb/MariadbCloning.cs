@@ -69,7 +69,7 @@ internal sealed class MariadbCloning(MariadbServer server)
             return status;
         }
 
-        if ((await server.Execute(sql => sql.InitCopySql(marker.Gtid), cancel)).Length > 0)
+        if ((await server.Control(sql => sql.InitCopySql(marker.Gtid), cancel)).Length > 0)
         {
             return null;
         }

@@ -54,9 +54,12 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
 
     /// <summary>The host from which this MariaDB data replicated with GTIDs, according to <c>master.info</c>; null if
     /// there is none.</summary>
-    public string? ConfiguredSource => account.Impersonate(() => File.Exists(PathOf("master.info"))
+    public string? ConfiguredSource => Source is { UsesGtids: true } source ? source.Host : null;
+
+    /// <summary>The replication source in <c>master.info</c>; null if there is none.</summary>
+    public (string Host, bool UsesGtids)? Source => account.Impersonate(() => File.Exists(PathOf("master.info"))
         && File.ReadAllLines(PathOf("master.info")) is [_, _, _, { Length: > 0 } host, ..] lines
-        && lines.Any(line => line is "using_gtid=1" or "using_gtid=2") ? host : null);
+            ? (host, lines.Any(line => line is "using_gtid=1" or "using_gtid=2")) : default((string, bool)?));
 
     /// <summary>True if a copy would contain this entry of a data directory. Logs are not copied.</summary>
     public static bool IsCopied(string name) => name != StagingName && !LogName().IsMatch(name);

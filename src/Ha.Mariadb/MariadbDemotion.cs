@@ -13,6 +13,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
     private static readonly TimeSpan s_attemptTimeout = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_minTimeout = TimeSpan.FromSeconds(2);
 
     // Clients can reach a demoted server until the virtual IP has moved or the load balancer has noticed.
     private static readonly TimeSpan s_guardTime = TimeSpan.FromSeconds(30);
@@ -77,10 +78,13 @@ internal sealed class MariadbDemotion(MariadbServer server)
     {
         // MariaDB's read_only does not stop privileged accounts, but a default of read-only transactions does.
         server.GuardedAt = server.LastStatus is { Dialect.ReadOnlyBlocksAll: true } ? null : server.Time.GetTimestamp();
+
+        // A server that is only slow gets the time after which the monitor would count it as failed.
+        var patience = server.Settings.SilenceTimeout < limit / 4 ? server.Settings.SilenceTimeout : limit / 4;
         var error = await server.Execute(
             sql => "set session lock_wait_timeout = 1" + (sql.ReadOnlyBlocksAll ? "" : "; set global transaction read only")
                 + (server.LastStatus is { IsSchedulerOn: true } ? "; set global event_scheduler = OFF" : ""),
-            CancellationToken.None);
+            server.Silence > patience || patience < s_minTimeout ? s_minTimeout : patience, CancellationToken.None);
         if (error.Length > 0)
         {
             server.Log($"killing the server, because it does not respond: {error}");
@@ -103,7 +107,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
 
         // MySQL takes a second to disable semi-sync while replicas are connected, so that is left to the next reconcile
         // pass.
-        error = await server.Execute(
+        error = await server.Control(
             sql => "set session lock_wait_timeout = default" + (sql.ReadOnlyBlocksAll ? "" : $"; set global {sql.SemiSyncPrimary} = 0"),
             CancellationToken.None);
         return error.Length == 0 ? StopOutcome.Clean : StopOutcome.Aborted;

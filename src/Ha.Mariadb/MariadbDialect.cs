@@ -43,7 +43,7 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string? IdleWorkersSql => null;
 
-    public override string StuckCommitSql =>
+    public override string StuckCommitSql(MariadbSettings settings) =>
         "select concat('kill query id ', query_id) from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 3";
 
     public override string WaitFunction => "master_gtid_wait";
@@ -57,6 +57,7 @@ internal sealed class MariadbDialect : ServerDialect
             {
                 Filters = FiltersOf(columns),
                 Delay = DelayOf(columns),
+                HasReadAll = columns.GetValueOrDefault("Slave_SQL_Running_State", "").Contains("read all relay log", StringComparison.Ordinal),
             },
             columns["pid"].EndsWith(PidFile, StringComparison.Ordinal), Sets: null),
         columns);

@@ -29,6 +29,14 @@ internal sealed class MariadbDrifts(MariadbServer server)
     /// <summary>Why the server needs a restart; empty if it does not.</summary>
     public string RestartReason { get; private set; } = "";
 
+    /// <summary>True if the server was started with a binlog filter.</summary>
+    public bool HasBinlogFilter =>
+        _startedWith is { } started && MariadbInspection.BinlogFilter(started.Options).Length > 0;
+
+    /// <summary>True if a primary with these drifts can acknowledge a commit that no replica has.</summary>
+    public static bool EndsWaiting(IEnumerable<SettingDrift> drifts) => drifts.Any(drift =>
+        drift.Name.EndsWith("_timeout", StringComparison.Ordinal) || drift.Name.Contains("_wait_no_", StringComparison.Ordinal));
+
     /// <summary>Discards the results for the previous role.</summary>
     public void Reset()
     {

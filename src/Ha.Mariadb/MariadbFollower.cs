@@ -48,7 +48,8 @@ internal sealed class MariadbFollower(MariadbServer server)
 
     /// <summary>True if the server receives the binlog of the current primary.</summary>
     public bool IsReplicating(MariadbStatus status) =>
-        status.Source is { IsConnected: true } && _followed == server.Facts.Record?.PromotionId;
+        status.Source is { IsConnected: true } && server.Facts.Record is { } record && _followed == record.PromotionId
+        && IsPointed(record, status);
 
     /// <summary>Returns the divergence of a server that does not respond. Crash recovery must remove unacknowledged
     /// transactions from the binlog, and MariaDB exits if a non-transactional statement follows them.</summary>
@@ -93,7 +94,7 @@ internal sealed class MariadbFollower(MariadbServer server)
     {
         if (status is { IsQuiesced: true, IsWaiting: true })
         {
-            await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = 0", cancel);
+            await server.Control(sql => $"set global {sql.SemiSyncPrimary} = 0", cancel);
         }
 
         if (server.Facts.Record is not { } record || record.Primary == server.Facts.Cluster.Self
@@ -107,21 +108,31 @@ internal sealed class MariadbFollower(MariadbServer server)
         {
             // The data replicated from the primary before the cluster managed it. Its relay log has another name.
             server.DataDirectory.Write(new MariadbMarker(record.SystemId, Era: 0, Run: "", Gtid: ""));
-            Error = await server.Execute(sql => $"stop {sql.Replica}; reset {sql.Replica} all", cancel);
+            Error = await server.Control(sql => $"stop {sql.Replica}; reset {sql.Replica} all", cancel);
             return;
         }
 
-        var isPointed = status.Source?.Host == server.Facts.Cluster.AddressOf(record.Primary);
-        if (_followed.Length == 0 && isPointed && status.Source!.IsConnected && marker.Era == record.Reached.Timeline
-            && marker.Run == server.RunId)
+        Recognize(record, marker, status);
+        await (_followed == record.PromotionId && IsPointed(record, status)
+            ? Maintain(record, marker, status, cancel) : Repoint(record, marker, status, cancel));
+    }
+
+    /// <summary>Publishes whether the server replicates and acknowledges, without changing it.</summary>
+    /// <param name="status">Null if the server is not running.</param>
+    public async Task Watch(MariadbStatus? status, CancellationToken cancel)
+    {
+        if (server.Facts.Record is not { } record || record.Primary == server.Facts.Cluster.Self)
         {
-            // The daemon was restarted, and the server kept replicating from the right primary meanwhile.
-            _followed = record.PromotionId;
-            _notAckingSerial = status.MayAcknowledge ? null : record.Serial;
+            return;
         }
 
-        await (_followed == record.PromotionId && isPointed
-            ? Maintain(record, marker, status, cancel) : Repoint(record, marker, status, cancel));
+        if (status is not null && server.DataDirectory.Marker is { } marker)
+        {
+            Recognize(record, marker, status);
+        }
+
+        _isFollowing = status is { MayAcknowledge: true } && IsReplicating(status);
+        await PublishState(cancel);
     }
 
     /// <summary>Stops receiving, and publishes that this node acknowledges no commits. MySQL would otherwise keep
@@ -154,12 +165,26 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         // The next errant transaction can get the same GTID, so the result of the examination must not outlive these.
         Errant.Reset();
-        error = await server.Execute(sql => sql.InitCopySql(GtidText.MergeAll(status.Applied, "")), cancel);
+        error = await server.Control(sql => sql.InitCopySql(GtidText.MergeAll(status.Applied, "")), cancel);
         await server.QueryStatus(cancel);
         return error;
     }
 
     private bool IsEligible => !server.Facts.IsMarked(server.Facts.Cluster.Self, DatabaseNames.NoSync);
+
+    private bool IsPointed(SyncRecord record, MariadbStatus status) =>
+        status.Source?.Host == server.Facts.Cluster.AddressOf(record.Primary);
+
+    // Finds out whether the daemon was restarted, and the server kept replicating from the right primary meanwhile.
+    private void Recognize(SyncRecord record, MariadbMarker marker, MariadbStatus status)
+    {
+        if (_followed.Length == 0 && IsPointed(record, status) && status.Source!.IsConnected
+            && marker.Era == record.Reached.Timeline && marker.Run == server.RunId)
+        {
+            _followed = record.PromotionId;
+            _notAckingSerial = status.MayAcknowledge ? null : record.Serial;
+        }
+    }
 
     // Points the server at a new primary, after it has applied everything that it received from the previous one.
     private async Task Repoint(
@@ -220,7 +245,7 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         // The position must be read while nothing is being applied.
         status = status.Source is null ? status : await server.QueryStatus(cancel) ?? status;
-        Error = Error.Length > 0 ? Error : await server.Execute(
+        Error = Error.Length > 0 ? Error : await server.Control(
             sql => $"{sql.ChangeSourceSql(server.Settings, server.Facts.Cluster.AddressOf(record.Primary), status)}; set global {sql.SemiSyncPrimary} = 0; "
             + $"set global server_id = {MariadbPrograms.ReplicaIdOf(self, era)}; "
             + $"set global {sql.SemiSyncReplica} = {(mayAcknowledge ? 1 : 0)}; {server.StartSql(sql)}", cancel);
@@ -231,7 +256,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         }
     }
 
-    private Task<string> SetAcknowledging(bool isOn, CancellationToken cancel) => server.Execute(
+    private Task<string> SetAcknowledging(bool isOn, CancellationToken cancel) => server.Control(
         sql => $"stop {sql.Replica} io_thread; set global {sql.SemiSyncReplica} = {(isOn ? 1 : 0)}; start {sql.Replica} io_thread", cancel);
 
     private async Task Maintain(
@@ -310,7 +335,7 @@ internal sealed class MariadbFollower(MariadbServer server)
             return;
         }
 
-        var (cannotReceive, cannotApply) = (source.HasNoPosition, source.ApplyError.Number != 0);
+        var (cannotReceive, cannotApply) = (source.HasNoPosition || source.HasSameUuid, source.ApplyError.Number != 0);
         Error = cannotApply ? $"the server cannot apply a transaction ({source.ApplyError.Text})"
             : source.ReceiveError.Number != 0 ? $"the server cannot receive from the primary ({source.ReceiveError.Text})" : Error;
         if (server.Time.GetElapsedTime(_healthyAt) < s_divergedAfter)

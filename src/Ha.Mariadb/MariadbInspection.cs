@@ -54,7 +54,7 @@ public static class MariadbInspection
     private static readonly string[] s_replicaFilters =
     [
         "replicate-do-db", "replicate-ignore-db", "replicate-do-table", "replicate-ignore-table", "replicate-wild-do-table",
-        "replicate-wild-ignore-table",
+        "replicate-wild-ignore-table", "replicate-rewrite-db", "slave-skip-errors", "replica-skip-errors",
     ];
 
     private const string UnitDirectory = "/etc/systemd/system";
@@ -117,6 +117,9 @@ public static class MariadbInspection
         return files.Kind switch
         {
             DataKind.Marked => "",
+            DataKind.Unmarked when files.Source is { UsesGtids: false } plain =>
+                $"{settings.Data} has a replica of {SafeText.Of(plain.Host)} that does not use GTIDs, so it counts as a different database, and no server is promoted "
+                + "until you run 'ha db adopt'. To avoid that, first run this SQL on the replica: stop slave; change master to master_use_gtid = slave_pos; start slave",
             DataKind.Unmarked => files.ConfiguredSource is { } source
                 ? DataPlans.Replica(settings.Data, SafeText.Of(source))
                 : DataPlans.Filled(settings.Data, $"the databases {SafeText.Of(string.Join(", ", files.Databases.Take(5)))}"),
@@ -149,7 +152,7 @@ public static class MariadbInspection
         new(Filtered, BinlogFilter(configured), ""),
         new(
             Filtered,
-            Array.Find(s_replicaFilters, name => MariadbPrograms.ValueOf(configured, name) is not null) is { } filter
+            Array.Find(s_replicaFilters, name => MariadbPrograms.ValueOf(configured, name) is not (null or "OFF" or "off")) is { } filter
                 ? $"{filter.Replace('-', '_')} makes this replica skip changes, so a failover to it loses them. Remove that option" : "",
             ""),
     }.Where(finding => finding.Text.Length > 0);

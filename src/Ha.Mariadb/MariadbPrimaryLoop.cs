@@ -39,6 +39,35 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         (_promotedAt, _point) = (isPromoted ? server.Time.GetTimestamp() : null, 0);
     }
 
+    /// <summary>Forgets since when commits have waited for a replica, because that was not enforced in maintenance
+    /// mode.</summary>
+    public void Resume() => (_waitingSince, _hadCopyAt) = (null, server.Time.GetTimestamp());
+
+    /// <summary>Records how far the binlog has reached, to detect a reset. Call it with each status in the order of
+    /// the queries. <see cref="MariadbServer.LastStatus"/> is not suitable, because background checks set it
+    /// too.</summary>
+    public void TrackLog(MariadbStatus status)
+    {
+        if (server.Facts.Record is not { } record || record.Primary != server.Facts.Cluster.Self)
+        {
+            return;
+        }
+
+        var before = _highestNumber ?? server.DataDirectory.ReadReached(record.PromotionId);
+        _highestNumber = LogRules.Highest(before, status.Number);
+        try
+        {
+            if (_highestNumber != before)
+            {
+                server.DataDirectory.WriteReached(record.PromotionId, _highestNumber.Value);
+            }
+        }
+        catch (IOException)
+        {
+            // The disk is full. Only a reset that coincides with a daemon restart would be missed.
+        }
+    }
+
     /// <summary>Runs one reconcile pass on the primary.</summary>
     /// <returns>Warnings for the administrator, or empty if there are none.</returns>
     public async Task<string> Reconcile(MariadbStatus status, CancellationToken cancel)
@@ -50,7 +79,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
 
         // The replicas' positions are then beyond the primary's, and would wrongly show that they have every commit.
-        if (WasLogReset(record, status))
+        if (_highestNumber == LogRules.WentBack)
         {
             return "the binary log was reset, so the replicas receive nothing and commits are blocked. "
                 + "Switch over with 'ha move', then re-clone this node with 'ha db reclone'";
@@ -74,26 +103,6 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
 
-    // After a reset, the highest number stays at the maximum, because new transactions can pass the old number.
-    private bool WasLogReset(SyncRecord record, MariadbStatus status)
-    {
-        var before = _highestNumber ?? server.DataDirectory.ReadReached(record.PromotionId);
-        _highestNumber = status.Number < before ? ulong.MaxValue : status.Number;
-        try
-        {
-            if (_highestNumber != before)
-            {
-                server.DataDirectory.WriteReached(record.PromotionId, _highestNumber.Value);
-            }
-        }
-        catch (IOException)
-        {
-            // The disk is full. Only a reset that coincides with a daemon restart would be missed.
-        }
-
-        return _highestNumber == ulong.MaxValue;
-    }
-
     // Commits wait for a replica unless the committed record says that they need not.
     private async Task<string> SetWaiting(SyncStandbyView view, MariadbStatus status, CancellationToken cancel)
     {
@@ -105,7 +114,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             return "";
         }
 
-        await server.Execute(sql => $"set global {sql.SemiSyncPrimary} = {(mustWait ? 1 : 0)}", cancel);
+        await server.Control(sql => $"set global {sql.SemiSyncPrimary} = {(mustWait ? 1 : 0)}", cancel);
         if (view.Record.Needed == 0)
         {
             server.Log(mustWait ? "commits wait for a replica again" : "commits no longer wait for a replica, because none is connected");
@@ -177,7 +186,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             .Where(one => one is { IsFollowing: true, NotAckingSince: null } && view.Record.SyncStandbys.Contains(
                 one.Node))
             .ToList();
-        if (_pushing.IsCompleted || voters.Count == 0 || server.LastStatus?.Dialect.StuckCommitSql is not { } text
+        if (_pushing.IsCompleted || voters.Count == 0
+            || server.LastStatus?.Dialect.StuckCommitSql(server.Settings) is not { } text
             || await server.QueryColumn(text, cancel) is not [var release, ..])
         {
             return;
@@ -220,7 +230,12 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         try
         {
             using var session = await MariadbSession.Open(server.Settings, server.Account);
-            await session.Execute("drop table if exists mysql.ha_nothing", s_pushTimeout, CancellationToken.None);
+
+            // The agent's account can write to a demoted MariaDB server. A later demotion closes this connection.
+            if (await session.QueryColumn("select 1 from dual where not @@global.read_only", CancellationToken.None) is [_])
+            {
+                await session.Execute("drop table if exists mysql.ha_nothing", s_pushTimeout, CancellationToken.None);
+            }
         }
         catch (Exception e) when (MariadbServer.IsExpected(e))
         {

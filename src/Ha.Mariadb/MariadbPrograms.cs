@@ -16,6 +16,9 @@ internal sealed class MariadbPrograms(
     /// started.</summary>
     public const string PidFile = "/ha.pid";
 
+    /// <summary>The name of the relay log files without their suffix.</summary>
+    public const string RelayLog = "ha-relay";
+
     private const UnixFileMode ForAll = (UnixFileMode)0b111_101_101;
 
     // The same open-file limit as in the package's systemd unit.
@@ -133,7 +136,7 @@ internal sealed class MariadbPrograms(
         .. ConfigFile(settings), $"--datadir={settings.Data}", $"--socket={settings.Socket}",
         string.Create(CultureInfo.InvariantCulture, $"--port={settings.Port}"), $"--pid-file={settings.Data}{PidFile}",
         string.Create(CultureInfo.InvariantCulture, $"--server-id={id}"),
-        "--read-only=1", "--relay-log=ha-relay", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1",
+        "--read-only=1", $"--relay-log={RelayLog}", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1",
         .. dialect.Options(settings, keepsBinlog, configured),
     ];
 

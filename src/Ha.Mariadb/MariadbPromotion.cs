@@ -44,7 +44,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
             ? server.Lineage.PublishLineage(record, status, cancel) : Task.FromResult("");
         server.GuardedAt = null;
         var error = await server.StopApplying(cancel);
-        error = error.Length > 0 ? error : await server.Execute(
+        error = error.Length > 0 ? error : await server.Control(
             sql => $"reset {sql.Replica} all; set global server_id = {MariadbPrograms.PrimaryIdOf(record.Primary)}; "
             + $"set global {sql.SemiSyncReplica} = 0; set global {sql.SemiSyncPrimary} = 1; set global transaction read write",
             cancel);
@@ -60,7 +60,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
     public Task<string> EnableWrites(SyncRecord record, CancellationToken cancel)
     {
         server.DataDirectory.Write(new MariadbMarker(record.SystemId, record.Reached.Timeline, MariadbMarker.Clean, ""));
-        return server.Execute("set global read_only = 0", cancel);
+        return server.Control(_ => "set global read_only = 0", cancel);
     }
 
     /// <summary>Replicates from another replica up to its position. Returns an error message, or empty on
@@ -78,7 +78,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
             var error = await server.WaitUntilApplied(s_fetchTimeout, cancel);
             error = error.Length > 0 ? error : await server.StopApplying(cancel);
             status = await server.QueryStatus(cancel) ?? status;
-            error = error.Length > 0 ? error : await server.Execute(
+            error = error.Length > 0 ? error : await server.Control(
                 sql => $"{sql.ChangeSourceSql(server.Settings, address, status)}; {server.StartSql(sql)}", cancel);
             if (error.Length > 0)
             {
@@ -114,7 +114,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
 
     // Creates the replication user. This must happen before commits start to wait for a replica, because no replica can
     // connect without it.
-    private Task<string> CreateReplicationUser(CancellationToken cancel) => server.Execute(
+    private Task<string> CreateReplicationUser(CancellationToken cancel) => server.Control(
         sql => sql.CreateUserSql(server.Settings, MariadbPrograms.PrimaryIdOf(server.Facts.Cluster.Self)), cancel);
 
     /// <summary>Returns the number of completed commits: those in the binlog, minus those still waiting for a

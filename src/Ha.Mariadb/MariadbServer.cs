@@ -14,6 +14,7 @@ namespace Ha.Mariadb;
 internal sealed class MariadbServer : DatabaseServer
 {
     private static readonly TimeSpan s_quickTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_controlTimeout = TimeSpan.FromSeconds(10);
     private static readonly string s_boot = BootOf();
 
     // A replication thread that is not blocked stops within this time.
@@ -21,6 +22,8 @@ internal sealed class MariadbServer : DatabaseServer
 
     private readonly SemaphoreSlim _opening = new(1, 1);
     private MariadbSession? _session;
+    private int _controlling;
+    private volatile bool _isFull;
 
     public MariadbServer(MariadbSettings settings, ServerContext context)
         : base(context, settings.Data, MariadbPrograms.ProcessNames)
@@ -46,6 +49,10 @@ internal sealed class MariadbServer : DatabaseServer
     /// <summary>When a demotion made transactions read-only by default, which stops the accounts that ignore
     /// <c>read_only</c>. Null if that guard is not in place.</summary>
     public long? GuardedAt { get; set; }
+
+    /// <summary>True while the agent's connection is occupied by <see cref="Control"/>, or the server has no free
+    /// connection.</summary>
+    public bool IsBusy => _isFull || Volatile.Read(ref _controlling) > 0;
 
     /// <summary>Returns the statements that start replication. The SQL threads must not inherit the guard.</summary>
     public string StartSql(ServerDialect sql, string thread = "") =>
@@ -104,6 +111,21 @@ internal sealed class MariadbServer : DatabaseServer
 
     /// <summary>Executes SQL that is the same for MariaDB and MySQL, with a short timeout.</summary>
     public Task<string> Execute(string text, CancellationToken cancel) => Execute(_ => text, cancel);
+
+    /// <summary>Executes statements that start, stop or configure replication. They sync files and wait for threads,
+    /// which takes seconds on a loaded host. After a timeout, each retry would begin again with the first.</summary>
+    public async Task<string> Control(Func<ServerDialect, string> text, CancellationToken cancel)
+    {
+        Interlocked.Increment(ref _controlling);
+        try
+        {
+            return await Execute(text, s_controlTimeout, cancel);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _controlling);
+        }
+    }
 
     /// <summary>Runs a query that returns a single value. Returns null if the query fails.</summary>
     public Task<string?> QueryText(string text, TimeSpan timeout, CancellationToken cancel) =>
@@ -241,11 +263,11 @@ internal sealed class MariadbServer : DatabaseServer
         {
             // With both threads stopped, the server would discard the relay log, which has acknowledged transactions.
             Log("starting the stopped SQL thread, so that the server applies what it has acknowledged");
-            await Execute(sql => StartSql(sql, "sql_thread"), cancel);
+            await Control(sql => StartSql(sql, "sql_thread"), cancel);
             await QueryStatus(cancel);
         }
 
-        var stopping = Execute(sql => $"stop {sql.Replica} io_thread", cancel);
+        var stopping = Control(sql => $"stop {sql.Replica} io_thread", cancel);
         while (await IsSlow(stopping) && IPAddress.TryParse(LastStatus?.Source?.Host, out var primary))
         {
             ServerConnections.Abort(Process.Id, new IPEndPoint(primary, Settings.Port));
@@ -259,7 +281,7 @@ internal sealed class MariadbServer : DatabaseServer
     /// <returns>An error message if the threads may still be running, otherwise empty.</returns>
     public async Task<string> StopApplying(CancellationToken cancel)
     {
-        var stopping = Execute(sql => $"stop {sql.Replica}", cancel);
+        var stopping = Control(sql => $"stop {sql.Replica}", cancel);
         while (LastStatus?.Dialect.IdleWorkersSql is { } text && await IsSlow(stopping))
         {
             try
@@ -344,6 +366,7 @@ internal sealed class MariadbServer : DatabaseServer
         try
         {
             session ??= await Open(cancel);
+            _isFull = false;
             return await act(session);
         }
         catch (MySqlException refused) when (session is { IsOpen: true })
@@ -354,6 +377,7 @@ internal sealed class MariadbServer : DatabaseServer
         catch (Exception e) when (IsExpected(e))
         {
             CloseSession();
+            _isFull = e is MySqlException { ErrorCode: MySqlErrorCode.ConnectionCountError };
             LastError = $"the server does not accept connections: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
             return null;
         }

@@ -44,10 +44,12 @@ internal sealed class MariadbSession : IDisposable
         await connection.OpenAsync();
 
         // Clear sql_mode so that string escaping is predictable, and override the other defaults that suit only an
-        // application. Detect MariaDB by an executable comment, because the version in the handshake is configurable.
+        // application. An empty string would be NULL under EMPTY_STRING_IS_NULL. Detect MariaDB by an executable
+        // comment, because the version in the handshake is configurable.
         await using var command = new MySqlCommand(
-            "set session sql_mode = '', session wait_timeout = 31536000, session autocommit = 1, session completion_type = 0, "
-            + "session sql_safe_updates = 0, session sql_select_limit = 18446744073709551615 /*M! , session max_statement_time = 0 */; "
+            "set session sql_mode = 0, session wait_timeout = 31536000, session autocommit = 1, session completion_type = 0, "
+            + "session sql_safe_updates = 0, session sql_select_limit = 18446744073709551615 "
+            + ", session sql_big_selects = 1 /*M! , session max_statement_time = 0 */ /*!80000 , session max_execution_time = 0 */; "
             + "set session transaction read write; "
             + "select 'mysql' /*M! = 'mariadb' */",
             connection);

@@ -51,6 +51,9 @@ internal sealed record ReplicaThreadStatus(
     /// <summary>How long the replica waits on purpose before it applies a transaction.</summary>
     public TimeSpan Delay { get; init; }
 
+    /// <summary>True if the SQL thread has reached the end of the relay log.</summary>
+    public bool HasReadAll { get; init; }
+
     /// <summary>True if only the SQL thread was stopped, and by a statement rather than an error. Backup programs do
     /// this to get a stable position.</summary>
     public bool IsPaused => Receiving != "No" && Applying == "No" && ApplyError.Number == 0;
@@ -67,4 +70,8 @@ internal sealed record ReplicaThreadStatus(
     /// <summary>True if the primary cannot serve this replica's position, because its binlog was purged or has diverged
     /// (MariaDB error 1236, MySQL error 13114).</summary>
     public bool HasNoPosition => ReceiveError.Number is 1236 or 13114;
+
+    /// <summary>True if a MySQL replica has the <c>server_uuid</c> of its primary, as on a host that was made from an
+    /// image of the primary. A new copy gets its own.</summary>
+    public bool HasSameUuid => ReceiveError.Text.Contains("equal MySQL server UUIDs", StringComparison.Ordinal);
 }

@@ -8,6 +8,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 {
     private const string SynchronousCommit = "synchronous_commit";
 
+    private const string ForeignServerError =
+        "the running server has a different database than the primary (their system identifiers differ)";
+
     // A new backend is forked for each client that reconnects after a promotion.
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
 
@@ -16,12 +19,14 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private readonly PostgresFollower _follower = new(server);
     private readonly PostgresPrimaryLoop _primaryLoop = new(server);
     private readonly PostgresPromotion _promotion = new(server);
+    private readonly StandbyData _data = new(server);
 
     private readonly PeriodicCheck<(string Overrides, string Pending)> _settings =
         new(server.Time, s_settingsInterval, ("", ""), PostgresServer.IsExpected);
 
     private int _orphansOf;
     private volatile int _lastProcess;
+    private ulong _highest;
 
     public PostgresServer Postgres => server;
 
@@ -50,6 +55,12 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     public bool IsUrgent => _follower.NeedsRepoint;
 
     /// <inheritdoc/>
+    public bool IsBusy => server.IsFull;
+
+    /// <inheritdoc/>
+    public string MissingData => _data.Missing;
+
+    /// <inheritdoc/>
     public bool IsExpected(Exception failure) => PostgresServer.IsExpected(failure);
 
     /// <inheritdoc/>
@@ -62,8 +73,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     /// <inheritdoc/>
     public async Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel) =>
         await server.QueryStatus(cancel) is not { } status ? (null, "")
-        : server.Facts.Record is { } record && record.SystemId != status.SystemId
-            ? (ServerRole.Standby, "the running server has a different database than the primary (their system identifiers differ)")
+        : IsForeign(status) ? (ServerRole.Standby, ForeignServerError)
         : (status.IsPrimary ? ServerRole.Primary : ServerRole.Standby, "");
 
     /// <inheritdoc/>
@@ -72,7 +82,11 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         _follower.Reset();
         _primaryLoop.Reset(isPromoted ? _promotion.List : null);
         _settings.Reset();
+        _highest = 0;
     }
+
+    /// <inheritdoc/>
+    public void Resume() => _primaryLoop.ForgetApplied();
 
     /// <inheritdoc/>
     public async Task<ServerView> Observe(ServerRole role, CancellationToken cancel)
@@ -89,8 +103,12 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             return new ServerView(ServerPhase.Silent) { Problem = server.LastError, DiskWarning = disk };
         }
 
+        await _data.Examine(status, cancel);
         var (overrides, pending) = _settings.Poll(QuerySettings);
-        var isReplicating = status.IsStreaming && !_follower.NeedsRepoint;
+        var isLeading = role == ServerRole.Primary && status.IsPrimary;
+        _highest = isLeading ? LogRules.Highest(_highest, status.Lsn) : _highest;
+        var isReplicating = status.IsStreaming && IsConnectedToPrimary(status)
+            && (!_follower.NeedsRepoint || server.Facts.IsPaused);
         var timeline = server.DataDirectory.LatestTimeline();
         return new ServerView(ServerPhase.Up)
         {
@@ -102,6 +120,11 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
             MayStillDiverge = server.Facts.UncheckedAfter is not null && !IsOnPrimarysTimeline(status, timeline),
             OwnLog = server.OwnLog,
+            MissingData = MissingData,
+            Failure = !isLeading ? "" : IsForeign(status) ? ForeignServerError
+                : _highest == LogRules.WentBack ? "the primary was restarted outside the cluster with older data" : "",
+            SkipsReplicas = isLeading && server.Facts.Record is { } record
+                && !(CommitChecks.WaitsForStandbys(status.Commit) && SyncList.Parse(status.SyncNames).Keeps(record)),
             IsAcknowledging = true,
             Progress = status.IsPrimary ? default : status.Progress,
             Divergence = IsFollowing(status) ? null : _follower.Divergence,
@@ -164,6 +187,18 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     public Task<bool> Detach(bool isCandidate, CancellationToken cancel) =>
         isCandidate ? _promotion.Detach(cancel) : server.Detach(cancel);
 
+    /// <summary>Postpones the answer while the position is only a lower bound.</summary>
+    public async Task<string> BeforeAnswer(CancellationToken cancel)
+    {
+        if (!server.Process.IsAlive() || server.LastStatus is not { } status || _data.IsPositionFinal)
+        {
+            return "";
+        }
+
+        await _data.Examine(status, cancel);
+        return "the server is still replaying its WAL";
+    }
+
     /// <inheritdoc/>
     public void AfterAnswer(string candidate) => _follower.FollowCandidate(candidate);
 
@@ -211,8 +246,13 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     // A diverged standby also streams for a moment, but never reaches the primary's timeline. Right after a promotion,
     // it may also still be connected to the previous primary.
     private bool IsOnPrimarysTimeline(PostgresStatus status, int timeline) => status.ReceivedTimeline == timeline
-        && server.Facts.Record is { } record && status.Sender == server.Facts.Cluster.AddressOf(record.Primary)
-        && !server.DataDirectory.KnowsTimelineAfter(timeline);
+        && IsConnectedToPrimary(status) && !server.DataDirectory.KnowsTimelineAfter(timeline);
+
+    private bool IsConnectedToPrimary(PostgresStatus status) =>
+        server.Facts.Record is { } record && status.Sender == server.Facts.Cluster.AddressOf(record.Primary);
+
+    private bool IsForeign(PostgresStatus status) =>
+        server.Facts.Record is { } record && record.SystemId != status.SystemId;
 
     private ServerView ObserveFiles()
     {
@@ -252,6 +292,14 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         {
             yield return new SettingDrift(
                 SynchronousCommit, $"commits do not wait for a standby for {overrides}. Reset that setting", CanRestore: false);
+        }
+
+        if (role == ServerRole.Standby && status.IsDelayed)
+        {
+            yield return new SettingDrift(
+                "recovery_min_apply_delay",
+                "recovery_min_apply_delay is set, so after a failover this standby acknowledges no commits until the delay has passed. Set it to 0",
+                CanRestore: false);
         }
 
         if (isReplicating && _follower.LoginError() is { Length: > 0 } refusal)

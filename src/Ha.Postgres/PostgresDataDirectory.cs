@@ -296,6 +296,11 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         () => !Directory.Exists(path) || Directory.GetDirectories(path, $"PG_{major}_*").Length == 0)) is { } empty
             ? $"the tablespace {empty} has no data. Mount its file system. If the data is lost, rebuild this node with 'ha db reclone'" : "";
 
+    /// <summary>Returns an error if the WAL is gone, as when its disk is not mounted; otherwise empty. A standby would
+    /// wait for that WAL without accepting connections.</summary>
+    public string CheckWal() => LatestTimeline() > 0 || IsBackup ? ""
+        : $"{PathOf("pg_wal")} has no WAL. Mount its file system. If the WAL is lost, rebuild this node with 'ha db reclone'";
+
     /// <summary>The data directory, the WAL directory if it is elsewhere, and the tablespaces.</summary>
     public IReadOnlyList<string> Directories =>
     [

@@ -85,6 +85,10 @@ internal sealed class PostgresFollower(PostgresServer server)
             (_diverged, _damaged, _wasRestored, Error) = (null, null, false, "");
             server.LastRole.RecordStandby();
         }
+        else if (facts.IsPrimaryUp)
+        {
+            await ResumeReplay(cancel);
+        }
 
         if (status.IsStreaming || facts.Record is not { } record
             || facts.PrimaryAt(record.Primary) is not { IsReady: true } || !facts.Cluster.Members.Contains(
@@ -96,7 +100,7 @@ internal sealed class PostgresFollower(PostgresServer server)
 
         // A standby with a full disk has only run out of space for WAL.
         if (server.Time.GetElapsedTime(_streamedAt) >= s_divergedAfter && server.DiskWarning().Length == 0
-            && !await IsReplaying(cancel) && await ProbePrimary(record.Primary, status, cancel) is { } refusal)
+            && !await server.IsReplaying(cancel) && await ProbePrimary(record.Primary, status, cancel) is { } refusal)
         {
             _diverged = (record.PromotionId, new Divergence($"the standby cannot stream from the primary ({refusal.Text})")
             {
@@ -105,13 +109,16 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
     }
 
-    // A standby first replays its local and archived WAL, which may be slow or deliberately delayed, and only then
-    // connects to the primary. The startup process's wait event shows when it has run out of WAL.
-    private async Task<bool> IsReplaying(CancellationToken cancel) =>
-        await server.Session(cancel) is not { } session
-        || !await session.QueryBool(
-            "select exists (select from pg_stat_activity where backend_type = 'startup' "
-            + "and wait_event in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))", cancel);
+    // A standby does not reconnect while its replay is paused, and the primary's commits may be waiting for it.
+    private async Task ResumeReplay(CancellationToken cancel)
+    {
+        if (await server.Session(cancel) is { } session
+            && await session.QueryBool("select pg_is_wal_replay_paused()", cancel))
+        {
+            server.Log("resuming the paused WAL replay, because the standby cannot connect to the primary otherwise");
+            await session.Execute("select pg_wal_replay_resume()", TimeSpan.FromSeconds(5), cancel);
+        }
+    }
 
     // Returns the primary's error if it cannot stream from this standby's position; null if it can or has not responded
     // yet. The probe runs in the background so that an unresponsive primary does not delay a promotion.
@@ -234,6 +241,11 @@ internal sealed class PostgresFollower(PostgresServer server)
         if (server.DataDirectory.CheckTablespaces() is { Length: > 0 } missing)
         {
             return missing;
+        }
+
+        if (server.DataDirectory.CheckWal() is { Length: > 0 } noWal)
+        {
+            return noWal;
         }
 
         if (server.DataDirectory.ClearRecoveryTarget() is { Length: > 0 } unfinished)

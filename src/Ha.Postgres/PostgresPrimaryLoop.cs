@@ -35,6 +35,10 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         _promotedAt = list is null ? null : _changedAt;
     }
 
+    /// <summary>Forgets since when commits have waited for the listed standbys, because the settings were changed
+    /// outside the cluster.</summary>
+    public void ForgetApplied() => (_appliedFrom, _changedAt) = (null, server.Time.GetTimestamp());
+
     /// <summary>The value of <c>synchronous_standby_names</c> that the agent last set.</summary>
     public string AppliedNames => _applied?.Text ?? "";
 
@@ -87,6 +91,11 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         {
             server.LastRole.RecordPrimary(isDurable: true);
             _checkpoint = Checkpoint();
+            if (ServerConfiguration.ValueOf(server.DataDirectory.Settings, "wal_log_hints") != "on")
+            {
+                // An adopted primary needs this for its own rewind. The server then reports the pending restart.
+                server.Configure(("wal_log_hints", "on"));
+            }
         }
 
         await server.Facts.PublishPrimary(fork, _checkpoint.IsCompletedSuccessfully, cancel);

@@ -110,7 +110,7 @@ internal sealed class PostgresPrograms(
         {
             return await Run(
                 "pg_rewind", ["--target-pgdata", settings.Data, "--source-server", Source(address), .. config],
-                Password, timeout, cancel);
+                await ClientEnvironment(address, cancel), timeout, cancel);
         }
         finally
         {
@@ -131,10 +131,10 @@ internal sealed class PostgresPrograms(
     /// <returns>An error message, or empty on success.</returns>
     public Task<string> Clone(
         string address, IReadOnlyList<string> tablespaces, string keptName, TimeSpan timeout,
-        CancellationToken cancel) => Replace(tablespaces, keptName, copy => Run(
+        CancellationToken cancel) => Replace(tablespaces, keptName, async copy => await Run(
             "pg_basebackup",
             ["-D", copy.StagingPath, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. copy.Arguments],
-            Password, timeout, cancel));
+            await ClientEnvironment(address, cancel), timeout, cancel));
 
     /// <summary>Runs the resource's <c>clone_command</c> and replaces the local data with the backup that it
     /// restores.</summary>
@@ -232,8 +232,19 @@ internal sealed class PostgresPrograms(
     private string Source(string address) => ServerConfiguration.ConnectionInfo(
         settings, CopyName, address, ServerConfiguration.AddedParameters(dataDirectory.Settings), passwordFile: null);
 
-    private Dictionary<string, string> Password => settings.ReplicationPassword is not { } password ? s_noEnvironment
-        : new Dictionary<string, string>(StringComparer.Ordinal) { ["PGPASSWORD"] = password };
+    private async Task<Dictionary<string, string>> ClientEnvironment(string address, CancellationToken cancel)
+    {
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["PGOPTIONS"] = await ReplicationProbe.OptionsFor(settings, address, cancel),
+        };
+        if (settings.ReplicationPassword is { } password)
+        {
+            environment["PGPASSWORD"] = password;
+        }
+
+        return environment;
+    }
 
     private async Task<string> Run(
         string program, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment,

@@ -38,17 +38,14 @@ internal sealed class PostgresServer : DatabaseServer
 
     public bool HasOwnLog => OwnLog.Length > 0;
 
-    // Streaming overwrites the current WAL segment from its start, which destroys data that has a different history.
-    // It would also undo the restore of an adopted backup.
-    private bool MayStream => Facts.AcceptedLoss?.Node is null && Facts.UncheckedAfter != UncheckedNodes.Incomparable
-        && !HasOwnLog;
+    /// <summary>True if the server rejected the agent's latest connection because it had no free one.</summary>
+    public bool IsFull { get; private set; }
+
+    private bool MayStream => LogRules.MayStream(Facts.AcceptedLoss, Facts.UncheckedAfter, HasOwnLog);
 
     /// <summary>The configured nodes that may be synchronous standbys.</summary>
     public ValueList<string> EligibleNodes =>
         Facts.Cluster.Nodes.Where(node => !Facts.IsMarked(node, DatabaseNames.NoSync)).ToValueList();
-
-    /// <summary>Only the primary's name, because its timeline in the record can change without a promotion.</summary>
-    protected override string? PromisedAgainst => Facts.Record?.Primary;
 
     /// <inheritdoc/>
     public override string DiskWarning() => DataDirectory.DiskWarning();
@@ -74,7 +71,7 @@ internal sealed class PostgresServer : DatabaseServer
     /// connections.</summary>
     public async Task<PostgresSession?> Session(CancellationToken cancel)
     {
-        if (_session is { } open)
+        if (_session is { IsBroken: false } open)
         {
             return open;
         }
@@ -82,10 +79,18 @@ internal sealed class PostgresServer : DatabaseServer
         await _opening.WaitAsync(cancel);
         try
         {
-            return _session ??= await PostgresSession.Open(Settings, Account, "ha:postgresql");
+            if (_session is { IsBroken: true })
+            {
+                CloseSession();
+            }
+
+            var session = _session ??= await PostgresSession.Open(Settings, Account, "ha:postgresql");
+            IsFull = false;
+            return session;
         }
         catch (Exception e) when (IsExpected(e))
         {
+            IsFull = e is PostgresException { SqlState: PostgresErrorCodes.TooManyConnections };
             LastError = $"the server does not accept connections: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
             return null;
         }
@@ -111,10 +116,19 @@ internal sealed class PostgresServer : DatabaseServer
         }
         catch (Exception e) when (IsExpected(e))
         {
+            LastError = $"the status query failed: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
             CloseSession();
             return null;
         }
     }
+
+    /// <summary>True if a standby may still be replaying its local and archived WAL, which can be slow or deliberately
+    /// delayed. It connects to the primary only afterward.</summary>
+    public async Task<bool> IsReplaying(CancellationToken cancel) =>
+        await Session(cancel) is not { } session
+        || !await session.QueryBool(
+            "select exists (select from pg_stat_activity where backend_type = 'startup' "
+            + "and wait_event in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))", cancel);
 
     /// <summary>Returns a counter, based on transaction IDs, that increases as writing transactions complete. Returns
     /// null if the query fails.</summary>
@@ -208,7 +222,7 @@ internal sealed class PostgresServer : DatabaseServer
             return !Process.IsAlive();
         }
 
-        Promise.Give(Facts.Record?.Primary);
+        Promise.Give(PromisedAgainst);
         SetPrimary(null);
         var began = Time.GetTimestamp();
         try

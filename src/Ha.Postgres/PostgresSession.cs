@@ -25,6 +25,9 @@ internal sealed record PostgresStatus(
 
     /// <summary>The host that the WAL receiver is connected to; empty if there is none.</summary>
     public string Sender { get; init; } = "";
+
+    /// <summary>True if <c>recovery_min_apply_delay</c> is set.</summary>
+    public bool IsDelayed { get; init; }
 }
 
 /// <summary>An SQL connection to the local PostgreSQL server. It runs one statement at a time.</summary>
@@ -42,10 +45,11 @@ internal sealed class PostgresSession : IDisposable
         // A new WAL receiver sets both times to its start time. They differ once the primary has sent a message.
         + "coalesce((select received_tli from pg_stat_wal_receiver where latest_end_lsn is not null "
         + "and last_msg_send_time <> last_msg_receipt_time), 0)::bigint, "
-        + "coalesce((select sender_host from pg_stat_wal_receiver), '')";
+        + "coalesce((select sender_host from pg_stat_wal_receiver), ''), current_setting('recovery_min_apply_delay') <> '0'";
 
-    // Defaults that suit an application must not affect the agent. A standby refuses serializable transactions.
-    private const string SessionOptions = "-c default_transaction_isolation=read\\ committed -c search_path=pg_catalog "
+    /// <summary>The options that keep an application's defaults from affecting the agent. A standby refuses
+    /// serializable transactions, for example.</summary>
+    public const string SessionOptions = "-c default_transaction_isolation=read\\ committed -c search_path=pg_catalog "
         + "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0";
 
     // A server rejects a connection that sets a parameter which its version lacks.
@@ -73,7 +77,7 @@ internal sealed class PostgresSession : IDisposable
             CancellationTimeout = -1,
             GssEncryptionMode = GssEncryptionMode.Disable,
             ApplicationName = purpose,
-            Options = SessionOptions,
+            Options = $"{SessionOptions} -c role=none",
         }.ConnectionString).ConfigureTypeLoading(types => types.EnableTypeLoading(false)).Build();
         return account.ImpersonateAsync(() =>
         {
@@ -83,6 +87,10 @@ internal sealed class PostgresSession : IDisposable
             return new PostgresSession(connection);
         });
     }
+
+    /// <summary>True if the connection was lost, so that no statement can succeed on it.</summary>
+    public bool IsBroken =>
+        _connection.FullState is System.Data.ConnectionState.Closed or System.Data.ConnectionState.Broken;
 
     /// <summary>Queries the server's status.</summary>
     public async Task<PostgresStatus> QueryStatus(CancellationToken cancel)
@@ -103,6 +111,7 @@ internal sealed class PostgresSession : IDisposable
             Progress = (LsnOf(reader.GetString(7)), LsnOf(reader.GetString(8))),
             ReceivedTimeline = reader.GetInt64(9),
             Sender = reader.GetString(10),
+            IsDelayed = reader.GetBoolean(11),
         };
     }
 

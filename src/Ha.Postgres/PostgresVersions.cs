@@ -39,6 +39,11 @@ public static class PostgresVersions
     /// <summary>True if this version's pg_rewind supports <c>--config-file</c>.</summary>
     public static bool CanRewindWithConfig(int major) => major >= RewindsWithConfig;
 
+    /// <summary>Returns the connection options that disable the timeouts which were added after
+    /// <see cref="Oldest"/>. A server rejects an option that its version lacks.</summary>
+    public static string NewerTimeoutsOff(int major) =>
+        (major >= 14 ? " -c idle_session_timeout=0" : "") + (major >= 17 ? " -c transaction_timeout=0" : "");
+
     /// <summary>True if this version needs its <c>stats_temp_directory</c> to exist.</summary>
     public static bool NeedsStatsDirectory(int major) => major <= LastWithStatsDirectory;
 

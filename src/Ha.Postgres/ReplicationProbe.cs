@@ -87,13 +87,31 @@ public static class ReplicationProbe
         }
     }
 
+    /// <summary>Returns the connection options that disable a server's timeouts, for connections that last as long as
+    /// a copy.</summary>
+    public static async Task<string> OptionsFor(PostgresSettings settings, string address, CancellationToken cancel)
+    {
+        try
+        {
+            await using var connection = new PhysicalReplicationConnection(ConnectionTo(settings, address));
+            await connection.Open(cancel);
+            return PostgresSession.SessionOptions
+                + PostgresVersions.NewerTimeoutsOff(connection.PostgreSqlVersion.Major);
+        }
+        catch (Exception e) when (PostgresServer.IsExpected(e))
+        {
+            return PostgresSession.SessionOptions;
+        }
+    }
+
     /// <summary>Makes a server keep its WAL from now until the result is disposed, with a temporary slot. pg_basebackup
     /// creates its own slot only after the backup has started, and a concurrent checkpoint can remove the first segment
     /// before that. Returns null if no slot is available.</summary>
     public static async Task<IAsyncDisposable?> ReserveWal(
         PostgresSettings settings, string address, string node, CancellationToken cancel)
     {
-        var connection = new PhysicalReplicationConnection(ConnectionTo(settings, address));
+        var connection = new PhysicalReplicationConnection(
+            ConnectionTo(settings, address, await OptionsFor(settings, address, cancel)));
         var isReserved = false;
         try
         {
@@ -169,8 +187,11 @@ public static class ReplicationProbe
         return null;
     }
 
-    private static string ConnectionTo(PostgresSettings settings, string address) => new NpgsqlConnectionStringBuilder
+    private static string ConnectionTo(
+        PostgresSettings settings, string address,
+        string options = PostgresSession.SessionOptions) => new NpgsqlConnectionStringBuilder
     {
+        Options = options,
         Host = address,
         Port = settings.Port,
         Username = settings.ReplicationUser,

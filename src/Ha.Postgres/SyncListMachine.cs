@@ -43,6 +43,9 @@ public sealed record SyncList(ValueList<string> Standbys, int Needed)
         return new SyncList(SyncRecord.Sorted(voters), needed);
     }
 
+    /// <summary>True if commits under this list have at least the copies that the record states.</summary>
+    public bool Keeps(SyncRecord record) => Needed >= record.Needed && Standbys.All(record.SyncStandbys.Contains);
+
     private static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }
 

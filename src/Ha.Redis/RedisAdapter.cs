@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 
 namespace Ha.Redis;
@@ -14,9 +15,16 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     private static readonly TimeSpan s_hostInterval = TimeSpan.FromSeconds(2);
 
     // A primary saves its current offset often, and a replica saves an older one. A replica's saved offset can then be
-    // the higher one only if the primary's disk was rolled back.
-    private static readonly TimeSpan s_primaryProgress = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_replicaProgress = TimeSpan.FromSeconds(5);
+    // the higher one only if the primary's disk was rolled back or had stalled.
+    private static readonly TimeSpan s_primaryProgress = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_replicaProgress = TimeSpan.FromSeconds(1);
+
+    // The commands that the agent needs only in a failover or a stop, with harmless arguments for ACL DRYRUN.
+    private static readonly string[][] s_rareCommands =
+    [
+        ["config", "set", "appendonly", "yes"], ["replicaof", "no", "one"], ["shutdown"], ["acl", "setuser", "ha"],
+        ["client", "kill", "user", "ha"], ["client", "pause", "0"],
+    ];
 
     private readonly RedisFollower _follower = new(server);
     private readonly RedisPrimaryLoop _primaryLoop = new(server);
@@ -30,8 +38,11 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         server.Time, s_primaryProgress, false, RedisServer.IsExpected);
     private readonly PeriodicCheck<bool> _replicaSave = new(
         server.Time, s_replicaProgress, false, RedisServer.IsExpected);
+    private readonly PeriodicCheck<string> _permissions = new(
+        server.Time, s_configInterval, "", RedisServer.IsExpected);
+
     private WalPosition _saved;
-    private WalPosition _sampled;
+    private (WalPosition Older, WalPosition Newer) _sampled;
 
     // True from a launch until the server has loaded its data.
     private bool _isLoading;
@@ -61,7 +72,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     public bool IsUrgent => _follower.IsConnecting;
 
     /// <inheritdoc/>
-    public bool IsBusy => server.IsRunningScript || server.Process.IsRunnable;
+    public bool IsBusy => server.IsRunningScript || server.Process.IsRunnable
+        || server.LastError.Contains(RedisSession.TooManyClients, StringComparison.Ordinal);
 
     /// <inheritdoc/>
     public bool IsExpected(Exception failure) => RedisServer.IsExpected(failure);
@@ -107,6 +119,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             {
                 Problem = $"see the logfile that is set in {server.Settings.ConfigFile}",
                 DiskWarning = disk,
+                Position = files.Marker?.PositionAt(0),
                 Divergence = _isLoading && _follower.HasPrimary && files.DataFiles(server.Config).Count > 0
                     ? new Divergence("the server exited while it loaded its data") : null,
             };
@@ -123,6 +136,12 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         var own = server.Describe(status);
         var isReplicating = _follower.IsReplicating(status);
         SaveProgress(role, own, isReplicating);
+        if (status is { IsAofEnabled: true, IsRewritingAof: false, IsSyncing: false }
+            && files is { Marker: not null, Latest: not RedisFile.Aof } && files.HasAof(server.Config))
+        {
+            server.RecordLatest(RedisFile.Aof);
+        }
+
         var config = _config.Poll(() => Task.FromResult<RedisConfig?>(server.ReadConfig())) ?? server.Config;
         return new ServerView(ServerPhase.Up)
         {
@@ -133,6 +152,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             IsComplete = own.Trust == DataTrust.Complete,
             IsReplicating = isReplicating,
             IsAcknowledging = true,
+            Failure = role == ServerRole.Primary && files.Marker is not null && !server.IsComplete(status)
+                ? "the primary was restarted outside the cluster, and may have lost writes" : "",
             Divergence = role == ServerRole.Standby ? FindDivergence(status) : null,
             Problem = role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
@@ -180,7 +201,16 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     /// <inheritdoc/>
     public async Task<string> Seal(CancellationToken cancel)
     {
-        await server.Execute(cancel, RedisServer.BlockWritesCommand, RedisServer.DetachCommand);
+        // Clients may have written to this server while another one was the primary. A resync would discard that.
+        var block = RedisServer.BlockWritesCommand;
+        if (_follower.HasPrimary && server.Files.Marker is { } marker
+            && await server.Send(cancel, ["config", "get", block[2]]) is [RespReply.Items { Values: [_, RespReply.Text limit] }]
+            && limit.Value != block[3])
+        {
+            server.Files.Write(marker with { Run = RedisMarker.Written });
+        }
+
+        await server.Execute(cancel, block, RedisServer.DetachCommand);
         return "";
     }
 
@@ -188,7 +218,11 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     public async Task<RepairResult> Clone(string keptName, CancellationToken cancel)
     {
         var record = server.Facts.Record!;
-        if (!KeptData.IsPinned(keptName) && server.Process.IsAlive() && server.LastStatus is { IsOnDisk: true } status)
+
+        // A partial resync would keep changed data, so only a server that starts empty is sure to get a whole copy.
+        var mustBeEmpty = server.Files.Marker?.Run == RedisMarker.Written
+            || server.Facts.Published(server.Facts.Cluster.Self, DatabaseNames.Request) == DatabaseNames.RecloneRequest;
+        if (!mustBeEmpty && server.Process.IsAlive() && server.LastStatus is { IsOnDisk: true } status)
         {
             server.Files.LinkAside(server.Config, keptName);
             _follower.MarkKept(status);
@@ -248,12 +282,13 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     public Task<StopOutcome> Stop(TimeSpan limit) => _demotion.Stop(limit);
 
     private Divergence? FindDivergence(RedisStatus status) => server.Files.Marker?.Run == RedisMarker.Written
-        ? new Divergence("replica-read-only was set to no, so clients may have changed the data of this replica") { HasOwnWrites = true }
+        ? new Divergence("replica-read-only was set to no or REPLICAOF was run by hand, so the data of this replica may have changed") { HasOwnWrites = true }
         : _follower.MustKeepData(status) ? new Divergence("a full resync will replace the data") { IsRoutine = true } : null;
 
     private List<(string Name, string Value)> Required(bool isPrimary) =>
     [
         ("replica-read-only", "yes"), ("min-replicas-max-lag", "1"), ("repl-diskless-sync-delay", "0"),
+        ("replica-ignore-maxmemory", "yes"),
         ("replica-announce-ip", server.Facts.Cluster.AddressOf(server.Facts.Cluster.Self)),
         .. isPrimary ? [(server.MinReplicasCommand[2], server.MinReplicasCommand[3])] : Array.Empty<(string, string)>(),
     ];
@@ -290,15 +325,25 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             RedisUnit.Warning(server.Settings, server.Process.Id, status), server.Files.ExternalData(config),
             RedisHostInspection.Rewritten(server.Settings, config),
         ]));
-        drifts.AddRange(problems.Where(text => text.Length > 0).Select(text => new SettingDrift("", text, false)));
+        var denied = replies?.OfType<RespReply.Error>().FirstOrDefault(
+            refusal => refusal.Reason.StartsWith("NOPERM", StringComparison.Ordinal))?.Reason ?? _permissions.Poll(FindDenied);
+        drifts.AddRange(problems
+            .Append(denied.Length == 0 ? "" : SafeText.Of($"the ACL user {server.Settings.AclUser} lacks a permission that a failover needs ({denied}). Give it +@all"))
+            .Where(text => text.Length > 0).Select(text => new SettingDrift("", text, false)));
         return drifts.ToValueList();
     }
+
+    // Redis 6 lacks ACL DRYRUN, and answers with an error instead of a text.
+    private async Task<string> FindDenied() => (await server.Send(
+        CancellationToken.None,
+        [.. s_rareCommands.Select(command => (string[])["acl", "dryrun", server.Settings.AclUser, .. command])]))?
+        .OfType<RespReply.Text>().FirstOrDefault(reply => reply.Value != "OK")?.Value ?? "";
 
     // SCRIPT KILL ends only a script that has not written anything, so it is safe and comes before SIGKILL.
     private async Task EndScriptWhenDue(CancellationToken cancel)
     {
         if (server.IsRunningScript && server.Silence > Policy.SilenceTimeout * (MonitorRules.BusyFactor / 2)
-            && (await server.Execute(cancel, ["script", "kill"])).Length == 0)
+            && !server.Facts.IsPaused && (await server.Execute(cancel, ["script", "kill"])).Length == 0)
         {
             server.Log($"killed a script that had blocked the server for {server.Silence.TotalSeconds:0} s");
         }
@@ -314,7 +359,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         {
             _replicaSave.Poll(() =>
             {
-                (var earlier, _sampled) = (_sampled, own.Position);
+                (var earlier, _sampled) = (_sampled.Older, (_sampled.Newer, own.Position));
                 return Save(earlier);
             });
         }

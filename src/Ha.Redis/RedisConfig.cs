@@ -9,7 +9,7 @@ public sealed record RedisConfig(IReadOnlyList<string[]> Directives)
     private const int MaxIncludeDepth = 8;
 
     // The commands that the agent needs under their own names.
-    private static readonly string[] s_neededCommands = ["config", "info", "acl", "replicaof", "client", "shutdown", "auth"];
+    private static readonly string[] s_neededCommands = ["config", "info", "acl", "replicaof", "client", "shutdown", "auth", "psync", "replconf", "ping"];
 
     /// <summary>True if the append-only file is enabled.</summary>
     public bool IsAppendOnly => Value("appendonly", "no").Equals("yes", StringComparison.OrdinalIgnoreCase);

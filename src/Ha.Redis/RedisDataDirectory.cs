@@ -11,8 +11,10 @@ namespace Ha.Redis;
 internal sealed class RedisDataDirectory(string path, ServerAccount account)
 {
     private const string ProgressFile = "ha-offset";
+    private const string LatestFile = "ha-latest";
 
     private (RedisMarker? Mark, bool IsRead) _marker;
+    private RedisFile? _latest;
 
     /// <summary>The contents of the agent's marker file, or null if there is none.</summary>
     public RedisMarker? Marker
@@ -32,6 +34,19 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     public WalPosition Progress =>
         WalPosition.TryParse(Read(ProgressFile).Trim(), out var position) ? position : default;
 
+    /// <summary>The kind of file that has the latest data.</summary>
+    public RedisFile Latest => _latest ??= Enum.TryParse<RedisFile>(Read(LatestFile), out var file) ? file : default;
+
+    /// <summary>Records <see cref="Latest"/>.</summary>
+    public void Write(RedisFile latest)
+    {
+        if (Latest != latest)
+        {
+            account.Impersonate(() => DurableFile.Write(PathOf(LatestFile), $"{latest}\n"));
+            _latest = latest;
+        }
+    }
+
     /// <summary>Writes the marker file and flushes it to disk.</summary>
     public void Write(RedisMarker marker)
     {
@@ -43,7 +58,7 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     }
 
     /// <summary>Forgets the cached marker, because the administrator may have replaced the files.</summary>
-    public void Forget() => _marker = default;
+    public void Forget() => (_marker, _latest) = (default, null);
 
     /// <summary>Saves the replication offset, which an append-only file does not contain. After a power failure, it
     /// shows whose data is older.</summary>
@@ -57,10 +72,12 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     public List<string> DataFiles(RedisConfig config) => account.Impersonate(() => !Directory.Exists(path) ? []
         : DataDirectorySwap.Entries(path).Where(name => IsData(name, config)).ToList());
 
-    /// <summary>True if there is a snapshot but no append-only file. A server with <c>appendonly yes</c> would ignore
-    /// the snapshot and start empty.</summary>
-    public bool HasOnlySnapshot(RedisConfig config) => account.Impersonate(
-        () => File.Exists(PathOf(config.SnapshotFile)) && !config.LogFiles.Any(name => File.Exists(PathOf(name))));
+    /// <summary>True if there is a snapshot.</summary>
+    public bool HasSnapshot(RedisConfig config) => account.Impersonate(() => File.Exists(PathOf(config.SnapshotFile)));
+
+    /// <summary>True if there is an append-only file.</summary>
+    public bool HasAof(RedisConfig config) =>
+        account.Impersonate(() => config.LogFiles.Any(name => File.Exists(PathOf(name))));
 
     /// <summary>Returns a warning if a snapshot or an append-only file is stored elsewhere, otherwise empty. The marker
     /// would not show that such a file was restored, and a re-clone could not keep it.</summary>

@@ -94,7 +94,12 @@ internal sealed class RedisServer : DatabaseServer
     {
         _config = ReadConfig();
         Files.Forget();
-        if (Marker is { } marker && Files.DataFiles(Config).Count == 0)
+
+        // An administrator who adopts this data may have replaced only some of the files.
+        var (loadsAof, isOutdated) = RedisFileRules.AtStart(
+            Marker is null || Facts.AcceptedLoss?.Node == Facts.Cluster.Self ? RedisFile.Unknown : Files.Latest,
+            Config.IsAppendOnly, Files.HasAof(Config), Files.HasSnapshot(Config));
+        if (Marker is { } marker && (isOutdated || Files.DataFiles(Config).Count == 0))
         {
             Files.Write(RedisMarker.Joining(marker.Identity));
         }
@@ -114,11 +119,12 @@ internal sealed class RedisServer : DatabaseServer
             .. Settings.UsesTls ? ["--port", "0", "--tls-port", port, "--tls-replication", "yes"] : (string[])["--port", port],
 
             // The agent enables the append-only file again once the snapshot is loaded.
-            .. Config.IsAppendOnly && Files.HasOnlySnapshot(Config) ? ["--appendonly", "no"] : Array.Empty<string>(),
+            "--appendonly", loadsAof ? "yes" : "no",
             "--daemonize", "yes",
             "--supervised", "no",
             "--replicaof", DeadAddress.Address, DeadAddress.Port.ToString(CultureInfo.InvariantCulture),
             "--replica-read-only", "yes",
+            "--replica-ignore-maxmemory", "yes",
             "--replica-announce-ip", Facts.Cluster.AddressOf(self),
             "--repl-diskless-sync-delay", "0",
             "--min-replicas-max-lag", "1",
@@ -146,7 +152,8 @@ internal sealed class RedisServer : DatabaseServer
             return null;
         }
 
-        if (status.IsWritableReplica && (Marker ?? MarkerOfAdoptedReplica(status)) is { } exposed)
+        if ((status.IsWritableReplica || HasForeignSource(status))
+            && (Marker ?? MarkerOfAdoptedReplica(status)) is { } exposed)
         {
             Files.Write(exposed with { Run = RedisMarker.Written });
         }
@@ -165,9 +172,15 @@ internal sealed class RedisServer : DatabaseServer
         return status;
     }
 
-    private RedisMarker? MarkerOfAdoptedReplica(RedisStatus status) => status.IsLinked
-        && Facts.Cluster.Nodes.Any(node => status.Source == node || status.Source == Facts.Cluster.AddressOf(node))
-            ? RedisMarker.Joining(IdentityOf(status)) : null;
+    // A replica that was pointed at another server by hand has that server's data and offsets.
+    private bool HasForeignSource(RedisStatus status) =>
+        status.IsLinked && IsComplete(status) && !IsSourceNode(status);
+
+    private bool IsSourceNode(RedisStatus status) =>
+        Facts.Cluster.Nodes.Any(node => status.Source == node || status.Source == Facts.Cluster.AddressOf(node));
+
+    private RedisMarker? MarkerOfAdoptedReplica(RedisStatus status) =>
+        status.IsLinked && IsSourceNode(status) ? RedisMarker.Joining(IdentityOf(status)) : null;
 
     /// <summary>Runs several commands in one pipeline.</summary>
     /// <returns>The error messages of the failed commands, or empty on success.</returns>
@@ -317,7 +330,8 @@ internal sealed class RedisServer : DatabaseServer
 
         // A snapshot is not needed if the next start loads the append-only file. The server refuses to shut down while
         // it writes the first version of that file.
-        string[] command = ["shutdown", last.IsAofEnabled && Config.IsAppendOnly ? "nosave" : "save"];
+        var latest = last.IsAofEnabled && Config.IsAppendOnly && WillAppend() ? RedisFile.Aof : RedisFile.Rdb;
+        string[] command = ["shutdown", latest == RedisFile.Aof ? "nosave" : "save"];
         while (await Send(CancellationToken.None, command) is [RespReply.Error]
             && Time.GetElapsedTime(began) < MonitorRules.GraceOf(limit))
         {
@@ -325,12 +339,30 @@ internal sealed class RedisServer : DatabaseServer
         }
 
         var outcome = await WaitForExit(began, limit);
+        if (outcome == StopOutcome.Clean && Marker is not null)
+        {
+            RecordLatest(latest);
+        }
+
         if (outcome == StopOutcome.Clean && IsComplete(last) && Marker is { } marker)
         {
             Files.Write(marker with { Offset = marker.PositionAt(last.Offset).Lsn, Run = RedisMarker.Clean });
         }
 
         return outcome;
+    }
+
+    /// <summary>Records which kind of file has the latest data, unless the disk is full.</summary>
+    public void RecordLatest(RedisFile latest)
+    {
+        try
+        {
+            Files.Write(latest);
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            // A full disk is reported separately, and must not fail a stop.
+        }
     }
 
     /// <summary>Connects to the server of any node.</summary>
@@ -342,6 +374,19 @@ internal sealed class RedisServer : DatabaseServer
     /// bug.</summary>
     public static bool IsExpected([NotNullWhen(true)] Exception? e) =>
         e is IOException or TimeoutException or SocketException or UnauthorizedAccessException;
+
+    // True if the configuration file still enables the append-only file.
+    private bool WillAppend()
+    {
+        try
+        {
+            return ReadConfig().IsAppendOnly;
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            return true;
+        }
+    }
 
     // Creates the directory for the server's PID file and Unix socket, which the package's systemd unit would normally
     // create.

@@ -12,6 +12,9 @@ internal sealed class RedisSession : IDisposable
     /// <summary>How the message begins when a server rejects the password.</summary>
     public const string LoginRefused = "the server rejects the password";
 
+    /// <summary>What a server replies when it has no free connection.</summary>
+    public const string TooManyClients = "max number of clients";
+
     private const int FirstBytes = 1 << 14;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -42,7 +45,8 @@ internal sealed class RedisSession : IDisposable
                 && await session.Send(timeout, cancel, user == "default" ? ["auth", password] : ["auth", user, password]) is RespReply.Error refusal
                 && !refusal.Reason.Contains("without any password", StringComparison.Ordinal))
             {
-                throw new IOException($"{LoginRefused}: {SafeText.Of(refusal.Reason)}");
+                throw new IOException(refusal.Reason.Contains(TooManyClients, StringComparison.Ordinal)
+                    ? SafeText.Of(refusal.Reason) : $"{LoginRefused}: {SafeText.Of(refusal.Reason)}");
             }
 
             isOpen = true;

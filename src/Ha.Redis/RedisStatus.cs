@@ -57,6 +57,10 @@ public sealed record RedisStatus
     /// <summary>True if the append-only file (AOF) is enabled.</summary>
     public bool IsAofEnabled { get; init; }
 
+    /// <summary>True if a rewrite of the append-only file is running or scheduled. Until the first one has finished,
+    /// that file does not have the data.</summary>
+    public bool IsRewritingAof { get; init; }
+
     /// <summary>True if the last AOF write or snapshot failed. The server rejects writes until one succeeds.</summary>
     public bool HasDiskError { get; init; }
 
@@ -97,6 +101,7 @@ public sealed record RedisStatus
             Offset = Number(Field("master_repl_offset")),
             HasKeys = fields.Keys.Any(name => name.StartsWith("db", StringComparison.Ordinal) && char.IsAsciiDigit(name[^1])),
             IsAofEnabled = Field("aof_enabled") == "1",
+            IsRewritingAof = Field("aof_rewrite_in_progress") == "1" || Field("aof_rewrite_scheduled") == "1",
             HasDiskError = (Field("aof_enabled") == "1" && Field("aof_last_write_status") == "err")
                 || Field("rdb_last_bgsave_status") == "err",
             Replicas = fields.Where(pair => pair.Key.StartsWith("slave", StringComparison.Ordinal) && char.IsAsciiDigit(pair.Key[^1]))

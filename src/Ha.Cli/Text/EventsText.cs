@@ -38,5 +38,6 @@ internal static class EventsText
     private static bool IsDatabaseRecord(EventReply item) => item.Kind == "config"
         && item.Text.Split(' ', 4) is [_, "set", var name, _] && name.Split('-', 3) is [var type, var word, _]
         && DatabaseNames.AgentTypes.Contains(type)
-        && word is DatabaseNames.Record or DatabaseNames.Stopped or DatabaseNames.Unchecked or DatabaseNames.Origin;
+        && word is DatabaseNames.Record or DatabaseNames.Stopped or DatabaseNames.Unchecked or DatabaseNames.Origin
+            or DatabaseNames.LossyEra or DatabaseNames.Databases;
 }

@@ -29,6 +29,10 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
         node.View.Cib.Status.Find(name) is { Expected: "down", Join: "down", IsProcessUp: not true };
 
     /// <inheritdoc/>
+    public bool IsUnmanaged(string resource, string name) =>
+        MaintenanceRules.IsUnmanaged(node.View.Cib, resource, name);
+
+    /// <inheritdoc/>
     public ValueList<string> Nodes => Witnesses.OtherNodes(node.View.Cib.Configuration)
         .Where(one => one.Kind == NodeKind.Member).Select(one => one.Name).Order(StringComparer.Ordinal).ToValueList();
 

@@ -22,6 +22,10 @@ public interface IClusterFacts
     /// <summary>True if a node is known to run nothing, because it was fenced or shut down cleanly.</summary>
     bool IsOff(string node);
 
+    /// <summary>True if the cluster must not change a resource on a node, because of maintenance mode or
+    /// <c>is-managed</c>.</summary>
+    bool IsUnmanaged(string resource, string node);
+
     /// <summary>The sorted names of all configured nodes.</summary>
     ValueList<string> Nodes { get; }
 

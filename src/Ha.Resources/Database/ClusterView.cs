@@ -20,7 +20,8 @@ public sealed record ClusterView(
     /// <summary>The positions that the other nodes reported.</summary>
     public ValueList<DataReport> Reports { get; init; }
 
-    /// <summary>The promotion scores of the members that have one.</summary>
+    /// <summary>The promotion scores of the members that have one. A managed node leaves out the members in
+    /// maintenance mode, because they take no part in a failover.</summary>
     public ValueList<(string Node, int Score)> Scores { get; init; }
 
     /// <summary>The administrator's acceptance of a loss, if it applies to the current record.</summary>
@@ -44,6 +45,13 @@ public sealed record ClusterView(
     /// <summary>True if the administrator has excluded this node from serving reads.</summary>
     public bool ServesNoReads { get; init; }
 
+    /// <summary>True if the resource is in maintenance mode or unmanaged on this node.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>The latest era that ended with a promotion of a volatile server that may have lacked writes of its
+    /// replicas; 0 if there is none.</summary>
+    public int LossyEra { get; init; }
+
     /// <summary>True if the record names this node as the primary.</summary>
     public bool IsLastPrimary => Record?.Primary == Self;
 
@@ -60,6 +68,11 @@ public sealed record ClusterView(
     /// out. Its position then says nothing about which of the primary's transactions it has.</summary>
     public bool MayHaveForked(WalPosition own) =>
         !IsLastPrimary && UncheckedAfter is { } promotedAt && own.MayExceed(promotedAt);
+
+    /// <summary>True if data at the given position is from before a promotion that may have lost writes. The saved
+    /// positions of restarted servers are too coarse to show that the primary has all of that data.</summary>
+    public bool PredatesLoss(WalPosition? own) =>
+        own is { Timeline: > 0 and var era } && era <= LossyEra && Record?.Reached.Timeline > LossyEra;
 
     /// <summary>Returns a member's promotion score, or null if it has none.</summary>
     public int? ScoreOf(string node) =>

@@ -22,6 +22,7 @@ internal sealed partial class DatabaseInstance
     private long _withoutQuorumAt;
     private string _logged = "";
     private string _restored = "";
+    private List<string>? _listed;
 
     private bool IsUrgent => _state.Role == ServerRole.Standby && _last.Action == DatabaseAction.Follow
         && Adapter.IsUrgent;
@@ -38,13 +39,25 @@ internal sealed partial class DatabaseInstance
         return isActive;
     }
 
-    // The loop does not query the server without quorum, so that time is not silence. Otherwise the survivor of two
-    // nodes would restart its healthy server after a slow fencing.
     private TimeSpan ObservedSilence()
     {
         CheckQuorum();
-        var (silence, at) = (_server.Silence, Volatile.Read(ref _withoutQuorumAt));
-        return at != 0 && _server.Time.GetElapsedTime(at) is var since && since < silence ? since : silence;
+        var at = Volatile.Read(ref _withoutQuorumAt);
+        return MonitorRules.ObservedSilence(_server.Silence, at == 0 ? null : _server.Time.GetElapsedTime(at));
+    }
+
+    // A connection that breaks during this pass must not fail a start, because the loop repeats the pass.
+    private async Task ReconcileNow(CancellationToken cancel)
+    {
+        _steppedAt = null;
+        try
+        {
+            await Reconcile(cancel);
+        }
+        catch (Exception e) when (Adapter.IsExpected(e))
+        {
+            _server.Log(SafeText.Of($"the first check of the started server failed, and will be repeated: {e.Message}"));
+        }
     }
 
     private async Task Reconcile(CancellationToken cancel)
@@ -88,21 +101,23 @@ internal sealed partial class DatabaseInstance
         await ManageKeptData(cancel);
     }
 
-    private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(CancellationToken cancel)
+    // An operation that the scheduler has ordered is completed even if maintenance mode has begun since.
+    private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(
+        CancellationToken cancel, bool isOrdered = false)
     {
         var observed = await Adapter.Observe(_state.Role, cancel);
-        var cluster = View();
+        var cluster = isOrdered ? View() with { IsPaused = false } : View();
         var server = DatabaseMachine.Qualify(observed, cluster);
-        if (cluster.IsPrimaryUp && !cluster.IsLastPrimary && (server.NeedsFirstCopy || server.Divergence is not null
-            || cluster.Request == DatabaseNames.RecloneRequest))
+        if (cluster is { IsPrimaryUp: true, IsLastPrimary: false, IsPaused: false }
+            && (server.NeedsFirstCopy || server.Divergence is not null
+                || cluster.Request == DatabaseNames.RecloneRequest))
         {
             server = server with { HasRoomForCopy = await HasRoom(cancel) };
         }
 
         (_state, var decision) = DatabaseMachine.Step(Adapter.Policy, _state, cluster, server, Now);
 
-        // A server that does not respond once keeps its last result until the monitor's timeout for silence.
-        _last = server.Phase == ServerPhase.Silent && _state.WasUp && decision.Action == DatabaseAction.Wait
+        _last = MonitorRules.KeepsLastResult(_state, server) && decision.Action == DatabaseAction.Wait
             ? _last : decision;
         return (server, decision);
     }
@@ -116,6 +131,13 @@ internal sealed partial class DatabaseInstance
             _ended();
         }
 
+        if (decision.IsPaused)
+        {
+            await Watch(server, decision, cancel);
+            return;
+        }
+
+        EndPause();
         if (decision.HasExited && _state.Role == ServerRole.Primary)
         {
             // The monitor publishes the score, which depends on whether a standby can take over.
@@ -136,7 +158,7 @@ internal sealed partial class DatabaseInstance
         }
 
         var warning = await Act(decision, cancel);
-        if (server.Phase != ServerPhase.Silent || !_state.WasUp)
+        if (!MonitorRules.KeepsLastResult(_state, server))
         {
             await Publish(server, decision, warning, cancel);
         }
@@ -224,7 +246,12 @@ internal sealed partial class DatabaseInstance
         }
 
         _last = result.Error.Length > 0 ? decision with { Problem = result.Error } : decision;
-        if (isRequested && (result.Error.Length == 0 || decision.Action == DatabaseAction.Restart))
+        var done = decision.Action == DatabaseAction.Restart
+            ? DatabaseNames.RestartRequest : DatabaseNames.RecloneRequest;
+
+        // The administrator may have made another request meanwhile.
+        if (isRequested && (result.Error.Length == 0 || decision.Action == DatabaseAction.Restart)
+            && _facts.Published(_facts.Cluster.Self, DatabaseNames.Request) == done)
         {
             await _facts.Publish(DatabaseNames.Request, null, cancel);
         }
@@ -248,7 +275,9 @@ internal sealed partial class DatabaseInstance
         await MarkChecked(cancel);
         if (KeptPaths().Except(earlier).FirstOrDefault() is { } kept)
         {
-            await Announce($"re-cloned; the previous data is in {kept}", cancel);
+            var warning = decision.PinsOldData && !_state.IsRecloning
+                ? ". It may have writes that the primary lacks, so only 'ha db purge' deletes it" : "";
+            await Announce($"re-cloned; the previous data is in {kept}{warning}", cancel);
             await RemoveKept(RepairRules.Expired(NamesOf(earlier), needsRoom: false), cancel);
         }
 
@@ -339,22 +368,26 @@ internal sealed partial class DatabaseInstance
 
     private async Task ManageKeptData(CancellationToken cancel)
     {
-        var isPurge = _facts.Published(_facts.Cluster.Self, DatabaseNames.Request) == DatabaseNames.PurgeRequest;
-        if (isPurge)
+        // An older 'ha db purge' uses the attribute of the other requests.
+        var purge = Array.Find(
+            [DatabaseNames.PurgeRequest, DatabaseNames.Request],
+            name => _facts.Published(_facts.Cluster.Self, name) == DatabaseNames.PurgeRequest);
+        if (purge is not null)
         {
-            await RemoveKept(NamesOf(KeptPaths()), cancel);
+            // Data that a re-clone has replaced since the last listing was not what the administrator meant.
+            await RemoveKept(NamesOf(_listed ?? KeptPaths()), cancel);
         }
 
-        if (isPurge || _listedAt is null || Now - _listedAt >= s_diskInterval)
+        if (purge is not null || _listedAt is null || Now - _listedAt >= s_diskInterval)
         {
-            _listedAt = Now;
-            var paths = string.Join(", ", KeptPaths());
+            (_listedAt, _listed) = (Now, KeptPaths());
+            var paths = string.Join(", ", _listed);
             await _facts.Publish(DatabaseNames.Kept, paths.Length > 0 ? SafeText.Of(paths) : null, cancel);
         }
 
-        if (isPurge)
+        if (purge is not null)
         {
-            await _facts.Publish(DatabaseNames.Request, null, cancel);
+            await _facts.Publish(purge, null, cancel);
         }
     }
 

@@ -53,6 +53,10 @@ internal sealed partial class DatabaseInstance : IDisposable
 
     private TimeSpan Now => _server.Time.GetElapsedTime(_origin);
 
+    // The last position of a primary that was restarted or demoted outside the cluster may not be the highest it had.
+    private bool IsIntactPrimary =>
+        _state.Role == ServerRole.Primary && _last.Failure.Length == 0 && _server.Process.Find();
+
     /// <summary>True if the exception is an expected failure rather than a bug.</summary>
     public bool IsExpected(Exception failure) => failure is UnauthorizedAccessException || Adapter.IsExpected(failure);
 
@@ -79,7 +83,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         }
 
         Enter(ServerRole.Standby);
-        var (server, decision) = await Decide(cancel);
+        var (server, decision) = await Decide(cancel, isOrdered: true);
         if (decision.Action == DatabaseAction.Launch)
         {
             await Act(decision, cancel);
@@ -100,8 +104,7 @@ internal sealed partial class DatabaseInstance : IDisposable
 
         if (decision.Action is not (DatabaseAction.Clone or DatabaseAction.Rewind))
         {
-            _steppedAt = null;
-            await Reconcile(cancel);
+            await ReconcileNow(cancel);
         }
 
         return (Ok, "");
@@ -112,7 +115,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     {
         var began = Now;
         using var locked = await _serverLock.Interrupt();
-        var wasPrimary = _state.Role == ServerRole.Primary && _server.Process.Find();
+        var wasPrimary = IsIntactPrimary;
         _stopTimeout = limit;
         Enter(ServerRole.Stopped);
         var publishing = PublishDemotion(score: null);
@@ -142,7 +145,7 @@ internal sealed partial class DatabaseInstance : IDisposable
 
         var began = Now;
         using var locked = await _serverLock.Interrupt();
-        var wasPrimary = _state.Role == ServerRole.Primary && _server.Process.Find();
+        var wasPrimary = IsIntactPrimary;
         Enter(ServerRole.Standby);
 
         // Keep the Unfit score that a monitor published when the server exited. Changing it would cost another commit
@@ -202,7 +205,8 @@ internal sealed partial class DatabaseInstance : IDisposable
             return MonitorRules.OfRunning(
                 Adapter.Policy, _state.Role, _failure.Length > 0 ? _last with { Failure = _failure } : _last, silence,
                 isBusy: _busyAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.SilenceTimeout,
-                isDiskFull: silence > Adapter.Policy.SilenceTimeout && _server.DiskWarning().Length > 0);
+                isDiskFull: silence > Adapter.Policy.SilenceTimeout && _server.DiskWarning().Length > 0,
+                lastError: _server.LastError);
         }
 
         var state = _state;
@@ -302,6 +306,12 @@ internal sealed partial class DatabaseInstance : IDisposable
         (var record, error) = await Adapter.PreparePromotion(
             DatabaseMachine.BaseRecord(seen, own, answer), own, limit, cancel);
         error = record is null ? error : await MarkUnchecked(own, answer.Unchecked, cancel);
+        if (error.Length == 0 && seen is not null && DatabaseMachine.IsLossy(Adapter.Policy, own, answer))
+        {
+            error = await _facts.UpdateOption(
+                DatabaseNames.LossyEra, _ => FormattableString.Invariant($"{seen.Reached.Timeline}"), cancel);
+        }
+
         if (record is null || error.Length > 0)
         {
             return error;

@@ -16,6 +16,7 @@ namespace Ha.Resources.Database;
 /// administrator, its message has the command that lets it continue.</para>
 /// <para>6. A busy or slow server has not failed, and is killed only when its time has run out
 /// (<see cref="MonitorRules"/>).</para>
+/// <para>In maintenance mode the machine only observes and reports (<see cref="PauseRules"/>).</para>
 /// </remarks>
 public static class DatabaseMachine
 {
@@ -41,6 +42,8 @@ public static class DatabaseMachine
 
         var decision = state.Role switch
         {
+            not ServerRole.Stopped when server.Failure.Length > 0 =>
+                new DatabaseDecision(DatabaseAction.Wait) { Failure = server.Failure },
             ServerRole.Primary => AsPrimary(policy, cluster, server),
             ServerRole.Standby => AsStandby(policy, state, cluster, server, now),
             _ => new DatabaseDecision(DatabaseAction.Wait),
@@ -50,7 +53,8 @@ public static class DatabaseMachine
             Restore = server.Drifts.Where(drift => drift.CanRestore).ToValueList(),
             Notes = [.. server.Drifts.Select(drift => drift.Problem), .. decision.Notes],
         };
-        return (state, ReadinessRules.Complete(policy, state, cluster, server, decision, now));
+        var complete = ReadinessRules.Complete(policy, state, cluster, server, decision, now);
+        return (state, cluster.IsPaused ? PauseRules.Restrain(cluster, server, complete) : complete);
     }
 
     /// <summary>Returns the state after the adapter has carried out a start, a restart, a rewind or a clone.</summary>
@@ -93,6 +97,10 @@ public static class DatabaseMachine
     /// the former standbys no longer hold the acknowledged transactions.</summary>
     public static SyncRecord? BaseRecord(SyncRecord? record, DataReport own, PromotionAnswer.Yes allowed) =>
         record is null || !allowed.IsLossAccepted ? record : record with { SystemId = own.SystemId, SyncStandbys = [] };
+
+    /// <summary>True if a promotion must be recorded as the <see cref="ClusterView.LossyEra"/>.</summary>
+    public static bool IsLossy(DatabasePolicy policy, DataReport own, PromotionAnswer.Yes allowed) =>
+        policy.IsVolatile && (own.Trust != DataTrust.Complete || allowed.IsLossAccepted);
 
     /// <summary>Returns the report that corresponds to an observation.</summary>
     public static DataReport ReportOf(ClusterView cluster, ServerView server) => Qualify(
@@ -182,7 +190,10 @@ public static class DatabaseMachine
 
         if (IsForeign(record, server))
         {
-            return Hold("the data belongs to a different database than the cluster's", cluster);
+            return Hold(
+                server.IsUnmarked ? "the cluster has not managed this data, which may be a restored backup or a different database"
+                    : "the data belongs to a different database than the cluster's",
+                cluster);
         }
 
         if (cluster.UncheckedAfter is { } promotedAt && AsUnchecked(cluster, server, promotedAt) is { } decision)

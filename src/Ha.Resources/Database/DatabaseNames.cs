@@ -19,6 +19,12 @@ public static class DatabaseNames
     /// <summary>Cluster option: the <see cref="DataReport.OwnLog"/> of the data that was last adopted.</summary>
     public const string Origin = "origin";
 
+    /// <summary>Cluster option: the <see cref="ClusterView.LossyEra"/>.</summary>
+    public const string LossyEra = "lossy";
+
+    /// <summary>Cluster option: the databases that a MariaDB or MySQL primary has.</summary>
+    public const string Databases = "databases";
+
     /// <summary>Node attribute: set while the node's server is the primary.</summary>
     public const string Primary = "primary";
 
@@ -40,7 +46,8 @@ public static class DatabaseNames
     /// <summary>The request to restart a replica's server.</summary>
     public const string RestartRequest = "restart";
 
-    /// <summary>The request to delete the data that earlier re-clones replaced.</summary>
+    /// <summary>The request to delete the data that earlier re-clones replaced. It is also the name of the node
+    /// attribute that carries it, so that it cannot replace another request.</summary>
     public const string PurgeRequest = "purge";
 
     /// <summary>Permanent node attribute: never promote this node.</summary>

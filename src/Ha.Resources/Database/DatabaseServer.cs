@@ -41,7 +41,7 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
     public string LastError { get; protected set; } = "the server does not respond";
 
     /// <summary>Identifies the primary from which a promise keeps the server disconnected.</summary>
-    protected virtual string? PromisedAgainst => Facts.Record?.PromotionId;
+    protected string? PromisedAgainst => Facts.Record?.PromotionId;
 
     /// <summary>Returns a warning if a disk of the data is nearly full, otherwise empty.</summary>
     public virtual string DiskWarning() => DiskSpace.Warning(Account, data);

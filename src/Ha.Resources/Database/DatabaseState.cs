@@ -93,6 +93,9 @@ public enum DatabaseAction
 
     /// <summary>Do the periodic work of a primary.</summary>
     Lead,
+
+    /// <summary>Commit a record that promises no copies, because the primary's commits do not wait for them.</summary>
+    WeakenRecord,
 }
 
 /// <summary>The result of one step of <see cref="DatabaseMachine"/>.</summary>
@@ -114,6 +117,9 @@ public sealed record DatabaseDecision(DatabaseAction Action, string Problem = ""
 
     /// <summary>True if the administrator's request cannot be carried out and must be removed.</summary>
     public bool DropsRequest { get; init; }
+
+    /// <summary>True in maintenance mode, in which the adapter must not change the server.</summary>
+    public bool IsPaused { get; init; }
 
     /// <summary>The settings to restore.</summary>
     public ValueList<SettingDrift> Restore { get; init; }

@@ -20,8 +20,12 @@ internal interface IDatabaseAdapter
     /// <summary>True while a replica must be pointed at a new primary, so that the next step must not wait.</summary>
     bool IsUrgent { get; }
 
-    /// <summary>True while the server cannot respond because it is running a client's long command.</summary>
-    bool IsBusy => false;
+    /// <summary>True while the server cannot respond because it is running a long command or has no free
+    /// connection.</summary>
+    bool IsBusy { get; }
+
+    /// <summary>See <see cref="ServerView.MissingData"/>.</summary>
+    string MissingData => "";
 
     /// <summary>True if the exception is an expected failure of the server or its connection, not a bug.</summary>
     bool IsExpected(Exception failure);
@@ -59,6 +63,15 @@ internal interface IDatabaseAdapter
     /// <summary>Makes a replica stop acknowledging, and publishes that. Also called while the server is down.</summary>
     Task Hold(CancellationToken cancel);
 
+    /// <summary>Publishes what other nodes need in maintenance mode, without changing the server.</summary>
+    Task Watch(ServerRole role, CancellationToken cancel) => Task.CompletedTask;
+
+    /// <summary>Discards what maintenance mode may have invalidated, such as since when commits have waited for a
+    /// replica.</summary>
+    void Resume()
+    {
+    }
+
     /// <summary>Stops the writes of a server that was not promoted.</summary>
     Task<string> Seal(CancellationToken cancel);
 
@@ -80,7 +93,8 @@ internal interface IDatabaseAdapter
     /// <param name="isCandidate">True if this server is about to be promoted.</param>
     Task<bool> Detach(bool isCandidate, CancellationToken cancel);
 
-    /// <summary>Publishes anything that a candidate needs in addition to this node's report.</summary>
+    /// <summary>Publishes anything that a candidate needs in addition to this node's report. An error postpones the
+    /// answer.</summary>
     Task<string> BeforeAnswer(CancellationToken cancel) => Task.FromResult("");
 
     /// <summary>Prepares a detached replica for the candidate that it has just answered.</summary>

@@ -163,11 +163,21 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     /// <summary>True if a node has the given permanent attribute, such as <see cref="DatabaseNames.NoSync"/>.</summary>
     public bool IsMarked(string node, string mark) => BooleanText.IsTrue(facts.PermanentAttribute(node, mark));
 
+    /// <summary>True if the resource is in maintenance mode or unmanaged on this node.</summary>
+    public bool IsPaused => IsPausedOn(facts.Self);
+
+    /// <summary>True if the resource is in maintenance mode or unmanaged on a node.</summary>
+    public bool IsPausedOn(string node) => facts.IsUnmanaged(resource, node);
+
+    /// <summary>True if the node that the record names is a member and runs as the primary.</summary>
+    public bool IsPrimaryUp =>
+        Record is { } record && facts.Members.Contains(record.Primary) && PrimaryAt(record.Primary) is not null;
+
     /// <summary>Returns a snapshot of the shared state, for <see cref="DatabaseMachine"/>.</summary>
     /// <param name="final">The position at which this node's server was last demoted, if this daemon saw it.</param>
     public ClusterView View(FinalPosition? final)
     {
-        var (self, record, members) = (facts.Self, Record, facts.Members);
+        var (self, record, members, isPaused) = (facts.Self, Record, facts.Members, IsPaused);
         final = final?.Serial == record?.Serial ? final : null;
         final ??= record?.Primary == self ? FinalPosition.Parse(Option(DatabaseNames.Stopped)) : null;
         return new ClusterView(resource, self, record, facts.Nodes, members)
@@ -176,7 +186,11 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
             IsPrimaryUp = record is not null && members.Contains(record.Primary)
                 && PrimaryAt(record.Primary) is not null,
             Reports = Reports(null),
-            Scores = members.Select(node => (Node: node, Score: ScoreOf(node))).Where(one => one.Score is not null)
+            IsPaused = isPaused,
+            LossyEra = int.TryParse(Option(DatabaseNames.LossyEra), CultureInfo.InvariantCulture, out var era)
+                ? era : 0,
+            Scores = members.Where(node => isPaused || !IsPausedOn(node))
+                .Select(node => (Node: node, Score: ScoreOf(node))).Where(one => one.Score is not null)
                 .Select(one => (one.Node, one.Score!.Value)).ToValueList(),
             Accepted = AcceptedLoss,
             Final = final is not null && final.Serial == record?.Serial ? final.Position : null,

@@ -16,19 +16,32 @@ public static class MonitorRules
     /// needs.</summary>
     public static TimeSpan GraceOf(TimeSpan timeout) => timeout - (timeout / 4 < s_killTime ? timeout / 4 : s_killTime);
 
+    /// <summary>True if a step must leave the last decision and its published results in place. A server that used to
+    /// respond keeps them until its silence counts as a failure.</summary>
+    public static bool KeepsLastResult(DatabaseState state, ServerView server) =>
+        server.Phase == ServerPhase.Silent && state.WasUp;
+
+    /// <summary>Returns the part of a server's silence that counts against it. The agent sends no queries without
+    /// quorum, and the survivor of two nodes would otherwise restart its healthy server after a slow fencing.</summary>
+    /// <param name="withQuorum">How long the node has had quorum again; null if it never lost it.</param>
+    public static TimeSpan ObservedSilence(TimeSpan silence, TimeSpan? withQuorum) =>
+        withQuorum is { } since && since < silence ? since : silence;
+
     /// <summary>Returns the result of a monitor while the server process exists.</summary>
     /// <param name="last">The latest decision.</param>
     /// <param name="silence">How long a server that used to respond has not done so.</param>
     /// <param name="isBusy">True if the server is running a long command.</param>
     /// <param name="isDiskFull">True if the disk is full. The server then hangs, but recovers when space is freed, and
     /// its replicas have the same amount of data.</param>
+    /// <param name="lastError">Why the latest query failed.</param>
     public static (int Code, string Reason) OfRunning(
-        DatabasePolicy policy, ServerRole role, DatabaseDecision last, TimeSpan silence, bool isBusy, bool isDiskFull)
+        DatabasePolicy policy, ServerRole role, DatabaseDecision last, TimeSpan silence, bool isBusy, bool isDiskFull,
+        string lastError = "")
     {
         var isPrimary = role == ServerRole.Primary;
         var failure = last.Failure.Length > 0 ? last.Failure
             : !isDiskFull && silence > policy.SilenceTimeout * (isBusy ? BusyFactor : 1)
-                ? $"the server has not responded for {silence.TotalSeconds:0.0} s" : "";
+                ? $"the server has not responded for {silence.TotalSeconds:0.0} s{(lastError.Length > 0 ? $" ({lastError})" : "")}" : "";
         return failure.Length > 0 ? (isPrimary ? FailedPromoted : Failed, failure)
             : isPrimary ? (RunningPromoted, "")
             : last.Problem.Length > 0 ? (Degraded, last.Problem) : (Ok, "");

@@ -9,6 +9,9 @@ public sealed record PromotionView(ClusterView Cluster, DataReport Own, Database
 {
     /// <summary>True once the members have had enough time to report their positions.</summary>
     public bool IsPollOver { get; init; }
+
+    /// <summary>See <see cref="ServerView.MissingData"/>.</summary>
+    public string MissingData { get; init; } = "";
 }
 
 /// <summary>The decision on whether a node may be promoted.</summary>
@@ -71,7 +74,14 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{cluster.Self} is excluded from promotion",
-                $"To allow it, remove the node attributes {DatabaseNames.NoPromote} and {DatabaseNames.NoSync}");
+                $"To allow it, run 'ha db mark {cluster.Self} {(cluster.NeverAcknowledges ? "no-sync" : "no-promote")} --off'");
+        }
+
+        if (view.MissingData.Length > 0 && cluster.Accepted is null)
+        {
+            return new PromotionAnswer.No(
+                $"{view.MissingData} on {cluster.Self}",
+                $"Start a node that has all of the data. To continue without it, run '{cluster.AdoptCommand}'");
         }
 
         if (cluster.Record is not { } record)
@@ -212,9 +222,12 @@ public static class PromotionChecks
         if (record.Needed > 0 && voters.Count + record.Needed <= record.SyncStandbys.Count)
         {
             var missing = record.SyncStandbys.Append(record.Primary).Distinct(StringComparer.Ordinal)
-                .Where(node => !voters.Exists(report => report.Node == node));
+                .Where(node => !voters.Exists(report => report.Node == node)).ToList();
+            var advice = missing.TrueForAll(cluster.Members.Contains)
+                ? "Make sure that the server on one of these nodes runs, has its data and is not in maintenance mode"
+                : "Start one of these nodes";
             return new PromotionAnswer.No(
-                $"an acknowledged transaction may exist only on {Names(missing)}", $"Start one of these nodes. {orAccept}");
+                $"an acknowledged transaction may exist only on {Names(missing)}", $"{advice}. {orAccept}");
         }
 
         return Best(voters) is { } best && best.Position > own.Position

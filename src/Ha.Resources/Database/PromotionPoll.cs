@@ -41,7 +41,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
             && ((!cluster.Members.Contains(record.Primary) && !cluster.IsHostUp(record.Primary))
                 || HasEnded(record.Primary))
             && record.Primary != cluster.Self && record.SyncStandbys.Contains(cluster.Self)
-            && facts.ScoreOf(cluster.Self) > 0
+            && facts.ScoreOf(cluster.Self) > 0 && !facts.IsPaused && !facts.IsPausedOn(record.Primary)
             && PromotionScoreRules.IsNext(cluster.Self, cluster.Members, facts.ScoreOf);
         if (!isLost)
         {
@@ -74,7 +74,12 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
             // There is no other primary to detach from if the last primary itself is the candidate.
             var candidate = InstanceFacts.CandidateOf(pollId);
             var detaches = candidate != facts.Record?.Primary;
-            _server.Process.Find();
+            if (_server.Process.Find() && detaches && facts.IsPaused)
+            {
+                // Maintenance mode forbids detaching, and the position of a server that still receives is useless.
+                continue;
+            }
+
             if ((!detaches || await adapter.Detach(isCandidate: false, cancel))
                 && await Report(cancel) is { } own
                 && (await adapter.BeforeAnswer(cancel)).Length == 0
@@ -151,6 +156,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
             switch (Decide(new PromotionView(view() with { Reports = reports }, own, adapter.Policy)
             {
                 IsPollOver = isOver,
+                MissingData = adapter.MissingData,
             }))
             {
                 case PromotionAnswer.Yes yes:

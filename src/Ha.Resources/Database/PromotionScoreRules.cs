@@ -64,6 +64,9 @@ public static class PromotionScoreRules
     /// <summary>The score of the most advanced server that may be promoted only because a loss was accepted.</summary>
     public const int AfterLoss = 40;
 
+    /// <summary>The score of a server that lacks some of its files, once a loss was accepted.</summary>
+    public const int Damaged = 1;
+
     /// <summary>Subtracted while a standby does not apply what it receives, as during a backup.</summary>
     public const int StalledPenalty = 100;
 

@@ -52,7 +52,8 @@ public static class ReadinessRules
 
         var backlog = state.Backlog.IsEmpty ? TimeSpan.Zero : now - state.Backlog[0].At;
         var isUsable = server is { Phase: ServerPhase.Up, IsWritable: false, NeedsFirstCopy: false, Divergence: null }
-            && decision.Action is DatabaseAction.Wait or DatabaseAction.Follow && !state.IsRecloning;
+            && decision.Action is DatabaseAction.Wait or DatabaseAction.Follow && !state.IsRecloning
+            && server.Failure.Length == 0;
         var lag = isUsable && now - state.ReplicatedAt < s_interruption ? backlog : (TimeSpan?)null;
         var isChosen = server.Phase == ServerPhase.Up && cluster.Accepted?.Node == cluster.Self;
         var (score, obstacle) = isChosen ? (PromotionScoreRules.Chosen, "")
@@ -73,7 +74,8 @@ public static class ReadinessRules
             Score = score,
             Lag = lag,
             IsReadable = isUsable && server.Identity == cluster.Record?.SystemId && !cluster.ServesNoReads
-                && state.ReplicatedAt is not null && (policy.MaxLag is null || lag <= policy.MaxLag),
+                && server.MissingData.Length == 0 && state.ReplicatedAt is not null
+                && (policy.MaxLag is null || lag <= policy.MaxLag),
         };
     }
 
@@ -117,10 +119,15 @@ public static class ReadinessRules
     private static (int? Score, string Obstacle) Rank(
         DatabasePolicy policy, ClusterView cluster, ServerView server, TimeSpan backlog)
     {
-        var view = new PromotionView(cluster, DatabaseMachine.ReportOf(cluster, server), policy) { IsPollOver = true };
+        var view = new PromotionView(cluster, DatabaseMachine.ReportOf(cluster, server), policy)
+        {
+            IsPollOver = true,
+            MissingData = server.MissingData,
+        };
         var score = cluster.Accepted?.Node is not null ? null
             : cluster.Record is { } record ? RankLater(view, record) : RankFirst(view);
         score = score is not > 0 ? score : cluster.NeverPromotes ? PromotionScoreRules.Excluded
+            : server.MissingData.Length > 0 ? (cluster.Accepted is null ? null : PromotionScoreRules.Damaged)
             : score > PromotionScoreRules.StalledPenalty && backlog >= s_stalledAfter
                 ? score - PromotionScoreRules.StalledPenalty : score;
         var isBlocked = score is not > 0 && !cluster.IsPrimaryUp
@@ -174,6 +181,12 @@ public static class ReadinessRules
     private static string ReplicaProblem(
         DatabasePolicy policy, ClusterView cluster, ServerView server, TimeSpan backlog)
     {
+        if (server.MissingData.Length > 0)
+        {
+            return $"{server.MissingData}, so this node is not promoted. If a file system is not mounted, drain the node and mount it. "
+                + $"Otherwise run '{cluster.RecloneCommand}'";
+        }
+
         if (server.Problem.Length > 0 || cluster is not { Record: { } record, IsPrimaryUp: true, IsLastPrimary: false })
         {
             return server.Problem;

@@ -91,7 +91,8 @@ public static class RepairRules
 
         var clone = new DatabaseDecision(DatabaseAction.Clone, $"copying the data of {cluster.Record!.Primary}")
         {
-            PinsOldData = state.IsRecloning || server.Divergence is { HasOwnWrites: true },
+            PinsOldData = state.IsRecloning || server.Divergence is { HasOwnWrites: true }
+                || cluster.PredatesLoss(server.Position),
         };
         return Attempt(state, cluster, clone, now);
     }

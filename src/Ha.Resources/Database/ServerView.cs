@@ -45,6 +45,9 @@ public sealed record ServerView(ServerPhase Phase)
     /// <summary>The identifier of the local database; 0 if there is no user data.</summary>
     public ulong Identity { get; init; }
 
+    /// <summary>True if the data lacks the agent's marker, so that its origin is unknown.</summary>
+    public bool IsUnmarked { get; init; }
+
     /// <summary>True if the directory has the files that a server needs to start.</summary>
     public bool CanStart { get; init; } = true;
 
@@ -79,6 +82,15 @@ public sealed record ServerView(ServerPhase Phase)
 
     /// <summary>Set if the data cannot replicate from the current primary.</summary>
     public Divergence? Divergence { get; init; }
+
+    /// <summary>Names the files that the data lacks although the server runs; empty if none are known.</summary>
+    public string MissingData { get; init; } = "";
+
+    /// <summary>Why the running server must be restarted, as after a start by hand; empty if it need not be.</summary>
+    public string Failure { get; init; } = "";
+
+    /// <summary>True if the primary acknowledges commits with fewer copies than the record states.</summary>
+    public bool SkipsReplicas { get; init; }
 
     /// <summary>What a stopped server must wait for before it can join as a replica; empty for nothing.</summary>
     public string WaitReason { get; init; } = "";

@@ -32,6 +32,8 @@ public sealed class PostgresExistingDataTests
         await farm.Until("the restart", async () => await farm.Ask("n2", "show wal_log_hints") == "on");
         await farm.Healthy("n1", "n2");
         Assert.Null(farm.Cluster.Attribute("n2", "postgresql-restart-db"));
+        await Eventually.EqualAsync(
+            "changed settings: wal_log_hints", () => Task.FromResult(farm.Cluster.Attribute("n1", "postgresql-restart-db") ?? ""));
         Assert.DoesNotContain("copying", farm.Log, StringComparison.Ordinal);
     }
 

@@ -40,6 +40,27 @@ public sealed class MysqlAgentTests
     }
 
     [Fact, Requires(Need.Mysql), Trait("Tier", "full/databases")]
+    public async Task A_commit_that_a_connected_replica_has_but_does_not_acknowledge_is_released()
+    {
+        using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");
+        await farm.StartAll();
+        await farm.Healthy("n1", "n2");
+
+        // A replica decides whether it acknowledges when it connects.
+        farm.Cluster.Pause(isOn: true);
+        await farm.Rule("n2", "set global sync_binlog = 0");
+        await farm.Reports("n2", "sync_binlog is 0");
+        await farm.Rule("n2", "stop replica io_thread; set global rpl_semi_sync_replica_enabled = 0; start replica io_thread");
+        var commit = farm.Ask("n1", "insert into d.t values (1)", seconds: 120);
+        await farm.Rows("n2", "1");
+        await farm.Rule("n2", "set global rpl_semi_sync_replica_enabled = 1");
+        farm.Cluster.Pause(isOn: false);
+
+        await farm.Until("the commit", () => Task.FromResult(commit.IsCompletedSuccessfully));
+        await farm.Ask("n1", "insert into d.t values (2)");
+    }
+
+    [Fact, Requires(Need.Mysql), Trait("Tier", "full/databases")]
     public async Task A_cluster_is_made_drops_what_is_errant_and_fails_over_in_the_middle_of_a_transaction()
     {
         using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");

@@ -33,5 +33,13 @@ internal static class DatabaseDryRun
             Assert.True(code == 0, error);
             Assert.Contains("Nothing was changed.", output, StringComparison.Ordinal);
         }
+
+        if (path is "db reclone")
+        {
+            node.Become(CibChanges.Apply(node.View.Cib, new CibChange.SetProperty("maintenance-mode", "true", "")).Cib);
+            (code, _, error) = await CommandLine.Run(node, [.. path.Split(' '), .. arguments, "--dry-run"]);
+            Assert.Equal(ExitCode.Refused, code);
+            Assert.Contains("End maintenance mode first.", error, StringComparison.Ordinal);
+        }
     }
 }

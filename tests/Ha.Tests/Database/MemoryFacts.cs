@@ -49,6 +49,9 @@ internal sealed class MemoryCluster(params string[] nodes)
     /// <summary>Sets a permanent node attribute to true.</summary>
     public void Mark(string node, string name) => SetOption($"{node}/{name}", "true");
 
+    /// <summary>Enters or leaves maintenance mode, for one node or for the cluster.</summary>
+    public void Pause(bool isOn, string node = "") => SetOption($"{node}/maintenance", isOn ? "true" : "");
+
     public void Return(string node) => Change(() => _gone.Remove(node));
 
     private void Change(Action change)
@@ -74,6 +77,9 @@ internal sealed class MemoryCluster(params string[] nodes)
         public bool IsHostUp(string node) => !cluster._gone.Contains(node);
 
         public bool IsOff(string node) => cluster._gone.Contains(node);
+
+        public bool IsUnmanaged(string resource, string node) =>
+            cluster.Option("/maintenance") == "true" || cluster.Option($"{node}/maintenance") == "true";
 
         public ValueList<string> Nodes => nodesOf().ToValueList();
 

@@ -41,11 +41,16 @@ internal static class DatabaseCommands
     public static string? Refusal(DatabaseView database, string node, string request) =>
         database.Cib.Status.Find(node) is not { IsMember: true } ? $"{node} is not online."
         : request == DatabaseNames.PurgeRequest ? null
+        : MaintenanceRules.IsUnmanaged(database.Cib, database.Id, node) ? Paused(database, node)
         : database.Primary is not { } primary ? $"{database.Id} has no primary to copy from, and the data on {node} may still be needed. Run 'ha why {database.Id}' for details."
         : primary == node ? $"{node} is the primary. Run 'ha move {database.CloneId}' to switch over first."
         : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
         : request == DatabaseNames.RecloneRequest && database.HasFailedOn(node) ? null
         : $"{database.Id} is not running on {node}. Run 'ha why {database.Id}' for details.";
+
+    /// <summary>Returns the refusal for a node on which the agent changes nothing.</summary>
+    public static string Paused(DatabaseView database, string node) =>
+        $"{database.Id} is in maintenance mode or unmanaged on {node}, so the cluster does not change its server. End maintenance mode first.";
 
     private static Command Request(string request, string description)
     {
@@ -67,6 +72,12 @@ internal static class DatabaseCommands
                 return call.Fail(ExitCode.Refused, refusal);
             }
 
+            var isPurge = request == DatabaseNames.PurgeRequest;
+            if (isPurge && database.Published(node, DatabaseNames.Request) == DatabaseNames.RecloneRequest)
+            {
+                call.Note($"A re-clone is pending on {node}, and the data that it replaces will be kept. To delete that too, run this command again afterward.");
+            }
+
             // A replica whose server does not start is banned from its node. The agent can re-clone it only after a
             // cleanup has lifted the ban.
             var cleansUp = request == DatabaseNames.RecloneRequest && database.HasFailedOn(node)
@@ -74,7 +85,7 @@ internal static class DatabaseCommands
             code = await ChangeRun.Submit(
                 parsed, flags, cancel, named: [database.CloneId], cib => NameLookup.UnknownNode(cib, node),
                 (reason, _) => new CibChange.SetAttribute(
-                    node, database.NameOf(DatabaseNames.Request), request, false, reason),
+                    node, database.NameOf(isPurge ? request : DatabaseNames.Request), request, false, reason),
                 cleansUp ? call with { Out = TextWriter.Null, Interactive = false } : call);
             if (!cleansUp || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.NotAchieved))
             {

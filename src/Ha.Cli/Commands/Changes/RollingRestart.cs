@@ -53,6 +53,12 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
                 ExitCode.Refused, $"{database.Id} has failed on {failed}, and restarting another replica could block commits. Repair it first. Run 'ha why {database.Id}' for details.");
         }
 
+        if (replicas.Append(primary).FirstOrDefault(
+            node => MaintenanceRules.IsUnmanaged(database.Cib, database.Id, node)) is { } paused)
+        {
+            return _call.Fail(ExitCode.Refused, DatabaseCommands.Paused(database, paused));
+        }
+
         if (replicas.TrueForAll(node => database.WhyNotPromotable(node) is not null))
         {
             return _call.Fail(

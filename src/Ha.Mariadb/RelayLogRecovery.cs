@@ -1,0 +1,143 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using Ha.Resources.Database;
+
+namespace Ha.Mariadb;
+
+/// <summary>Applies the transactions that a MariaDB replica had received but not applied when it exited. The server
+/// deletes its relay log when it next connects with GTIDs, and without a primary it cannot fetch them again.</summary>
+/// <remarks>The relay log is not synced, so the replica still does not count as complete afterward.</remarks>
+internal sealed class RelayLogRecovery(MariadbServer server)
+{
+    // Source: MariaDB's documentation, "Binlog Event Header" and "GTID_EVENT".
+    private const int MagicBytes = 4;
+    private const int HeaderBytes = 19;
+    private const byte GtidEvent = 162;
+    private const byte EncryptionEvent = 164;
+    private const int MinThreads = 4;
+
+    private int _process;
+    private Task<(string File, long Offset)?>? _search;
+
+    // The number of applier threads to restore; null unless the relay log is being applied.
+    private int? _threads;
+
+    /// <summary>True until the relay log is applied. The server's position is not final meanwhile.</summary>
+    public bool IsActive => _process == server.Process.Id && (_search is not null || _threads is not null);
+
+    /// <summary>Returns the offset of the first transaction in a relay log file that directly follows the applied
+    /// position, or null if there is none or the file is encrypted.</summary>
+    public static long? OffsetOfNext(Stream log, string applied)
+    {
+        Span<byte> bytes = stackalloc byte[HeaderBytes + sizeof(ulong) + sizeof(uint)];
+        var (reached, end) = (GtidText.Parts(applied), log.Length);
+        for (long at = MagicBytes, length; at + bytes.Length <= end; at += length)
+        {
+            log.Position = at;
+            log.ReadExactly(bytes);
+            length = BinaryPrimitives.ReadUInt32LittleEndian(bytes[9..]);
+            if (length < HeaderBytes || bytes[4] == EncryptionEvent)
+            {
+                break;
+            }
+
+            var domain = BinaryPrimitives.ReadUInt32LittleEndian(bytes[(HeaderBytes + sizeof(ulong))..]);
+            if (bytes[4] == GtidEvent && BinaryPrimitives.ReadUInt64LittleEndian(bytes[HeaderBytes..])
+                == reached.Find(part => part.Domain == domain).Number + 1)
+            {
+                return at;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Does the next step, at most one recovery for each run of the server.</summary>
+    /// <returns>False if there is nothing to do, so that the status is final.</returns>
+    public async Task<bool> Continue(MariadbStatus status, CancellationToken cancel)
+    {
+        if (_process != server.Process.Id)
+        {
+            (_process, _search, _threads) = (server.Process.Id, null, null);
+            if (IsWanted && !server.IsComplete
+                && status is { Sets: null, IsOurs: true, Source: { Receiving: "No", Received: "", Delay.Ticks: 0 } })
+            {
+                // An earlier daemon process may have begun the recovery.
+                var applied = GtidText.MergeAll(status.Applied, status.Logged);
+                _threads = status.Source.Applying == "Yes" ? await CountThreads(cancel) : null;
+                _search = _threads is null ? server.Account.ImpersonateAsync(() => Search(applied)) : null;
+            }
+        }
+
+        if (!IsActive)
+        {
+            return false;
+        }
+
+        if (_search is { IsCompleted: true } search)
+        {
+            _search = null;
+            if (await search is var (file, offset) && IsWanted)
+            {
+                await Begin(file, offset, cancel);
+            }
+        }
+        else if (_threads is { } threads && (!IsWanted || status.Source is not { Applying: "Yes", HasReadAll: false }))
+        {
+            await End(threads, status, cancel);
+        }
+
+        return true;
+    }
+
+    // After a promotion, the relay log may have transactions that the new primary lacks. Adopted data stays as it is.
+    private bool IsWanted =>
+        server.Facts is { Record: { } record, IsPrimaryUp: false, AcceptedLoss: null or { Node: null } }
+        && record.Primary != server.Facts.Cluster.Self && server.DataDirectory.Marker is { } marker
+        && (marker.Identity, marker.Era) == (record.SystemId, record.Reached.Timeline);
+
+    private (string File, long Offset)? Search(string applied)
+    {
+        foreach (var path in Directory.GetFiles(server.Settings.Data, $"{MariadbPrograms.RelayLog}.*")
+            .Where(path => char.IsAsciiDigit(path[^1])).Order(StringComparer.Ordinal))
+        {
+            using var log = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            if (OffsetOfNext(log, applied) is { } offset)
+            {
+                return (Path.GetFileName(path), offset);
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<int> CountThreads(CancellationToken cancel) =>
+        await server.QueryColumn("select @@global.slave_parallel_threads", cancel) is [var text]
+        && int.TryParse(text, CultureInfo.InvariantCulture, out var count) ? Math.Max(count, MinThreads) : MinThreads;
+
+    // The server crashes if parallel threads apply a relay log from a given offset.
+    private async Task Begin(string file, long offset, CancellationToken cancel)
+    {
+        _threads = await CountThreads(cancel);
+        var error = await server.Control(
+            sql => string.Create(
+                CultureInfo.InvariantCulture,
+                $"set global slave_parallel_threads = 0; change master to master_use_gtid = no, relay_log_file = {MariadbSession.Quoted(file)}, relay_log_pos = {offset}; ")
+                + server.StartSql(sql, "sql_thread"),
+            cancel);
+        server.Log(error.Length == 0 ? "applying the relay log from before the restart" : $"cannot apply the relay log from before the restart: {error}");
+    }
+
+    // Stopping rolls back a transaction that was only partly received, and so was never acknowledged.
+    private async Task End(int threads, MariadbStatus status, CancellationToken cancel)
+    {
+        var error = await server.Control(
+            _ => string.Create(CultureInfo.InvariantCulture, $"stop slave; set global slave_parallel_threads = {threads}"), cancel);
+        if (error.Length == 0)
+        {
+            _threads = null;
+            server.Log($"applied the relay log up to {status.Applied}"
+                + (status.Source?.ApplyError is { Number: not 0 } failure ? $". The rest cannot be applied ({failure.Text})" : ""));
+        }
+    }
+}

@@ -1,0 +1,34 @@
+using System.Security.Cryptography;
+
+namespace Ha.Mariadb;
+
+/// <summary>Detects that the primary's data was changed by a server that was started by hand without a binlog, as
+/// Debian's systemd unit does. The GTID position does not show such changes, and no replica can ever get
+/// them.</summary>
+internal static class UnloggedWrites
+{
+    private const string ChangesSql =
+        "select variable_name from information_schema.global_status where variable_value <> '0' and variable_name regexp "
+        + "'^(HANDLER_(WRITE|UPDATE|DELETE)|COM_(CREATE|ALTER|DROP|RENAME|TRUNCATE|GRANT|REVOKE).*)$' limit 1";
+
+    /// <summary>Gives such data an identity of its own. The cluster then neither replaces it nor treats it as equal to
+    /// the replicas' data, until the administrator has chosen one of them.</summary>
+    public static async Task Check(MariadbServer server, MariadbStatus? status, CancellationToken cancel)
+    {
+        if (status is not { IsOurs: false, Sets: null } || server.Facts.Record is not { } record
+            || record.Primary != server.Facts.Cluster.Self
+            || server.DataDirectory.Marker is not { } marker || marker.Identity != record.SystemId
+            || await server.QueryColumn("select 1 from dual where not @@global.log_bin", cancel) is not [_]
+            || await server.QueryColumn(ChangesSql, cancel) is not [_])
+        {
+            return;
+        }
+
+        var identity = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
+        server.DataDirectory.Write(marker with { Identity = identity });
+        var text = "the server was started outside the cluster without a binary log, and has changes that no replica can get. "
+            + $"To keep them, stop it and run 'ha db adopt {server.Facts.Resource} {record.Primary}'";
+        server.Log(text);
+        _ = server.Facts.PublishEvent(text, CancellationToken.None);
+    }
+}

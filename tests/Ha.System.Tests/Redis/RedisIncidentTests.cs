@@ -1,0 +1,133 @@
+using Ha.Resources.Database;
+
+namespace Ha.Tests.Redis;
+
+/// <summary>ha:redis with real servers that an administrator changes by hand, or that lose some files.</summary>
+[Trait("Tier", "full/databases")]
+public sealed class RedisIncidentTests
+{
+    [Fact, Requires(Need.Redis)]
+    public async Task A_primary_that_was_rolled_back_is_refused_once_a_replica_has_saved_a_later_position()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await WriteAfterSnapshot(farm);
+        var written = farm.Record!.Reached.Timeline;
+        await farm.Until("the replica's position", () => Task.FromResult(
+            Saved(farm, "n2/ha-offset") is var own && own.Timeline == written && own > Saved(farm, "n1/.snapshot/ha-offset")));
+        await RollBack(farm);
+
+        Assert.Contains("n2 has newer data", (await farm.Order("n1", "promote")).Reason, StringComparison.Ordinal);
+        Assert.Equal("1", await farm.Ask("n2", "get late"));
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task After_a_promotion_from_disk_the_data_of_a_replica_is_pinned_and_reported()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await WriteAfterSnapshot(farm);
+
+        // The replica has not saved its position yet, as in the last seconds before a power failure.
+        await RollBack(farm, onReplica: "rm -f ha-offset");
+        await farm.Done("n1", "promote");
+        await farm.Answers("n2", "1 -", "get early", "get late");
+        await farm.Healthy("n1", "n2");
+
+        Assert.True(KeptData.IsPinned(Assert.Single(KeptData.List(farm.DataOf("n2")))));
+        await farm.Shell("n2", "grep -rq late .ha-kept");
+        Assert.Contains("may have writes that the primary lacks", farm.Log, StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_primary_that_was_restarted_empty_in_maintenance_mode_empties_no_replica()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        Assert.Equal("OK 1", await farm.Ask("n1", "set a 1", "wait 1 2000"));
+        farm.Cluster.Pause(isOn: true);
+        farm.Signal("n1", "KILL");
+        await farm.Until("no primary", () => Task.FromResult(farm.Cluster.Attribute("n1", "redis-primary-db") is null));
+        await farm.StartByHand("n1", "--appendonly no");
+        await farm.Reports("n1", "restarted outside the cluster");
+
+        farm.Cluster.Pause(isOn: false);
+        Assert.Equal(9, (await farm.Order("n1", "monitor")).Code);
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        await farm.Answers("n1", "1", "get a");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task Writes_on_a_replica_that_was_promoted_in_maintenance_mode_are_pinned_afterward()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        farm.Cluster.Pause(isOn: true);
+        Assert.Equal("OK OK OK", await farm.Ask("n2", "replicaof no one", "config set min-replicas-to-write 0", "set mine 1"));
+        await farm.Reports("n2", "will be made a replica when maintenance mode ends");
+        Assert.Equal("OK", await farm.Ask("n2", "set mine 2"));
+
+        farm.Cluster.Pause(isOn: false);
+        await farm.Answers("n2", "-", "get mine");
+        await farm.Healthy("n1", "n2");
+        await farm.Shell("n2", "grep -rq mine .ha-kept/*-pinned");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_change_of_appendonly_loses_nothing_and_an_old_snapshot_does_not_replace_a_lost_log()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        Assert.Equal("OK", await farm.Ask("n1", "save"));
+        var count = 0;
+        foreach (var setting in (string[])["no", "no", "yes"])
+        {
+            await farm.Answers("n1", "OK 1", $"set a {++count}", "wait 1 2000");
+            await farm.Done("n1", "stop");
+            farm.Configure("n1", $"appendonly {setting}");
+            await farm.Done("n1", "start");
+            await farm.Done("n1", "promote");
+            Assert.Equal($"{count}", await farm.Ask("n1", "get a"));
+        }
+
+        await farm.Answers("n1", "OK 1", "set b 1", "wait 1 2000");
+        await farm.Healthy("n1", "n2");
+        await farm.Done("n1", "stop");
+        await farm.Shell("n1", "rm -r appendonlydir");
+        await farm.Done("n1", "start");
+        Assert.Equal(1, (await farm.Order("n1", "promote")).Code);
+        await farm.Done("n2", "promote");
+        await farm.Answers("n1", "1", "get b");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_missing_permission_is_reported_and_eviction_on_a_replica_is_turned_off()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        Assert.Equal("OK OK", await farm.Ask("n2", "acl setuser default -replicaof", "config set replica-ignore-maxmemory no"));
+        await farm.Reports("n2", "lacks a permission that a failover needs");
+        await farm.Until("the setting", () => Task.FromResult(
+            farm.Log.Contains("reverted a changed setting: replica-ignore-maxmemory", StringComparison.Ordinal)));
+
+        Assert.Equal("OK", await farm.Ask("n2", "acl setuser default +@all"));
+        await farm.Healthy("n1", "n2");
+    }
+
+    private static WalPosition Saved(RedisFarm farm, string file) => File.Exists(farm.DataOf(file))
+        && WalPosition.TryParse(File.ReadAllText(farm.DataOf(file)).Trim(), out var position) ? position : default;
+
+    private static async Task WriteAfterSnapshot(RedisFarm farm)
+    {
+        Assert.Equal("OK 1", await farm.Ask("n1", "set early 1", "wait 1 2000"));
+        await farm.Until("a saved position", () => Task.FromResult(Saved(farm, "n1/ha-offset").Lsn > 1));
+        await farm.Shell("n1", "mkdir .snapshot; cp -a appendonlydir ha-mark ha-offset .snapshot");
+        Assert.Equal("OK 1", await farm.Ask("n1", "set late 1", "wait 1 2000"));
+    }
+
+    private static async Task RollBack(RedisFarm farm, string onReplica = "true")
+    {
+        farm.Signal("n1", "KILL");
+        await farm.Kill("n2");
+        await farm.Done("n1", "stop");
+        await farm.Shell("n1", "rm -r ./*; mv .snapshot/* .");
+        await farm.Shell("n2", onReplica);
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+    }
+}
