@@ -77,6 +77,7 @@ public sealed class PostgresIncidentTests
         await farm.Done("n1", "demote");
         await farm.Until("the score", () => Task.FromResult(farm.Cluster.Attribute("n1", "master-db") == "900"));
         await farm.Done("n1", "promote");
+        await farm.Ask("n1", "insert into t values (2); select 1");
         await farm.Healthy("n1", "n2");
         Assert.Contains("resuming the paused WAL replay", farm.Log, StringComparison.Ordinal);
 
