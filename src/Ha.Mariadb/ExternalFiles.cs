@@ -119,7 +119,7 @@ internal sealed class ExternalFiles(MariadbServer server)
 
         if (server.Account.Impersonate(() => Stale(layout.EngineStamps.Where(File.Exists))) is { } stamp)
         {
-            return SafeText.Of($"{Describe(stamp, "storage engine files")}. Restore both from the same backup, and delete {stamp}");
+            return SafeText.Of($"{Describe(stamp, "storage engine files")}. Restore the data directory and the storage engine files from the same backup, and delete {stamp}");
         }
 
         if (marker is not null)

@@ -91,7 +91,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
 
             return server.Account.Impersonate(() => PositionIn(fresh)) is { } position
                 ? (GtidText.MergeAll(position, domains), RepairResult.Done)
-                : ("", new RepairResult("the copy does not record its position in the primary's binlog"));
+                : ("", new RepairResult("the data copied from the primary includes no binlog position from which to start replication"));
         }
         finally
         {
@@ -118,7 +118,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             {
                 if (offer is [_, "no", var reason])
                 {
-                    return $"{primary} cannot send a copy: {reason}";
+                    return $"{primary} cannot send a copy of its data: {reason}";
                 }
 
                 if (offer is [_, "yes", var known])
@@ -136,14 +136,14 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             using var unpack = PipedProgram.Start(server.Account, [Unpack, "-x", "-C", fresh]);
             var isComplete = await CopyLink.Receive(stream, unpack.Input, cancel);
             var error = await unpack.WaitForExit(cancel);
-            return error.Length > 0 ? $"the copy cannot be written: {error}"
+            return error.Length > 0 ? $"the data copied from the primary cannot be written: {error}"
                 : isComplete ? "" : $"mariadb-backup failed on {primary}. See the ha daemon's log on that node";
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"{primary} did not connect within {s_connectTimeout.TotalSeconds} s to send a copy. Check that port {server.Settings.CopyPort} is open on this host");
+                $"{primary} did not connect within {s_connectTimeout.TotalSeconds} s to send a copy of its data. Check that port {server.Settings.CopyPort} is open on this host");
         }
     }
 
@@ -176,13 +176,13 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             {
                 server.Log($"sending a copy of the data to {node}");
                 error = await Send(node, wanted, cancel);
-                server.Log(error.Length == 0 ? $"sent a copy to {node}" : error);
+                server.Log(error.Length == 0 ? $"sent a copy of the data to {node}" : error);
             }
         }
         catch (Exception e) when (IsExpected(e) || e is OperationCanceledException)
         {
             error = SafeText.Of(e.Message);
-            server.Log($"cannot send a copy to {node}: {error}");
+            server.Log($"cannot send a copy of the data to {node}: {error}");
         }
 
         await server.Facts.Publish(Given, error.Length == 0 ? null : $"{wanted} no {error}", CancellationToken.None);

@@ -160,7 +160,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         var error = await server.StopApplying(cancel);
         if (error.Length > 0 || await server.QueryStatus(cancel) is not { } status || !Errant.IsHarmless(status))
         {
-            return error.Length > 0 ? error : "the binlog has changed";
+            return error.Length > 0 ? error : "the replica's binlog changed after it was checked, so its errant transactions were not removed";
         }
 
         // The next errant transaction can get the same GTID, so the result of the examination must not outlive these.
@@ -196,7 +196,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (!isBeginning && marker.Era >= era - 1)
         {
             Divergence = new Divergence(
-                $"the server has transactions up to GTID sequence number {status.Number}, but {record.Primary} was promoted at {record.Reached.Lsn}");
+                $"the server has transactions up to GTID sequence number {status.Number}, but {record.Primary} was promoted at sequence number {record.Reached.Lsn}");
             return;
         }
 
@@ -353,7 +353,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         _healthyAt = server.Time.GetTimestamp();
         if (source.Receiving == "No" || source.IsDenied)
         {
-            server.Log(source.IsDenied ? "reconnecting with the current replication_password"
+            server.Log(source.IsDenied ? "reconnecting with the current replication_password, because the primary rejected the login"
                 : "restarting replication, because the I/O thread was stopped. To keep it stopped, run 'ha pause' first, or stop only the SQL thread");
             await Repoint(record, marker, status, cancel);
         }

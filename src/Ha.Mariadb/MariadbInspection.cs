@@ -73,7 +73,7 @@ public static class MariadbInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "install mariadb-server or mysql-server on this host, or set the parameter user")];
+            return [new HostFinding(BadDataDirectory, error, "install mariadb-server or mysql-server on this host, or set the resource's 'user' parameter to an existing unprivileged account")];
         }
 
         var programs = new MariadbPrograms(settings, account, new MariadbDataDirectory(settings, account, ""), "");
@@ -132,7 +132,7 @@ public static class MariadbInspection
     internal static string OtherDataDirectory(MariadbSettings settings, IReadOnlyList<string> configured) =>
         MariadbPrograms.ValueOf(configured, "datadir") is ['/', ..] other && Directory.Exists(Path.Combine(other, "mysql"))
         && FileStatus.Of(other) is { } found && FileStatus.Of(settings.Data)?.IsSameAs(found) != true
-            ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the parameter datadir"
+            ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the resource's 'datadir' parameter to the directory that holds the data"
             : "";
 
     /// <summary>Returns a warning if some changes are not written to the binlog, otherwise empty.</summary>
@@ -164,7 +164,7 @@ public static class MariadbInspection
         var address = MariadbPrograms.ValueOf(configured, "bind-address") ?? "*";
         if (MariadbPrograms.ValueOf(configured, "skip-networking") is "" or "1" or "ON")
         {
-            yield return new HostFinding(Unreachable, "the server has skip-networking, so no replica can connect", "remove that option");
+            yield return new HostFinding(Unreachable, "the server has skip-networking, so no replica can connect", "remove skip-networking from the server's configuration");
         }
         else if (address.StartsWith("127.", StringComparison.Ordinal) || address is "localhost" or "::1")
         {
@@ -183,7 +183,7 @@ public static class MariadbInspection
         if (enabled.Count > 0)
         {
             yield return new HostFinding(
-                OtherStarter, $"systemd starts {string.Join(" and ", enabled)} outside the cluster's control, and that server would accept writes",
+                OtherStarter, $"systemd starts {string.Join(" and ", enabled)} outside the cluster's control, and a server started that way would accept writes even on a replica",
                 $"run 'systemctl disable --now {string.Join(' ', enabled)}', which also stops a server that systemd started");
         }
     }
@@ -229,7 +229,7 @@ public static class MariadbInspection
         MariadbSettings settings, (string Node, string Address) node, CancellationToken cancel) =>
         await LoginError(settings, node.Address, cancel) is not { Length: > 0 } error ? null : new HostFinding(
             NoReplica, $"{node.Node} rejects the replication user '{settings.ReplicationUser}': {error}",
-            $"set replication_password to that user's password (see 'ha secret set'), or run this SQL on that server: create user if not exists "
+            $"set replication_password to the password of {settings.ReplicationUser} (see 'ha secret set'), or run this SQL on {node.Node}: create user if not exists "
             + $"{settings.ReplicationUser}; alter user {settings.ReplicationUser} identified by '...'; grant replication slave on *.* to "
             + $"{settings.ReplicationUser}");
 

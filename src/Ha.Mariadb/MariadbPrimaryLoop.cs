@@ -201,7 +201,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
         else if (voters.Find(one => one.ReachedPoint >= stuck.Point) is { } voter)
         {
-            server.Log($"releasing a commit that {voter.Node} has received but not acknowledged");
+            server.Log($"letting a waiting commit complete, because {voter.Node} has received it but sent no semi-sync acknowledgment");
             await server.Execute(release, cancel);
         }
     }

@@ -50,8 +50,8 @@ internal sealed class MariadbPrograms(
     {
         if (ServerPath is not { } server)
         {
-            return settings.Binary is { } named ? $"{named} does not exist; correct the parameter binary"
-                : "no MariaDB or MySQL server is installed on this host; install mariadb-server or mysql-server, or set the parameter binary";
+            return settings.Binary is { } named ? $"{named} does not exist; set the resource's 'binary' parameter to the path of mariadbd or mysqld"
+                : "no MariaDB or MySQL server is installed on this host; install mariadb-server or mysql-server, or set the resource's 'binary' parameter to the path of mariadbd or mysqld";
         }
 
         if (_refusal is null)

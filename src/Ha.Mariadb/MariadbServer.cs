@@ -262,7 +262,7 @@ internal sealed class MariadbServer : DatabaseServer
         if (LastStatus?.Source is { IsPaused: true })
         {
             // With both threads stopped, the server would discard the relay log, which has acknowledged transactions.
-            Log("starting the stopped SQL thread, so that the server applies what it has acknowledged");
+            Log("starting the stopped SQL thread, so that the replica applies the transactions in its relay log, which it has already acknowledged");
             await Control(sql => StartSql(sql, "sql_thread"), cancel);
             await QueryStatus(cancel);
         }

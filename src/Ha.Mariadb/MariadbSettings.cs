@@ -15,13 +15,13 @@ public sealed record MariadbSettings
         Parameters =
         [
             new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data directory" },
-            new AgentParameter { Name = "binary", ShortDescription = "The path of the server binary, if it is not the package's" },
+            new AgentParameter { Name = "binary", ShortDescription = "The path of mariadbd or mysqld, if it is not where the distribution's package installs it" },
             new AgentParameter { Name = "config", ShortDescription = "The only configuration file to read, instead of the server's default files" },
             new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "The system account that runs the server, and the agent's database user" },
             new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "The server's port" },
             new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", ShortDescription = "The server's Unix socket" },
             new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The user that replicas connect as" },
-            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password of replication_user" },
+            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password with which replicas log in to the primary" },
             new AgentParameter
             {
                 Name = "copy_port", Type = "integer", Default = "4444",
@@ -30,7 +30,7 @@ public sealed record MariadbSettings
             new AgentParameter
             {
                 Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "none"],
-                ShortDescription = "Whether diverged data is replaced by a copy automatically",
+                ShortDescription = "Whether a replica that has diverged from the primary is rebuilt automatically (clone) or only by 'ha db reclone' (none)",
             },
             new AgentParameter
             {
@@ -42,7 +42,7 @@ public sealed record MariadbSettings
                 Name = "when_alone", IsReloadable = true, Type = "select", Default = "wait", Words = ["wait", "go-on"],
                 ShortDescription = "Whether commits block (wait) or continue (go-on) when no replica is connected",
             },
-            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The lag above which a replica serves no reads" },
+            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The replication lag above which a replica is no longer used for reads" },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
         ],
         Actions =
@@ -103,7 +103,7 @@ public sealed record MariadbSettings
     /// <summary>True if the primary stops waiting for a replica when none is connected.</summary>
     public bool ContinuesWithoutReplicas { get; init; }
 
-    /// <summary>The lag above which a replica serves no reads; null for no limit.</summary>
+    /// <summary>The replication lag above which a replica is no longer used for reads; null for no limit.</summary>
     public TimeSpan? MaxLag { get; init; }
 
     /// <summary>The CA file with which replicas verify the primary; null if they do not.</summary>

@@ -60,7 +60,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2 and not exists ({Threads} command like 'Binlog Dump%')",
             cancel) is { Count: > 0 })
         {
-            server.Log("disconnecting the clients whose commits wait for a replica, because they block the copy for the first replica");
+            server.Log("disconnecting the clients whose commits wait for a replica, because they block copying the data to set up the first replica");
             _heldFor = copy;
             await ReleaseWaitingCommits(cancel);
         }
@@ -134,7 +134,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
-        return $"{primary} did not respond to the request for a copy";
+        return $"{primary} did not respond to the request for a copy of its data";
     }
 
     private async Task AnswerRequests(CancellationToken cancel)

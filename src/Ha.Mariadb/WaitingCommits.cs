@@ -50,7 +50,7 @@ internal sealed class WaitingCommits(MariadbServer server)
     // Takes no cancellation token: stopping halfway could let a client see a commit succeed that no replica has.
     private async Task<bool> DisconnectAll()
     {
-        server.Log("disconnecting the clients whose commits wait for a replica, because they block the copy for the first replica");
+        server.Log("disconnecting the clients whose commits wait for a replica, because they block copying the data to set up the first replica");
         var spared = $"({Waits} or (user = {MariadbSession.Quoted(server.Settings.User)} and not state <=> 'Commit'))";
         var areGone = false;
         for (var began = server.Time.GetTimestamp(); server.Time.GetElapsedTime(began) < s_timeout;)

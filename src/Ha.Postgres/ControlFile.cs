@@ -50,7 +50,7 @@ public sealed record ControlFile(ulong SystemId, DataState State, ulong Checkpoi
         };
         if (state is null)
         {
-            error = "global/pg_control has an unknown state";
+            error = "global/pg_control records a database state that ha does not recognize";
             return false;
         }
 

@@ -285,13 +285,13 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         if (role == ServerRole.Primary && _primaryLoop.HasLostList(status))
         {
             yield return new SettingDrift(
-                "synchronous_standby_names", "synchronous_standby_names was changed outside the cluster", CanRestore: true);
+                "synchronous_standby_names", "synchronous_standby_names no longer has the value that ha set", CanRestore: true);
         }
 
         if (role == ServerRole.Primary && isSynchronous && overrides.Length > 0)
         {
             yield return new SettingDrift(
-                SynchronousCommit, $"commits do not wait for a standby for {overrides}. Reset that setting", CanRestore: false);
+                SynchronousCommit, $"commits do not wait for a standby for {overrides}. Reset synchronous_commit with ALTER ROLE or ALTER DATABASE", CanRestore: false);
         }
 
         if (role == ServerRole.Standby && status.IsDelayed)
@@ -304,7 +304,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
         if (isReplicating && _follower.LoginError() is { Length: > 0 } refusal)
         {
-            yield return new SettingDrift("login", $"the standby could not reconnect: {refusal}", CanRestore: false);
+            yield return new SettingDrift("login", $"the standby is replicating, but a new connection to the primary would fail: {refusal}", CanRestore: false);
         }
     }
 

@@ -24,7 +24,7 @@ internal static class PostgresFileChecks
             if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2132", alone.Origin, $"'{primitive.Id}': while no standby is connected, commits exist only on the primary",
+                    "HA2132", alone.Origin, $"'{primitive.Id}': with when_alone = go-on, commits made while no standby is connected exist only on the primary",
                     "", diagnostics);
             }
 

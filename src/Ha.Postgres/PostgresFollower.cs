@@ -42,7 +42,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     /// <summary>Set if a backup from <c>clone_command</c> was started and has never streamed. If the server is not
     /// running, the backup is unusable, for example because it is from an abandoned timeline.</summary>
     public Divergence? FailedRestore => _wasRestored && _wasLaunched
-        ? new Divergence($"the backup from clone_command does not start ({server.DataDirectory.ReadLastError()})") : null;
+        ? new Divergence($"the server does not start from the backup that clone_command restored ({server.DataDirectory.ReadLastError()})") : null;
 
     /// <summary>Resets the timers and findings. Called after a start or a demotion.</summary>
     public void Reset()
@@ -230,7 +230,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            server.Log(SafeText.Of($"the connection was lost while the standby connected to the new primary: {e.Message}"));
+            server.Log(SafeText.Of($"ha lost its connection to the local standby while waiting for it to stream from the new primary: {e.Message}"));
         }
     }
 
@@ -288,7 +288,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         if (server.DataDirectory.Directories.FirstOrDefault(directory => server.Account.Impersonate(
             () => Directory.Exists(Path.Combine(directory, KeptData.Name)))) is { } crowded)
         {
-            return new RepairResult($"pg_rewind was skipped, because it would delete {crowded}/{KeptData.Name}");
+            return new RepairResult($"pg_rewind was skipped, because it would delete the old data that an earlier re-clone saved in {crowded}/{KeptData.Name}");
         }
 
         if (await StopForRepair(primary, cancel) is { Length: > 0 } refusal)

@@ -45,7 +45,7 @@ public static class PostgresHostInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "install PostgreSQL on this host, or set the parameter user")];
+            return [new HostFinding(BadDataDirectory, error, "install PostgreSQL on this host, or set the resource's 'user' parameter to the account that runs PostgreSQL")];
         }
 
         if (!StatWithTimeout.Try(settings.Data, () => Directory.Exists(settings.Data), out _))
@@ -110,7 +110,7 @@ public static class PostgresHostInspection
                 OtherDatabase,
                 string.Create(CultureInfo.InvariantCulture,
                     $"the data in {settings.Data} belongs to a different database than the data on {node} (system identifiers {id} and {welcome.SystemId})"),
-                "the cluster leaves this data untouched. To move it aside and copy the primary, run 'ha db reclone'")],
+                "the cluster leaves this data untouched. To move it to a backup directory and copy the primary's data, run 'ha db reclone'")],
         _ => [],
     };
 
@@ -140,8 +140,8 @@ public static class PostgresHostInspection
                     OtherVersion,
                     dataDirectory.HasData ? $"the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, but {program} does not exist"
                         : $"PostgreSQL is not installed in {dataDirectory.BinDirectory}",
-                    dataDirectory.HasData ? $"install PostgreSQL {dataDirectory.Version}, set the parameter bindir, or upgrade the data with pg_upgrade"
-                        : "install PostgreSQL, or set the parameter bindir"),
+                    dataDirectory.HasData ? $"install PostgreSQL {dataDirectory.Version}, set the resource's 'bindir' parameter to the directory of its binaries, or upgrade the data with pg_upgrade"
+                        : "install PostgreSQL, or set the resource's 'bindir' parameter to the directory of its binaries"),
             ];
         }
 
@@ -195,7 +195,7 @@ public static class PostgresHostInspection
                 string.Create(CultureInfo.InvariantCulture,
                     $"{settings.Data}/postmaster.pid is stale: process {id} is ")
                     + (name.Length == 0 ? "not running" : $"{SafeText.Of(name)}, not the server of this data directory"),
-                $"the cluster removes the file before it starts the server. To start the server manually, first run 'rm {settings.Data}/postmaster.pid'");
+                $"the cluster removes the stale postmaster.pid before it starts the server. To start the server manually, first run 'rm {settings.Data}/postmaster.pid'");
         }
 
         var socket = Path.Combine(
@@ -206,7 +206,7 @@ public static class PostgresHostInspection
                 StaleLock,
                 string.Create(CultureInfo.InvariantCulture,
                     $"another server (process {holder}) is using port {settings.Port} on this host"),
-                "stop and disable that server with 'systemctl disable --now postgresql', or set the parameter port to another port");
+                "stop and disable the other PostgreSQL server with 'systemctl disable --now postgresql', or set the resource's 'port' parameter to a free port");
         }
     }
 }

@@ -38,7 +38,7 @@ internal sealed class PostgresPrograms(
             .FirstOrDefault(name => !File.Exists(Path.Combine(dataDirectory.BinDirectory, name)));
         return absent is null ? ""
             : $"{Path.Combine(dataDirectory.BinDirectory, absent)} does not exist" + (dataDirectory.HasData
-                ? $"; the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, so install that version or set the parameter bindir" : "");
+                ? $"; the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, so install that version or set the parameter bindir to the directory of its binaries" : "");
     }
 
     /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
@@ -180,7 +180,7 @@ internal sealed class PostgresPrograms(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"the copy could not be installed: {e.Message}";
+            return $"the data directory could not be replaced with a new copy of the database: {e.Message}";
         }
     }
 

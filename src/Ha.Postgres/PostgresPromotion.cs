@@ -143,7 +143,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            return SafeText.Of($"the connection was lost before the promotion: {e.Message}");
+            return SafeText.Of($"ha lost its connection to the local PostgreSQL server before the promotion: {e.Message}");
         }
     }
 
@@ -188,7 +188,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            return SafeText.Of($"the connection was lost during the promotion: {e.Message}");
+            return SafeText.Of($"ha lost its connection to the local PostgreSQL server during the promotion: {e.Message}");
         }
     }
 }

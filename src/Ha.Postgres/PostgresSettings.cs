@@ -22,11 +22,11 @@ public sealed record PostgresSettings
             new AgentParameter { Name = "port", Type = "integer", Default = "5432", ShortDescription = "The server's port" },
             new AgentParameter { Name = "socket_folder", Default = "/var/run/postgresql", ShortDescription = "The directory of the server's Unix socket" },
             new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The role that standbys connect as" },
-            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password of replication_user" },
+            new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password of the role that standbys connect as (replication_user)" },
             new AgentParameter
             {
                 Name = "synchronous", Type = "select", Default = "quorum", Words = ["quorum", "off"],
-                ShortDescription = "The replication mode. With quorum, commits wait for standbys. With off, they do not, and a failover requires max_loss",
+                ShortDescription = "The replication mode. With 'quorum', commits wait for standbys. With 'off', they do not, and a standby is promoted after a failure only if max_loss is set",
             },
             new AgentParameter
             {
@@ -42,7 +42,7 @@ public sealed record PostgresSettings
             new AgentParameter
             {
                 Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
-                ShortDescription = "How diverged data is repaired: pg_rewind and then a new copy if needed (clone), only pg_rewind (rewind), or not at all (none)",
+                ShortDescription = "How to repair data that has diverged from the primary: 'clone' runs pg_rewind and makes a new copy if that fails, 'rewind' only runs pg_rewind, 'none' does nothing",
             },
             new AgentParameter
             {
@@ -52,13 +52,13 @@ public sealed record PostgresSettings
             new AgentParameter
             {
                 Name = "drain_timeout", IsReloadable = true, Type = "second", Default = "1s",
-                ShortDescription = "How long a stopping primary waits for a standby that receives no more WAL",
+                ShortDescription = "How long a primary that is shutting down waits for a stalled standby to receive the remaining WAL",
             },
-            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The lag above which a standby serves no reads" },
+            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The replication lag above which a standby fails the /replica health check" },
             new AgentParameter
             {
                 Name = "clone_command", IsReloadable = true,
-                ShortDescription = "A shell command that restores a backup into $HA_TARGET, tried before pg_basebackup",
+                ShortDescription = "A shell command that creates a standby's data by restoring a backup into the directory $HA_TARGET. If it fails, pg_basebackup is used",
             },
         ],
         Actions =
@@ -118,7 +118,7 @@ public sealed record PostgresSettings
     /// <summary>What the agent may do with diverged data.</summary>
     public RejoinPolicy Rejoin { get; init; }
 
-    /// <summary>The lag above which a standby serves no reads; null for no limit.</summary>
+    /// <summary>The replication lag above which a standby fails the /replica health check; null for no limit.</summary>
     public TimeSpan? MaxLag { get; init; }
 
     /// <summary>A shell command that restores a backup for a new standby; null if there is none.</summary>

@@ -15,14 +15,14 @@ internal static class RedisFileChecks
             if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2170", alone.Origin, $"'{primitive.Id}': while no replica is connected, writes exist only on the primary, and a host that "
+                    "HA2170", alone.Origin, $"'{primitive.Id}': while no replica is connected, writes exist only on the primary, and a former primary whose host "
                     + "was frozen may accept writes when it resumes", "set when_alone = wait, or configure fencing", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("accept_loss") is not { Value: "true" })
             {
                 DatabaseFileChecks.Warn(
-                    "HA2171", primitive.Origin, $"'{primitive.Id}': only writes that WAIT 1 has confirmed are safe. A failover can lose "
+                    "HA2171", primitive.Origin, $"'{primitive.Id}': a write is safe only after the Redis command WAIT has confirmed that a replica has it. A failover can lose "
                     + "the last two seconds of other writes", "use WAIT after important writes, and set accept_loss = true to silence this warning", diagnostics);
             }
 

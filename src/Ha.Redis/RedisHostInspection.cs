@@ -33,7 +33,7 @@ public static class RedisHostInspection
     public const string OtherDirectory = "HA2177";
 
     private const string RewrittenText =
-        "CONFIG REWRITE has saved the agent's settings, so a server that is started by hand could overwrite its replicas";
+        "CONFIG REWRITE has saved the agent's settings in the Redis configuration file, so a server that is started by hand could overwrite the data of its replicas";
 
     private const string RewrittenLines = "the lines that begin with 'user ha-', 'replicaof', 'masteruser' and 'min-replicas-to-write'";
 
@@ -58,7 +58,7 @@ public static class RedisHostInspection
             [
                 new HostFinding(
                     NoServer, account is null ? error : $"{settings.Program} does not exist",
-                    "install redis-server or valkey-server on this host, or set the parameters program and user"),
+                    "install redis-server or valkey-server on this host, or set the resource parameters 'program' and 'user' to the server's binary and account"),
             ];
         }
 
@@ -90,7 +90,7 @@ public static class RedisHostInspection
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {
-            findings.Add(new HostFinding(WrongSetting, SafeText.Of(e.Message), "correct the file, or set the parameter config"));
+            findings.Add(new HostFinding(WrongSetting, SafeText.Of(e.Message), $"correct {path}, or set the resource parameter 'config' to the path of the Redis configuration file"));
         }
 
         return [.. findings];
@@ -126,7 +126,7 @@ public static class RedisHostInspection
         HostFinding Wrong(string text, string fix) => new(WrongSetting, $"{settings.ConfigFile}: {text}", fix);
         if (config.All("bind").LastOrDefault() is { } bound && bound.All(word => s_loopback.Contains(word.TrimStart('-'))))
         {
-            yield return Wrong($"bind {string.Join(' ', bound)} keeps other nodes from connecting", "set 'bind * -::*' in that file");
+            yield return Wrong($"bind {string.Join(' ', bound)} keeps other nodes from connecting", "set 'bind * -::*' in the Redis configuration file");
         }
 
         // With ACL users, only a login shows whether the password is right.
@@ -134,17 +134,17 @@ public static class RedisHostInspection
         var password = config.Value("requirepass");
         if (!hasUsers && password.Length == 0 && config.Value("protected-mode", "yes") == "yes")
         {
-            yield return Wrong("without a password, the server refuses other hosts", "set requirepass and the parameter password");
+            yield return Wrong("without a password, the server refuses other hosts", "set requirepass in the Redis configuration file, and the resource parameter 'password' to the same value");
         }
 
         if (!hasUsers && password != (settings.Password ?? ""))
         {
-            yield return Wrong("requirepass differs from the parameter password", "set both to the same value");
+            yield return Wrong("requirepass differs from the resource parameter 'password'", "set both to the same value");
         }
 
         if (config.Value("cluster-enabled", "no") == "yes")
         {
-            yield return Wrong("cluster-enabled lets Redis Cluster choose the primary", "remove cluster-enabled from that file");
+            yield return Wrong("cluster-enabled is not supported, because Redis Cluster would choose the primary instead of ha", "remove cluster-enabled from the Redis configuration file");
         }
 
         if (RenamedCommands(config) is { Length: > 0 } renamed)
@@ -161,14 +161,14 @@ public static class RedisHostInspection
         {
             yield return new HostFinding(
                 NotPersistent, $"{settings.ConfigFile}: appendonly is off, so a power failure on all hosts loses everything since the last snapshot",
-                "set 'appendonly yes' in that file. The agent converts an existing snapshot");
+                "set 'appendonly yes' in the Redis configuration file. The agent converts an existing snapshot to an append-only file");
         }
     }
 
     /// <summary>Returns an error message if the configuration renames commands that the agent needs, otherwise
     /// empty.</summary>
     internal static string RenamedCommands(RedisConfig config) => config.RenamedCommands is [_, ..] names
-        ? $"rename-command hides {string.Join(", ", names)}, which the agent needs. Remove it, and restrict clients with ACL rules instead" : "";
+        ? $"rename-command hides {string.Join(", ", names)}, which the agent needs. Remove the rename-command lines, and restrict clients with ACL rules instead" : "";
 
     /// <summary>Returns a warning if the configuration has data in another directory than the resource, otherwise
     /// empty.</summary>
@@ -176,7 +176,7 @@ public static class RedisHostInspection
         config.Value("dir") is ['/', ..] other && FileStatus.Of(other) is { } found
         && FileStatus.Of(settings.Data)?.IsSameAs(found) != true
         && new RedisDataDirectory(other, account).DataFiles(config).Count > 0
-            ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the parameter datadir"
+            ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the resource parameter 'datadir' to {SafeText.Of(other)}"
             : "";
 
     /// <summary>Returns a warning if the configuration file has settings of the agent, otherwise empty.</summary>

@@ -35,9 +35,9 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "tls", Type = "boolean", Default = "false",
-                ShortDescription = "Use only TLS on the port, with the certificates in the configuration file",
+                ShortDescription = "Accept only TLS connections on the server's port, using the certificates that the Redis configuration file names",
             },
-            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "If set, a disconnected replica serves no reads" },
+            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "If set to any duration, a replica that is disconnected from the primary fails the /replica health check" },
         ],
         Actions =
         [

@@ -15,7 +15,7 @@ internal static class RedisTls
     {
         string Read(string name, string fallback) => config.Value(name, config.Value(fallback)) is { Length: > 0 } path
             ? account.Impersonate(() => File.ReadAllText(path))
-            : throw new IOException($"the parameter tls requires {fallback} in the server's configuration");
+            : throw new IOException($"the resource has tls = true, but {fallback} is not set in the Redis configuration file");
         try
         {
             var own = X509Certificate2.CreateFromPem(

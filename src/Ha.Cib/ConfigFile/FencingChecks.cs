@@ -129,7 +129,7 @@ internal static class FencingChecks
             {
                 Warn(
                     "HA2137", other.Origin, $"'{other.Id}' has the same address as '{first.Id}', but fences a different node",
-                    "set ip to the address of this node's own BMC", diagnostics);
+                    "set each device's 'ip' parameter to the BMC address of the node that it fences", diagnostics);
             }
         }
     }

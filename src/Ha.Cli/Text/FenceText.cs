@@ -47,7 +47,7 @@ internal static class FenceText
         if (reply.WithoutLevels.Count > 0)
         {
             text.Append(CultureInfo.InvariantCulture, $"No fencing levels are configured for {string.Join(", ", reply.WithoutLevels)}. ");
-            text.Append("The devices that can fence the node are tried in name order. Run 'ha fence targets' to list them.\n");
+            text.Append("For a node without fencing levels, the devices that can fence it are tried in order of their names. Run 'ha fence targets' to list them.\n");
         }
 
         return text.ToString();

@@ -28,7 +28,7 @@ internal static class FenceCommands
 
     private static Option<string> File() => new("--file", "-f")
     {
-        Description = "Use this configuration file instead of the running cluster",
+        Description = "Use this configuration file instead of the running cluster's configuration",
     };
 
     private static Command Targets()

@@ -75,7 +75,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         _stopTimeout = limit > _stopTimeout ? limit : _stopTimeout;
         if (_server.Process.Find() && await Adapter.Probe(cancel) is not (ServerRole.Standby or null, ""))
         {
-            _server.Log("stopping a server that accepts writes or that the cluster did not start");
+            _server.Log("stopping the running server, because the resource must start as a replica, and this server is a primary, has another database's data or was started outside the cluster");
             if (await Adapter.Stop(limit / 2) == StopOutcome.Stuck)
             {
                 return (Failed, "a server is already running, and it survived SIGKILL");

@@ -221,7 +221,7 @@ public static class DatabaseMachine
         }
 
         return !isKnown && server.Divergence is null ? null : Hold(
-            "this node may have acknowledged transactions that the new primary lacks, because the promotion did not check this node's data",
+            "this node may have acknowledged transactions that the new primary lacks, because the new primary was promoted without comparing its data with this node's",
             cluster);
     }
 

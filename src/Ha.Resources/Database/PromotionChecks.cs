@@ -92,7 +92,7 @@ public static class PromotionChecks
         if (view.Own.SystemId != record.SystemId)
         {
             return new PromotionAnswer.No(
-                $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database")}",
+                $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database, not a copy of the cluster's")}",
                 $"Start a node that has the cluster's data. To continue with other data, run '{cluster.AdoptCommand}'");
         }
 
@@ -154,7 +154,7 @@ public static class PromotionChecks
 
         if (RollbackEvidence(view, record) is { Length: > 0 } evidence)
         {
-            return new PromotionAnswer.No(evidence, $"Its disk may have been restored from a snapshot. {orAccept}. To choose a node's data, run '{cluster.AdoptCommand}'");
+            return new PromotionAnswer.No(evidence, $"The disk of {own.Node} may have been restored from a snapshot. {orAccept}. To choose a node's data, run '{cluster.AdoptCommand}'");
         }
 
         if (own.Trust == DataTrust.Complete)
@@ -171,7 +171,7 @@ public static class PromotionChecks
         var awaited = missing.Where(node => own.Trust == DataTrust.Partial
             ? !cluster.Off.Contains(node) : cluster.Members.Contains(node) && !view.IsPollOver).ToList();
         return awaited.Count > 0
-            ? new PromotionAnswer.No($"{Names(awaited)} may have newer data than {own.Node}", $"Start the resource there. {orAccept}")
+            ? new PromotionAnswer.No($"{Names(awaited)} may have newer data than {own.Node}", $"Start the resource on {Names(awaited)}. {orAccept}")
             : new PromotionAnswer.Yes(own.Trust == DataTrust.Partial
                 ? "all servers have restarted, and it was the last primary. Writes of the last second may be lost"
                 : "it was the last primary, and no standby that responded has newer data")
@@ -185,7 +185,7 @@ public static class PromotionChecks
         var complete = peers.Where(report => report.Trust == DataTrust.Complete && report.Position != default
             && record.SyncStandbys.Contains(report.Node)).Select(report => report.Node).ToList();
         return !view.Policy.IsVolatile || view.Own.Position == default ? $"the data of {view.Own.Node} may lack acknowledged transactions"
-            : complete.Count > 0 ? $"the server on {view.Own.Node} has restarted, and {Names(complete)} may have writes that it lost"
+            : complete.Count > 0 ? $"the server on {view.Own.Node} has restarted, and {Names(complete)} may have writes that {view.Own.Node} lost in the restart"
             : !view.Policy.HasLog ? "all servers have restarted, and they keep only snapshots on disk (appendonly no)" : "";
     }
 
@@ -206,7 +206,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{own.Node} is not one of the synchronous standbys ({Names(record.SyncStandbys)})",
-                $"{HowToRecoverPrimary(view, record)}, or start one of them. {orAccept}");
+                $"{HowToRecoverPrimary(view, record)}, or start a synchronous standby. {orAccept}");
         }
 
         var complete = peers.Where(report => report is { Trust: DataTrust.Complete, IsAtRest: true }).ToList();
@@ -243,7 +243,7 @@ public static class PromotionChecks
         if (view.Policy.MaxLoss is not { } bound)
         {
             return new PromotionAnswer.No(
-                $"commits did not wait for a standby, so only {record.Primary} is known to have all of them",
+                $"commits did not wait for a standby, so only {record.Primary} is known to have every committed transaction",
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
         }
 
@@ -319,7 +319,7 @@ public static class PromotionChecks
             var names = Names(former.Select(report => report.Node));
             return former.Exists(report => report.OwnLog != former[0].OwnLog)
                 ? new PromotionAnswer.No($"{names} have each run as a primary, so their data may differ", choose)
-                : new PromotionAnswer.No($"the data of the former primary is on {names}", $"Wait for its promotion. {choose}");
+                : new PromotionAnswer.No($"the data on {names} has run as a primary outside the cluster, and takes precedence in the first promotion", $"Wait until the server on {names} is promoted. {choose}");
         }
 
         return Best(filled.Where(report => !report.HasOwnLog)) is not { } best || best.Position <= own.Position

@@ -55,7 +55,7 @@ public static class RepairRules
         var rewinds = cause.CanRewind && !history.HasRewound;
         if (policy.Rejoin == RejoinPolicy.None || (policy.Rejoin == RejoinPolicy.Rewind && !rewinds))
         {
-            return DatabaseMachine.Hold($"{reason}. The parameter rejoin does not allow a re-clone", cluster);
+            return DatabaseMachine.Hold($"{reason}. The agent does not re-clone automatically, because the resource parameter 'rejoin' is not set to clone", cluster);
         }
 
         if (rewinds)
@@ -77,7 +77,7 @@ public static class RepairRules
         if (failures.Count >= MaxAttempts
             || (failures.Count > 1 && failures.SkipLast(1).Any(earlier => IsSame(earlier, failures[^1]))))
         {
-            return DatabaseMachine.Hold($"copying the primary failed repeatedly ({failures[^1]})", cluster)
+            return DatabaseMachine.Hold($"copying the data from the primary failed repeatedly ({failures[^1]})", cluster)
                 with { DropsRequest = state.IsRecloning };
         }
 

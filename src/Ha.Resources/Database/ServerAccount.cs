@@ -36,7 +36,7 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
             : !uint.TryParse(fields[2], NumberStyles.None, CultureInfo.InvariantCulture, out var user)
                 || !uint.TryParse(fields[3], NumberStyles.None, CultureInfo.InvariantCulture, out var group)
                     || user == 0
-                ? (null, $"a database server must not run as {SafeText.Of(name)}. Set the parameter user to an unprivileged account")
+                ? (null, $"a database server must not run as {SafeText.Of(name)}. Set the resource parameter 'user' to an unprivileged account")
                 : (new ServerAccount(name, user, group, fields is [_, _, _, _, _, ['/', ..] home, ..] ? home : "/"), "");
     }
 

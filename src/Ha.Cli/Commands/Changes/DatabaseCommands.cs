@@ -12,8 +12,8 @@ internal static class DatabaseCommands
 {
     public static void AddTo(RootCommand root) => root.Add(new Command("db", "Manage the servers of a PostgreSQL, MariaDB or Redis resource")
     {
-        Request(DatabaseNames.RecloneRequest, "Rebuild a replica from the primary, and move its old data aside"),
-        Request(DatabaseNames.PurgeRequest, "Delete the old data that was moved aside when a node's replica was rebuilt"),
+        Request(DatabaseNames.RecloneRequest, "Rebuild a replica from the primary. Its old data is kept in a separate directory"),
+        Request(DatabaseNames.PurgeRequest, "Delete the old data that was kept on a node when its replica was rebuilt"),
         RollingRestart.Make(),
         AcceptLoss("accept-loss", "Promote the server with the most recent data, although it may lack committed transactions", null),
         AcceptLoss(

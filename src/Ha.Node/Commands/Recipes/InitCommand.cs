@@ -39,7 +39,7 @@ internal sealed class InitCommand
         HelpName = "[NODE:]NAME=VALUE",
     };
 
-    private readonly Option<string?> _output = new("--out") { Description = $"Write this file. An existing file is moved aside (default: {ClusterFileInput.DefaultPath})" };
+    private readonly Option<string?> _output = new("--out") { Description = $"Write this file. Its previous content is saved with a suffix such as .old1 (default: {ClusterFileInput.DefaultPath})" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Print the file instead of writing it" };
 
     public static Command Create()

@@ -57,7 +57,7 @@ public static class WorkloadChecks
                 + $" was acknowledged at {Seconds(pair.Attempt.EndedAt)} on timeline {pair.Attempt.Timeline} and "
                 + (pair.Timelines.Count == 0
                     ? "is missing"
-                    : $"was written again on timeline {pair.Timelines[0]}")));
+                    : $"was lost; the row exists only because it was written again on timeline {pair.Timelines[0]}")));
     }
 
     private static ValueList<string> Foreign(List<WorkloadAttempt> attempts, ValueList<WorkloadRow> rows)
