@@ -106,7 +106,8 @@ internal static class RehearsalPage
 
     private static void Table(StringBuilder html, ValueList<OutageSummary> rows)
     {
-        html.AppendLine("<table><tr><th>resource</th><th class=\"n\">runs with an outage</th><th class=\"n\">median</th><th class=\"n\">worst</th><th class=\"n\">not recovered</th></tr>");
+        html.AppendLine("<table><tr><th>resource</th><th class=\"n\">simulations with an outage</th><th class=\"n\">median outage</th>"
+            + "<th class=\"n\">longest outage</th><th class=\"n\">not recovered</th></tr>");
         foreach (var row in rows)
         {
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,

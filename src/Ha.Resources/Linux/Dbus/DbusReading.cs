@@ -92,7 +92,7 @@ internal static partial class DbusCodec
             var length = ((DbusValue.Number)number!).Bits;
             if (length >= (ulong)_bytes.Length || !TryTake((int)length + 1, out var bytes))
             {
-                return Refuse("a string is longer than its message");
+                return Refuse("a string extends past the end of the D-Bus message");
             }
 
             if (bytes[..^1].Contains((byte)0) || bytes[^1] != 0 || !System.Text.Unicode.Utf8.IsValid(bytes))
@@ -121,7 +121,7 @@ internal static partial class DbusCodec
             var length = ((DbusValue.Number)number!).Bits;
             if (length > (ulong)(_bytes.Length - At))
             {
-                return Refuse("an array is longer than its message");
+                return Refuse("an array extends past the end of the D-Bus message");
             }
 
             var end = At + (int)length;
