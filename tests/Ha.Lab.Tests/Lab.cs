@@ -34,6 +34,10 @@ internal sealed class Lab : IDisposable
     public static (int Code, string Output) Manual(params string[] words) =>
         Run(Path.Combine(Root, "deploy/lab/manual"), words);
 
+    /// <summary>The comparison with Pacemaker, which creates one lab for each stack.</summary>
+    public static (int Code, string Output) Sequences(params string[] words) =>
+        Run(Path.Combine(Root, "deploy/lab/sequences"), ["--prefix", NewPrefix(), .. words]);
+
     /// <summary>Boots the hosts, and returns once all of them have joined one cluster.</summary>
     public static Lab Up(int hosts, Engine engine)
     {
