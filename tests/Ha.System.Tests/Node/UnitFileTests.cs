@@ -57,4 +57,34 @@ public sealed class UnitFileTests
         Assert.Equal(isBound, new FileInfo(Path.Combine(units, "corosync.service.wants/ha.service")).LinkTarget is not null);
         Directory.Delete(root, recursive: true);
     }
+
+    [Theory]
+    [InlineData("SBD_DEVICE=\"/dev/sdb;/dev/sdc\"", true, "", true)]
+    [InlineData("SBD_DEVICE=/dev/sdb", false, "", false)]
+    [InlineData("#SBD_DEVICE=/dev/sdb\nSBD_DEVICE=\"\"", true, "", false)]
+    [InlineData("SBD_DEVICE=/dev/sdb", true, "watchdog = /dev/watchdog0", false)]
+    [InlineData("SBD_DEVICE=/dev/sdb\nSBD_WATCHDOG_DEV=/dev/watchdog1", true, "watchdog = /dev/watchdog", true)]
+    public async Task It_starts_sbd_where_that_is_enabled_and_has_a_disk_and_a_watchdog(
+        string sbd, bool isEnabled, string settings, bool isBound)
+    {
+        var root = Directory.CreateTempSubdirectory().FullName;
+        foreach (var path in new[] { "etc/ha", "etc/default", "etc/systemd/system/corosync.service.requires" })
+        {
+            Directory.CreateDirectory(Path.Combine(root, path));
+        }
+
+        await File.WriteAllTextAsync(Path.Combine(root, "etc/ha/node.conf"), settings + "\n");
+        await File.WriteAllTextAsync(Path.Combine(root, "etc/default/sbd"), sbd + "\n");
+        if (isEnabled)
+        {
+            File.CreateSymbolicLink(Path.Combine(root, "etc/systemd/system/corosync.service.requires/sbd.service"), "unit");
+        }
+
+        using var generator = Process.Start(Path.Combine(SourceTree.Root, "deploy/systemd/ha-sbd"), [root, root, root, root]);
+        await generator.WaitForExitAsync();
+
+        Assert.Equal(0, generator.ExitCode);
+        Assert.Equal(isBound, File.Exists(Path.Combine(root, "ha.service.d/sbd.conf")));
+        Directory.Delete(root, recursive: true);
+    }
 }
