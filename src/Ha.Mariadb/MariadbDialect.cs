@@ -43,7 +43,7 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string? IdleWorkersSql => null;
 
-    public override string StuckCommitSql(MariadbSettings settings) =>
+    public override string StuckCommitSql =>
         "select concat('kill query id ', query_id) from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 3";
 
     public override string WaitFunction => "master_gtid_wait";

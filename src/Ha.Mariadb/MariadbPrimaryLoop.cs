@@ -186,8 +186,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             .Where(one => one is { IsFollowing: true, NotAckingSince: null } && view.Record.SyncStandbys.Contains(
                 one.Node))
             .ToList();
-        if (_pushing.IsCompleted || voters.Count == 0
-            || server.LastStatus?.Dialect.StuckCommitSql(server.Settings) is not { } text
+        if (_pushing.IsCompleted || voters.Count == 0 || server.LastStatus?.Dialect.StuckCommitSql is not { } text
             || await server.QueryColumn(text, cancel) is not [var release, ..])
         {
             return;
@@ -234,7 +233,9 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             // The agent's account can write to a demoted MariaDB server. A later demotion closes this connection.
             if (await session.QueryColumn("select 1 from dual where not @@global.read_only", CancellationToken.None) is [_])
             {
-                await session.Execute("drop table if exists mysql.ha_nothing", s_pushTimeout, CancellationToken.None);
+                // An earlier dummy write may itself be waiting, and then still holds the lock on its table's name.
+                await session.Execute(
+                    FormattableString.Invariant($"drop table if exists mysql.ha_nothing_{session.Id}"), s_pushTimeout, CancellationToken.None);
             }
         }
         catch (Exception e) when (MariadbServer.IsExpected(e))

@@ -52,11 +52,7 @@ internal sealed class MysqlDialect : ServerDialect
     public override string IdleWorkersSql =>
         "select id from information_schema.processlist where user = 'system user' and state = 'Waiting for an event from Coordinator'";
 
-    // A replica that reconnects acknowledges what it already has.
-    public override string StuckCommitSql(MariadbSettings settings) =>
-        "select concat('kill connection ', id) from information_schema.processlist where command like 'Binlog Dump%' and time >= 5 "
-        + $"and user = {Quoted(settings.ReplicationUser)} and exists (select id from information_schema.processlist "
-        + "where state like 'Waiting for semi-sync ACK%' and time >= 3) order by id";
+    public override string? StuckCommitSql => null;
 
     public override string WaitFunction => "wait_for_executed_gtid_set";
 

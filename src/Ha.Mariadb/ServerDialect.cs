@@ -60,6 +60,11 @@ internal abstract partial class ServerDialect
     /// transaction. Null if the server does not have this problem.</summary>
     public abstract string? IdleWorkersSql { get; }
 
+    /// <summary>A query that finds commits that have waited a long time for a semi-sync acknowledgment. Each result row
+    /// is a statement that releases one of them, without affecting later commits. Null for a server on which a later
+    /// write always reaches the binlog, so that its acknowledgment releases them.</summary>
+    public abstract string? StuckCommitSql { get; }
+
     /// <summary>The SQL function that waits until a GTID position is applied, and returns 0 on success.</summary>
     public abstract string WaitFunction { get; }
 
@@ -70,11 +75,6 @@ internal abstract partial class ServerDialect
     /// <summary>The columns of <see cref="StatusSql"/> that both dialects have.</summary>
     protected string SettingColumns => "concat(@@global.event_scheduler) scheduler, concat_ws(' ', "
         + string.Join(", ", RequiredSettings.Select(setting => $"@@global.{setting.Name}")) + ") required";
-
-    /// <summary>Returns a query that has rows while a commit has waited a long time for a semi-sync acknowledgment.
-    /// Each row is a statement that releases such a commit if a replica has it, without affecting later
-    /// commits.</summary>
-    public abstract string StuckCommitSql(MariadbSettings settings);
 
     /// <summary>True if the server would run the event scheduler with these options.</summary>
     public abstract bool RunsEvents(IReadOnlyList<string> configured);

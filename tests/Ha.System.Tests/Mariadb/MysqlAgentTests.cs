@@ -16,8 +16,8 @@ public sealed class MysqlAgentTests
         using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");
         await farm.Done("n1", "start");
         await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
-        await farm.Rule(
-            "n1", "set global super_read_only = 0; create user app; grant all on d.* to app; create database d; create table d.t (i int primary key)");
+        await Force(
+            farm, "n1", "create user app; grant all on d.* to app; create database d; create table d.t (i int primary key)");
         await farm.Done("n2", "start");
         await farm.Done("n1", "promote");
         await farm.Voters("n2");
@@ -40,21 +40,29 @@ public sealed class MysqlAgentTests
     }
 
     [Fact, Requires(Need.Mysql), Trait("Tier", "full/databases")]
-    public async Task A_commit_that_a_connected_replica_has_but_does_not_acknowledge_is_released()
+    public async Task A_commit_is_released_although_the_first_dummy_write_arrived_before_the_replica_acknowledged()
     {
         using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");
-        await farm.StartAll();
+        await farm.Done("n1", "start");
+        await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
+        await Force(farm, "n1", "create user app; grant all on d.* to app; create database d; create table d.t (i int primary key)");
+        await farm.Done("n2", "start");
+        await farm.Done("n1", "promote");
+        await farm.Voters("n2");
         await farm.Healthy("n1", "n2");
 
-        // A replica decides whether it acknowledges when it connects.
-        farm.Cluster.Pause(isOn: true);
+        // A replica decides whether it acknowledges when it connects, and never acknowledges what it already has.
+        farm.Cluster.Pause(isOn: true, "n2");
         await farm.Rule("n2", "set global sync_binlog = 0");
         await farm.Reports("n2", "sync_binlog is 0");
         await farm.Rule("n2", "stop replica io_thread; set global rpl_semi_sync_replica_enabled = 0; start replica io_thread");
-        var commit = farm.Ask("n1", "insert into d.t values (1)", seconds: 120);
+        var commit = farm.Ask("n1", "insert into d.t values (1)", seconds: 240);
         await farm.Rows("n2", "1");
         await farm.Rule("n2", "set global rpl_semi_sync_replica_enabled = 1");
-        farm.Cluster.Pause(isOn: false);
+        farm.Cluster.Pause(isOn: false, "n2");
+        await farm.Until("a dummy write on the replica", async () => await farm.Rule(
+            "n2", $"select gtid_subtract(@@global.gtid_executed, '{await farm.Rule("n1", "select @@global.gtid_executed")}') regexp ':[0-9]+-[0-9]+$'") == "1");
+        await farm.Rule("n2", "stop replica io_thread; start replica io_thread");
 
         await farm.Until("the commit", () => Task.FromResult(commit.IsCompletedSuccessfully));
         await farm.Ask("n1", "insert into d.t values (2)");
@@ -66,8 +74,8 @@ public sealed class MysqlAgentTests
         using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");
         await farm.Done("n1", "start");
         await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
-        await farm.Rule(
-            "n1", "set global super_read_only = 0; create user app; grant all on d.* to app; create database d; "
+        await Force(
+            farm, "n1", "create user app; grant all on d.* to app; create database d; "
             + "create table d.t (i int primary key); create table d.big (b blob) engine = MyISAM");
         await farm.Done("n2", "start");
         await farm.Done("n1", "promote");
@@ -86,7 +94,7 @@ public sealed class MysqlAgentTests
 
         // Nobody writes on a replica; what somebody writes there by force is found, and goes.
         await Assert.ThrowsAsync<MySqlException>(() => farm.Rule("n2", "insert into d.t values (99)"));
-        await farm.Rule("n2", "set global super_read_only = 0; insert into d.t values (99)");
+        await Force(farm, "n2", "insert into d.t values (99)");
         await farm.Until("a fresh copy", async () => await farm.Ask("n2", "select max(i) from d.t") == "2");
         Assert.Contains("errant transactions", farm.Log, StringComparison.Ordinal);
         await farm.Ask("n1", "insert into d.t values (3)");
@@ -112,5 +120,13 @@ public sealed class MysqlAgentTests
         await farm.Done("n2", "promote");
         await farm.Rows("n2", "1,2,3,4,5");
         Assert.Equal(2, farm.Log.Split("cannot replicate with the current data").Length);
+    }
+
+    // Outside maintenance mode, the agent can make the server read-only again between the statements.
+    private static async Task Force(MariadbFarm farm, string node, string statements)
+    {
+        farm.Cluster.Pause(isOn: true, node);
+        await farm.Rule(node, $"set global super_read_only = 0; {statements}");
+        farm.Cluster.Pause(isOn: false, node);
     }
 }
