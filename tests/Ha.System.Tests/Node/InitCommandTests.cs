@@ -53,6 +53,17 @@ public sealed class InitCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_witness_counts_as_the_third_node_for_watchdog_fencing()
+    {
+        var text = $"{TestNode.Configuration}\nnodes.w {{ id = 3, witness = true }}";
+        var configuration = Ha.InformationBase.ConfigFile.ClusterFileReader.ReadText(text).Configuration!;
+        _node.Become(_node.View.Cib with { Configuration = configuration });
+        Assert.Equal(0, (await Init("haproxy --address 10.0.0.100 --fence watchdog")).Code);
+        Assert.Contains("fencing-watchdog-timeout", File.ReadAllText(Target), StringComparison.Ordinal);
+        Assert.Contains("w.witness = true", File.ReadAllText(Target), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Missing_values_are_listed_and_block_the_file()
     {
         var (_, output, _) = await Init("service");

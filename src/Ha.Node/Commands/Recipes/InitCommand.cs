@@ -113,6 +113,7 @@ internal sealed class InitCommand
             [.. names.Except(Witnesses.Of(cib.Configuration))])
         {
             ListedNodes = listed,
+            Witnesses = Witnesses.Of(cib.Configuration).Count,
             Address = parsed.GetValue(_address),
             Unit = parsed.GetValue(_unit),
             Parameters = recipe.Name == "postgresql" && !given.Exists(one => one.Name == "pgdata")
@@ -151,7 +152,8 @@ internal sealed class InitCommand
             { Parameters.Count: > 0, Recipe.HasUnit: true } => $"'ha init {request.Recipe.Name}' does not take --param, because a systemd unit has no parameters.",
             { Unit: { } unit } when unit.Length == 0 || !unit.All(one => char.IsAsciiLetterOrDigit(one) || "@_.-\\".Contains(one)) =>
                 $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
-            { Fence: "watchdog", Nodes.Count: < 3 } => "Watchdog fencing needs at least three nodes. Choose a fence agent from 'ha agent list fence_'.",
+            { Fence: "watchdog" } when request.Nodes.Count + request.Witnesses < 3 =>
+                "Watchdog fencing needs at least three nodes. Add a witness, or choose a fence agent from 'ha agent list fence_'.",
             { Fence: "none" or "watchdog", FenceParameters.Count: > 0 } => $"--fence {request.Fence} does not take --fence-param.",
             { Fence: { } agent and not ("none" or "watchdog") } when !agent.StartsWith("fence_", StringComparison.Ordinal) || NameChecks.Problem(agent) is not null =>
                 $"--fence '{UserText.Printable(agent)}' is not a fence agent. Use a name from 'ha agent list fence_', 'watchdog' or 'none'.",

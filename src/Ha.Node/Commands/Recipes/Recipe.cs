@@ -69,6 +69,9 @@ internal sealed record RecipeRequest(Recipe Recipe, string Cluster, IReadOnlyLis
     /// <summary>The nodes section, if the cluster's nodes are defined by its file; otherwise empty.</summary>
     public IReadOnlyList<InformationBase.Model.Node> ListedNodes { get; init; } = [];
 
+    /// <summary>The number of witnesses, which <see cref="Nodes"/> does not list.</summary>
+    public int Witnesses { get; init; }
+
     /// <summary>The virtual IP, with or without a prefix length; null if it was not given.</summary>
     public string? Address { get; init; }
 

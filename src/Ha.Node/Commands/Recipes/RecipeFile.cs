@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Commands.Recipes;
 
@@ -44,7 +45,8 @@ internal static class RecipeFile
         ? $"# The cluster already knows its nodes ({string.Join(", ", request.Nodes)}), so this file needs no nodes section."
         : "# The nodes, with the same names as in corosync.conf.\nnodes {\n" + string.Concat(request.ListedNodes.Select(node =>
             $"  {HoconWriter.Key(node.Name)} {{ {(node.Addresses.IsEmpty ? "" : $"addresses = [{string.Join(", ", node.Addresses.Select(RecipeDraft.Quoted))}] ")}"
-            + $"{(node.Votes == 1 ? "" : $"{(node.Addresses.IsEmpty ? "" : ", ")}votes = {node.Votes} ")}}}\n")) + "}";
+            + $"{(node.Votes == 1 ? "" : $"{(node.Addresses.IsEmpty ? "" : ", ")}votes = {node.Votes} ")}}}\n"
+            + (Witnesses.IsMarked(node) ? $"  {HoconWriter.Key(node.Name)}.witness = true\n" : ""))) + "}";
 
     private static string VirtualIp(RecipeRequest request, RecipeDraft draft)
     {
