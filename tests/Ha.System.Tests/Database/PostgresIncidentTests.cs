@@ -18,10 +18,12 @@ public sealed class PostgresIncidentTests
         farm.Cluster.Pause(isOn: true);
         await Alter(farm, "n2", "primary_conninfo = ''");
         await Alter(farm, "n1", "synchronous_standby_names = ''");
-        await farm.Reports("n1", "synchronous_standby_names was changed");
+        await farm.Until(
+            "the event", () => Task.FromResult(farm.Log.Contains("commits no longer wait for a replica", StringComparison.Ordinal)));
         await farm.Reports("n2", "does not replicate from n1");
         await farm.Until("a weaker record", () => Task.FromResult(farm.Record!.Needed == 0));
         await farm.Ask("n1", "create table t as select 1 as i; select 1");
+        Assert.Equal("", await farm.Ask("n1", "show synchronous_standby_names"));
         Assert.Equal("", await farm.Ask("n2", "show primary_conninfo"));
 
         farm.Cluster.Pause(isOn: false);
