@@ -31,7 +31,10 @@ internal static class NameLookup
     public static string? UnknownNode(Cib cib, string name)
     {
         var names = cib.Configuration.Nodes.Select(node => node.Name).ToList();
-        return names.Contains(name, StringComparer.Ordinal) ? null : NotFoundMessage("node", name, names);
+        return names.Contains(name, StringComparer.Ordinal) ? null
+            : MemberList.Of(cib.Configuration)?.Members.Any(member => member.Name == name) == true
+            ? $"{name} has been added, but has not joined the cluster yet. Run 'ha cluster join' on it first."
+            : NotFoundMessage("node", name, names);
     }
 
     /// <summary>Returns the error for an unknown name, with the closest match or a list of the known names.</summary>

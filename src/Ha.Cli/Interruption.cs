@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Ha.Cli;
 
-/// <summary>Handles Ctrl-C and SIGTERM for cancelable commands. The first signal requests cancellation. A second
-/// signal, or the expiry of <see cref="s_gracePeriod"/>, exits the process immediately.</summary>
+/// <summary>Handles Ctrl-C, SIGTERM and SIGHUP for cancelable commands. The first signal requests cancellation. A
+/// second signal, or the expiry of <see cref="s_gracePeriod"/>, exits the process immediately.</summary>
 internal sealed class Interruption : IDisposable
 {
     private static readonly TimeSpan s_gracePeriod = TimeSpan.FromSeconds(2);
@@ -11,6 +11,7 @@ internal sealed class Interruption : IDisposable
     private readonly CancellationTokenSource _source = new();
     private readonly PosixSignalRegistration _interrupt;
     private readonly PosixSignalRegistration _terminate;
+    private readonly PosixSignalRegistration _hangUp;
     private Timer? _limit;
 
     /// <summary>Registers the signal handlers.</summary>
@@ -18,6 +19,7 @@ internal sealed class Interruption : IDisposable
     {
         _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => OnSignal(context, 128 + 2));
         _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => OnSignal(context, 128 + 15));
+        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => OnSignal(context, 128 + 1));
     }
 
     /// <summary>Canceled by the first signal.</summary>
@@ -28,6 +30,7 @@ internal sealed class Interruption : IDisposable
     {
         _interrupt.Dispose();
         _terminate.Dispose();
+        _hangUp.Dispose();
         _limit?.Dispose();
         _source.Dispose();
     }
@@ -37,6 +40,12 @@ internal sealed class Interruption : IDisposable
         context.Cancel = true;
         if (_source.IsCancellationRequested)
         {
+            // When an SSH connection drops, both the terminal and the shell send SIGHUP.
+            if (context.Signal == PosixSignal.SIGHUP)
+            {
+                return;
+            }
+
             Environment.Exit(code);
         }
 

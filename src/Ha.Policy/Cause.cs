@@ -146,6 +146,9 @@ public static class Cause
     /// <summary>The node has reported that fencing it would have no effect.</summary>
     public const string NodeUnfenceable = "node-unfenceable";
 
+    /// <summary>The node has rejoined, but a fence agent that was started earlier may still reset it.</summary>
+    public const string NodeAboutToReset = "node-about-to-reset";
+
     /// <summary>The resource is locked to a node that was shut down (shutdown-lock).</summary>
     public const string ShutdownLock = "shutdown-lock";
 

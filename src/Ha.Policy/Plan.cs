@@ -96,6 +96,9 @@ public sealed record ResourcePlan
     /// <summary>True if the resource is configured to run.</summary>
     public bool IsWanted { get; init; } = true;
 
+    /// <summary>True if an instance is configured to be promoted. The service is then down while none is.</summary>
+    public bool NeedsPromotion { get; init; }
+
     /// <summary>The outermost group, clone or bundle that contains the resource; empty if there is none.</summary>
     public string Collective { get; init; } = "";
 

@@ -47,6 +47,37 @@ public sealed class AvailabilityTests
     }
 
     [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void No_resource_returns_to_a_rejoined_host_that_a_slow_fence_device_is_about_to_reset(int nodes)
+    {
+        using var scene = new Scene(nodes, isEmbedded: true);
+        scene.Apply("""
+            fencing.power.agent = fence_lab
+            resources.web.agent = "ocf:lab:a"
+            constraints.location.home { rsc = web, node = n2, score = 1000 }
+            """);
+        scene.Until(() => scene.Where("web") == "n2");
+        var cluster = scene.Cluster;
+        cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(30) };
+        cluster.PowerOff("n2");
+        Run(cluster, 10);
+        cluster.Boot("n2");
+        cluster.FencingFaults = FencingFaults.None;
+        scene.Until(() => scene.Where("web") != "");
+        var (boots, host) = (cluster["n2"].Truth.Boots, scene.Where("web"));
+        Assert.Equal(("n1", "n2"), (host, Assert.Single(LateFencing.ImminentResets(scene.Cib.Status)).Target));
+
+        scene.Until(() => !cluster["n2"].Truth.IsPowered || scene.Where("web") != host);
+        Assert.Equal(host, scene.Where("web"));
+        scene.Until(() => scene.Where("web") == "n2", seconds: 300);
+        Assert.True(cluster["n2"].Truth.Boots > boots);
+        Assert.All(
+            scene.Cib.Status.Fencing.Take(1),
+            record => Assert.Equal(FencingState.Succeeded, LateFencing.Corrected(record, scene.Cib.Status).State));
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void The_survivor_of_a_pair_keeps_its_resources_and_reports_that_fencing_fails(bool isEmbedded)

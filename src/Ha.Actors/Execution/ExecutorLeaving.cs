@@ -30,7 +30,7 @@ public sealed partial class ExecutorActor
                 break;
             case LeaveStep.EnterMaintenance:
                 Propose(new CibChange.SetAttribute(
-                    _self, "maintenance", "true", IsPermanent: false, "ha is stopping, but unmanaged resources prevent other resources on this node from being stopped"));
+                    _self, "maintenance", "true", IsPermanent: false, "ha is stopping, and resources keep running on this node because they or their dependents are unmanaged"));
                 break;
             case LeaveStep.StopLocally:
                 _stopReason = LeavingReason;
@@ -114,6 +114,13 @@ public sealed partial class ExecutorActor
         }
 
         if (view.Epoch is not EpochState.Inactive inactive || !LocalStopRules.MustStop(view.Cib))
+        {
+            return false;
+        }
+
+        // Nothing would be stopped, and the report of a new incarnation afterwards would delete the agents' attributes.
+        if (_localCib is null && MaintenanceRules.IsNodeInMaintenance(view.Cib, _self)
+            && LeaveMachine.Remaining(view.Cib, _self).Count > 0)
         {
             return false;
         }

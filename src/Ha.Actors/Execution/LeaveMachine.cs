@@ -166,8 +166,9 @@ public static class LeaveMachine
         var text = $"These resources are unmanaged and keep running here: {names}.";
         return WatchdogPromise.Of(view.Cib.Status.Find(view.Self)) is null
             ? new LeaveStep.End(IsClean: true, text) { MayDisarm = true }
-            : view.IsActive && !isTimeOver && MaintenanceRules.IsNodeInMaintenance(view.Cib, view.Self)
-            ? new LeaveStep.Wait()
+            : view.IsActive && !isTimeOver
+            ? MaintenanceRules.IsNodeInMaintenance(view.Cib, view.Self)
+                ? new LeaveStep.Wait() : new LeaveStep.EnterMaintenance()
             : new LeaveStep.End(
                 IsClean: true,
                 $"{text} This host's watchdog stays armed for fencing, so it resets the host unless ha is started again. To avoid that, run 'ha pause' before stopping ha.");

@@ -27,7 +27,8 @@ namespace Ha.Actors.Fencing;
 /// <para>If the target has joined since the request was made, the fencer first waits briefly for its report. A new
 /// incarnation cancels the request, so a node that is healthy again is not fenced.</para>
 /// <para>If the agent of a canceled request hits a node that has rejoined, the next fencing of that node waits until
-/// the node has had time to boot. Otherwise a slow device could reset it forever.</para>
+/// the node has had time to boot. Otherwise a slow device could reset it forever. The fencer reports such an agent
+/// (<see cref="LateFencing"/>), so that no resource moves to a node that is about to be reset.</para>
 /// <para>A result is kept and proposed again until it is in the log. Otherwise a lost message would cause a second
 /// fencing.</para>
 /// <para>When two halves try to fence each other, one of them waits. Otherwise both could be powered off in a fence
@@ -49,7 +50,6 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
     private static readonly TimeSpan s_minRetryTime = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_bootMargin = TimeSpan.FromSeconds(1);
-
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly string _self = ports.Config.Self;
@@ -135,12 +135,20 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             case ReportWaitOver:
                 BeginPending();
                 break;
-            case StartJob or DelayOver:
+            case ChangeAnswer { Request.Change: CibChange.SetAttribute }:
+                After(s_reportInterval, new ReportPauseOver());
+                break;
+            case ReportPauseOver:
+                _isReporting = false;
+                break;
+            case StartJob or DelayOver or LateResetOver:
                 break;
             default:
                 Unhandled(message);
                 break;
         }
+
+        ReportLateFencing();
     }
 
     // The agent of a canceled request has hit a node that had rejoined, so that node is about to be lost again. If it
@@ -168,6 +176,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             _finished[dropped.Record.Id] = new CibChange.RecordFencing(
                 dropped.Record.Id, FencingState.Succeeded, done.Devices, "", Now);
             _fencedInEpoch[dropped.Target] = dropped.LogEpoch;
+            KeepLateSuccess(dropped, done.Devices);
             if (dropped.IsForEpoch)
             {
                 KeepUnlogged(dropped, FencingState.Succeeded, done.Devices, "");

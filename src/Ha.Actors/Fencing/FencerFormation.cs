@@ -172,6 +172,7 @@ public sealed partial class FencerActor
             var record = canceled with { State = result.State, Device = result.Device, Error = "", CompletedAt = result.At };
             SetUnlogged(_unlogged.With(record));
             ReportUnlogged(record);
+            AddLateResult(new LateFencing(record.Id, record.Target, false, result.At, result.Device), TimeSpan.Zero);
         }
     }
 

@@ -74,6 +74,7 @@ public static class RecoveryRules
                 node.Id, node.Name, node.Name == self ? 1 : 0, node.Addresses)
             {
                 WantedVotes = node.Name == self && node.Votes == 1 ? null : node.WantedVotes ?? node.Votes,
+                IsWitness = Witnesses.Contains(backup.Configuration, node.Name),
             }).ToValueList(),
         };
         var configured = members.Members.Select(member =>

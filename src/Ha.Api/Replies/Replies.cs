@@ -266,6 +266,9 @@ internal sealed record CibReply
     /// <summary>The CIB in its canonical encoding.</summary>
     public required byte[] Cib { get; init; }
 
+    /// <summary>The cluster time in Unix seconds, for previews; omitted by older releases.</summary>
+    public long? Now { get; init; }
+
     /// <summary>The time after which the engine considers a silent node failed; omitted if it is not known.</summary>
     public long? DetectionMs { get; init; }
 

@@ -100,7 +100,7 @@ internal static class FeasibilityView
             return null;
         }
 
-        var after = CibChanges.Apply(cib, change).Cib;
+        var after = MemberRoles.Apply(cib, change).Cib;
         var plan = PolicyEngine.Plan(after, now);
         var member = Ha.Api.NameLookup.AllResources(after.Configuration)
             .Where(resource => resource.Id == id)

@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api.Views;
 
-/// <summary>Shows the problems that nodes have reported about their own fencing.</summary>
+/// <summary>Shows the problems that nodes have reported about fencing.</summary>
 internal static class FenceReadinessView
 {
     public static IEnumerable<AttentionReply> Attention(Cib cib)
@@ -16,6 +16,14 @@ internal static class FenceReadinessView
                     $"{state.Name} starts no resources and cannot be fenced by fence_sbd, because {problem} there.",
                     $"ha check  (on {state.Name})");
             }
+        }
+
+        foreach (var (target, executor) in LateFencing.ImminentResets(cib.Status)
+            .Where(reset => cib.Status.Find(reset.Target) is { IsMember: true }))
+        {
+            yield return new AttentionReply(
+                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset it. No resource starts there meanwhile.",
+                "ha fence history");
         }
     }
 }

@@ -50,7 +50,8 @@ internal static class FenceView
     }
 
     /// <summary>Returns the fencing history, oldest first.</summary>
-    public static FenceHistoryReply History(Cib cib, string? only) => History(cib.Status.Fencing, only);
+    public static FenceHistoryReply History(Cib cib, string? only) =>
+        History(cib.Status.Fencing.Select(record => LateFencing.Corrected(record, cib.Status)), only);
 
     /// <summary>Returns the given fencing records, oldest first.</summary>
     public static FenceHistoryReply History(IEnumerable<FencingRecord> records, string? only) => new()

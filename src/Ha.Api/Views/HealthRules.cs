@@ -33,6 +33,7 @@ internal static class HealthRules
     /// <summary>Returns the fencing records of the CIB, followed by those that could not be committed.</summary>
     public static IEnumerable<FencingRecord> FencingOf(ReplicaView view) => view.Cib.Status.Fencing
         .Where(logged => logged.State != FencingState.Pending || view.UnloggedFencing.All(one => one.Id != logged.Id))
+        .Select(logged => LateFencing.Corrected(logged, view.Cib.Status))
         .Concat(view.UnloggedFencing.Where(one =>
             !view.Cib.Status.Fencing.Any(logged => logged.Id == one.Id && logged.State != FencingState.Pending)));
 
@@ -93,6 +94,12 @@ internal static class HealthRules
             && last.ExitCode is not (OcfExit.Degraded or OcfExit.DegradedPromoted)
         select failed;
 
+    /// <summary>Returns the disabled or removed resources that stay active, for example because their stop failed, or
+    /// because they or their dependents are in maintenance mode.</summary>
+    public static IEnumerable<ResourcePlan> UnstoppableResources(Cib cib, Plan plan) =>
+        plan.IsSettled && !StatusView.IsInMaintenance(cib)
+            ? plan.Resources.Where(one => one is { IsWanted: false, ActiveOn.IsEmpty: false, InFlight: "" }) : [];
+
     /// <summary>Returns the resources that cannot fail over, because a failure has banned them from every other online
     /// node.</summary>
     public static IEnumerable<(string Resource, string Nodes)> WithoutSpareNode(Cib cib, Plan plan) =>
@@ -123,8 +130,8 @@ internal static class HealthRules
         var serving = resource.PromotedOn.IsEmpty ? resource.ActiveOn : resource.PromotedOn;
         if (view.IsActive)
         {
-            return resource.IsWanted && (serving.All(name => IsLost(plan, name) || resource.FailedOn.Contains(name)
-                    || view.Cib.Status.Find(name) is { IsMember: false })
+            return resource.IsWanted && (LacksPromotion(resource) || serving.All(name => IsLost(plan, name)
+                    || resource.FailedOn.Contains(name) || view.Cib.Status.Find(name) is { IsMember: false })
                 || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
         }
 
@@ -133,6 +140,11 @@ internal static class HealthRules
             : serving.All(name => UnloggedFailures(view).Any(record => record.Target == name)
                 || (name == view.Self && local.ResultOf(resource.Id)?.Failure is not null)));
     }
+
+    /// <summary>True if the resource should have a promoted instance and has none. In maintenance mode, an
+    /// administrator may have promoted one by hand.</summary>
+    public static bool LacksPromotion(ResourcePlan resource) =>
+        resource is { IsWanted: true, IsManaged: true, NeedsPromotion: true, PromotedOn.IsEmpty: true };
 
     private static bool IsLost(Plan plan, string name) =>
         plan.Nodes.Any(node => node.Name == name && node is { IsUnclean: true });

@@ -1,4 +1,5 @@
 using Ha.Api.Replies;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 
@@ -14,6 +15,11 @@ internal static class OutcomeView
     /// <param name="now">The current time in Unix seconds.</param>
     public static IReadOnlyList<FailedResourceReply> Failures(CibChange change, Cib before, Cib after, long now)
     {
+        if (change is CibChange.RequestFencing fencing)
+        {
+            return FailuresOfFencing(fencing.Record, after);
+        }
+
         var named = change switch
         {
             CibChange.SetMeta set => set.ResourceId,
@@ -33,7 +39,9 @@ internal static class OutcomeView
         {
             CibChange.SetMeta { Name: "target-role", Value: "Stopped" } =>
                 resource.ActiveOn.IsEmpty ? null : "did not stop",
-            CibChange.SetMeta { Name: RestartRequests.Attribute } when !resource.IsManaged => "was not restarted",
+            CibChange.SetMeta { Name: RestartRequests.Attribute }
+                when !resource.IsManaged || (!resource.ActiveOn.IsEmpty && IsUntouched(resource.Id, before, after)) =>
+                "was not restarted",
             CibChange.SetMeta { Name: "target-role" or RestartRequests.Attribute } or CibChange.Cleanup =>
                 ProblemOfRunning(resource),
             CibChange.SetConfiguration => resource.IsManaged ? ProblemOfRunning(resource) : null,
@@ -43,8 +51,18 @@ internal static class OutcomeView
                 ?? (PlacesOf(resource) == EarlierPlacesOf(resource) ? "did not move" : null),
             CibChange.SetAttribute { Name: "standby", Value: not null } drain
                 when resource.ActiveOn.Contains(drain.Node) => $"is still active on {drain.Node}",
+            CibChange.SetAttribute { Name: "standby", Value: not null } when HealthRules.LacksPromotion(resource)
+                && earlier.Value.Resources.Any(one => one.Id == resource.Id && !one.PromotedOn.IsEmpty) =>
+                ProblemOfRunning(resource),
             _ => null,
         };
+
+        // The coordinator drops a restart that it cannot carry out, so the idle cluster no longer shows the obstacle.
+        string ReasonOf(ResourcePlan resource) =>
+            resource.Text.Length == 0 && change is CibChange.SetMeta { Name: RestartRequests.Attribute }
+                ? PolicyEngine.Plan(CibChanges.Apply(after, change).Cib, now).Resources
+                    .First(one => one.Id == resource.Id).Text
+                : resource.Text;
 
         // A change can also stop a resource that it does not name, which then fails to start again. After a drain, an
         // earlier failure on the remaining nodes has the same effect.
@@ -57,14 +75,39 @@ internal static class OutcomeView
                    ?? (failed.Contains(resource.Id) && !EarlierPlacesOf(resource).IsEmpty
                        ? ProblemOfRunning(resource) : null)
                where problem is not null
+               let reason = ReasonOf(resource)
                select new FailedResourceReply(
-                   resource.Id, resource.Code,
-                   $"{resource.Id} {problem}{(resource.Text.Length > 0 ? $" ({resource.Text})" : "")}"),
+                   resource.Id, resource.Code, $"{resource.Id} {problem}{(reason.Length > 0 ? $" ({reason})" : "")}"),
         ];
+    }
+
+    // The coordinator repeats a failed attempt while the node is unclean, so any success counts. A request is canceled
+    // if its target reboots and rejoins before the result is committed.
+    private static FailedResourceReply[] FailuresOfFencing(FencingRecord request, Cib after) =>
+        after.Status.Fencing.SkipWhile(record => record.Id != request.Id)
+            .Where(record => record.Target == request.Target).ToList()
+            is [{ State: FencingState.Failed, Error: not FencingRecord.JoinedAgain } failed, ..] attempts
+        && attempts.TrueForAll(record => record.State == FencingState.Failed)
+            ? [new FailedResourceReply(request.Target, Cause.WaitsForFencing, $"fencing of {request.Target} failed ({failed.Error})")]
+            : [];
+
+    // True if no operation other than a monitor has run for the resource in between.
+    private static bool IsUntouched(string id, Cib before, Cib after)
+    {
+        IEnumerable<(string Node, HistoryEntry Entry)> Operations(Cib cib) =>
+            from node in cib.Status.Nodes
+            from history in node.History
+            where InstanceId.ResourceOf(history.ResourceId) == id
+            from entry in history.Entries
+            where entry.Operation != OperationName.Monitor
+            select (node.Name, entry);
+
+        return !Operations(after).Except(Operations(before)).Any();
     }
 
     private static string? ProblemOfRunning(ResourcePlan resource) =>
         resource.IsBlocked ? "is blocked"
         : resource.IsWanted && resource.ActiveOn.IsEmpty ? "is not running"
+        : HealthRules.LacksPromotion(resource) ? "is not promoted on any node"
         : null;
 }

@@ -26,7 +26,7 @@ internal static class PreviewView
 
     public static Preview Of(Cib cib, CibChange change, long now)
     {
-        var applied = CibChanges.Apply(cib, change);
+        var applied = MemberRoles.Apply(cib, change);
         var before = PolicyEngine.Plan(cib, now, withReasons: false);
         var plan = PolicyEngine.Plan(
             change is CibChange.Cleanup ? WithProbeResults(cib, applied.Cib)
@@ -100,8 +100,9 @@ internal static class PreviewView
         change is not CibChange.SetAttribute { Name: "standby", Value: not null } drain ? [] :
         [
             .. PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now).Resources
-                .Where(one => one is { IsWanted: true, IsManaged: true, Targets.IsEmpty: true }
-                    && one.ActiveOn.Contains(drain.Node))
+                .Where(one => one is { IsWanted: true, IsManaged: true } && one.ActiveOn.Contains(drain.Node)
+                    && (one.Targets.IsEmpty || (one.NeedsPromotion && one.PromotedOn.Contains(drain.Node)
+                        && one.Instances.All(instance => instance.NextRole != "Promoted"))))
                 .Select(one => one.Id)
                 .Except(cib.Configuration.Resources.Where(one => one is Primitive { IsFencingDevice: true })
                     .Select(one => one.Id)),

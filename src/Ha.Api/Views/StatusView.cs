@@ -213,6 +213,13 @@ internal static class StatusView
             yield return new AttentionReply($"{resource.Id}: {resource.Text}", $"ha why {resource.Id}");
         }
 
+        foreach (var resource in HealthRules.UnstoppableResources(cib, plan))
+        {
+            yield return new AttentionReply(
+                $"{resource.Id} should be stopped, but may still be running on {string.Join(", ", resource.ActiveOn)}, and the cluster is not stopping it.",
+                $"ha why {resource.Id}");
+        }
+
         foreach (var (resource, node) in HealthRules.IgnoredFailures(cib, plan))
         {
             yield return new AttentionReply(
@@ -347,9 +354,8 @@ internal static class StatusView
         var (cib, state) = (view.Cib, StateOf(known));
         var isUnconfirmed = known is not null && HealthRules.IsUnconfirmed(view, plan, known, local);
 
-        // Without an epoch, a fence device's location is irrelevant: any node can use it.
-        var isDown = known is not null && (view.IsActive || !primitive.IsFencingDevice)
-            && HealthRules.IsDown(view, plan, known, local);
+        // A stopped fence device is no outage: it is only not monitored, and nodes can still use it.
+        var isDown = known is not null && !primitive.IsFencingDevice && HealthRules.IsDown(view, plan, known, local);
         return new ResourceReply
         {
             Id = primitive.Id,

@@ -97,6 +97,7 @@ internal static class WhyNext
                 EditConfiguration(resource.Origin),
             Cause.ShutdownLock => [$"ha move {resource.Id} --to NODE     to release the lock and start it on another node"],
             Cause.NodeUnfenceable => ["ha fence test     run on each node to see the problem"],
+            Cause.NodeAboutToReset => ["ha fence history"],
             Cause.NoFencingDevice => ["ha apply     after you have added a fence device for each node to cluster.conf"],
             _ => [],
         };

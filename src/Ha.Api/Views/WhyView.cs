@@ -169,7 +169,8 @@ internal static class WhyView
     private static WhyReply OfNode(ReplicaView view, Plan plan, NodePlan node, IReadOnlyList<EventReply> events)
     {
         var fencing = HealthRules.FailedFencing(view, plan).FirstOrDefault(record => record.Target == node.Name)
-            ?? HealthRules.FencingOf(view).LastOrDefault(record => record.Target == node.Name);
+            ?? HealthRules.FencingOf(view).LastOrDefault(record =>
+                record.Target == node.Name && record.State == FencingState.Pending);
         if (!view.IsActive && node.Name != view.Self && !view.LinkMembers.Contains(node.Name) && node.IsOnline)
         {
             node = view.Hosts.Contains(node.Name)
@@ -187,7 +188,7 @@ internal static class WhyView
 
         causes.AddRange(view.PeerProblems.Where(problem => problem.Node == node.Name)
             .Select(problem => new CauseReply(OutageEvents.CodeOf(problem.Kind), node.Name, problem.Text, "")));
-        if (fencing is { State: not FencingState.Succeeded })
+        if (fencing is not null)
         {
             causes.Add(new CauseReply(
                 Cause.WaitsForFencing, node.Name,

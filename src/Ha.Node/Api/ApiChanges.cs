@@ -22,7 +22,7 @@ namespace Ha.Node.Api;
 /// therefore never enters the replicated log.</summary>
 internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog log)
 {
-    /// <summary>This host's wall-clock time in Unix seconds.</summary>
+    /// <summary>The cluster time in Unix seconds.</summary>
     public long Now => now();
 
     private readonly SemaphoreSlim _slots = new(ApiLimits.MaxChangesAtOnce);
@@ -170,7 +170,13 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        var outcome = await Propose(change, ApiServer.PrincipalOf(context), isAgent: false, cancel);
+        ChangeOutcome? outcome = null;
+        foreach (var step in MemberRoles.Before(before.Cib, change).Append(change))
+        {
+            outcome = outcome is null or ChangeOutcome.Ok
+                ? await Propose(step, ApiServer.PrincipalOf(context), isAgent: false, cancel) : outcome;
+        }
+
         if (change is CibChange.SetConfiguration && outcome is ChangeOutcome.Ok ok)
         {
             // The reply names the new revision, which this node may publish just after the commit.
@@ -180,7 +186,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             }
         }
 
-        var reply = ReplyOf(before, NodeCompletion.Of(before, change).Change, outcome, node.View.Cib.Revision);
+        var reply = ReplyOf(before, NodeCompletion.Of(before, change).Change, outcome!, node.View.Cib.Revision);
         await ApiServer.Write(context, reply, ReplyJson.Default.ChangeReply);
     }
 

@@ -94,12 +94,7 @@ internal sealed class ApiRoutes
             ? ApiServer.Refuse(context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted, refusal)
             : answer(context);
 
-    private static long Now()
-    {
-#pragma warning disable RS0030 // The interface's time is the time of day.
-        return DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-#pragma warning restore RS0030
-    }
+    private long Now() => _node.ClusterSeconds;
 
     private static Task RefuseQuery(HttpContext context, string error) =>
         ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, error);
@@ -150,7 +145,8 @@ internal sealed class ApiRoutes
         var (after, span, isWaiting) = (query.Number("after") ?? 0, query.Number("sinceMs"), query.Flag("wait"));
         var wanted = new EventFilter(
             query.Text("node"), query.Text("resource"), query.Text("kind"), query.Text("transition"),
-            span is { } length ? DateTimeOffset.FromUnixTimeSeconds(Now()).AddMilliseconds(-length) : null);
+            span is { } length ? DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds())
+                .AddMilliseconds(-length) : null);
         if (query.Error.Length > 0)
         {
             await RefuseQuery(context, query.Error);
@@ -191,11 +187,12 @@ internal sealed class ApiRoutes
     private bool IsSettled(ReplicaView view, long index) =>
         view.CommitIndex >= index && view.Cib.Status.Moves.IsEmpty
         && !RestartRequests.Of(view.Cib.Configuration).Any()
+        && view.Cib.Status.Fencing.All(record => record.State != FencingState.Pending)
         && !view.Cib.Status.Nodes.SelectMany(state => state.History).SelectMany(history => history.Entries)
             .Any(entry => entry.Status == OperationStatus.Pending)
         && _plans.Of(view, Now()).IsSettled;
 
-    private static CibReply ReplyOf(HttpContext context, ReplicaView view) => new()
+    private CibReply ReplyOf(HttpContext context, ReplicaView view) => new()
     {
         Node = view.Self,
         Active = view.IsActive,
@@ -204,6 +201,7 @@ internal sealed class ApiRoutes
         Coordinator = view.Epoch is EpochState.Active one ? one.Coordinator : "",
         Reason = view.Epoch is EpochState.Inactive inactive ? inactive.Reason : "",
         Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, view.Cib.Configuration), view.Cib),
+        Now = Now(),
         DetectionMs = view.DetectionTime > TimeSpan.Zero ? (long)view.DetectionTime.TotalMilliseconds : null,
         Fencing = view.UnloggedFencing.IsEmpty ? null : FenceView.History(HealthRules.FencingOf(view), null).Records,
     };

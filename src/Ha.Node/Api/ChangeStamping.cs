@@ -4,8 +4,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Api;
 
-/// <summary>Prepares a client's change for the log. The author comes from the socket credentials and the time from this
-/// node's clock, never from the client. Names are validated and free text is reduced to one line.</summary>
+/// <summary>Prepares a client's change for the log. The author comes from the socket credentials and the time from the
+/// cluster clock, never from the client. Names are validated and free text is reduced to one line.</summary>
 internal static class ChangeStamping
 {
     private static readonly string[] s_fencingActions = ["reboot", "off", "on"];

@@ -13,6 +13,10 @@ internal interface INodeGateway
     /// <summary>The latest committed state.</summary>
     ReplicaView View { get; }
 
+    /// <summary>The cluster time in Unix seconds. The times in the CIB are on this clock, which does not follow a step
+    /// of the host's wall clock.</summary>
+    long ClusterSeconds => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+
     /// <summary>What this daemon has observed outside the log.</summary>
     LocalFacts Local => LocalFacts.None;
 

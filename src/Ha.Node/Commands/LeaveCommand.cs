@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Ha.Actors.Membership;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.Cli;
 using Ha.Engine;
 using Ha.InformationBase.Model;
@@ -72,8 +73,11 @@ internal static class LeaveCommand
 
         var present = cib.Status.Nodes.Where(node => node is { IsMember: true, IsProcessUp: true })
             .Select(node => node.Name).ToValueList();
-        return (ShutdownRules.LeaveRefusal(cib, members, present, settings.Name),
-            $"{effect} The resources on this host first move to other nodes.");
+        var stopped = PreviewView.StoppedByDrain(
+            cib, PatchRules.Drain(settings.Name, isOn: true), TimeProvider.System.GetUtcNow().ToUnixTimeSeconds());
+        return (ShutdownRules.LeaveRefusal(cib, members, present, settings.Name), stopped.Count > 0
+            ? $"{effect} No other node can run {string.Join(", ", stopped)}, so this causes an outage."
+            : $"{effect} The resources on this host first move to other nodes.");
     }
 
     private static async Task<int> Leave(

@@ -85,6 +85,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private volatile bool _isAllStopped;
     private volatile bool _mayDisarm;
     private bool _isLeaveRequested;
+    private readonly Func<Cib, bool> _mayRunResources;
     private bool _isPublishingVersion;
     private TaskCompletionSource _stateChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ApiServer? _api;
@@ -97,8 +98,10 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _system = ActorSettings.Start(settings);
         _log = Logging.GetLogger(_system.EventStream, settings.Name);
         var started = StartRecordFile.Open(settings.StateDirectory, _system.Scheduler.Now);
-        var watchdog = HostWatchdog.Of(settings, started.Boot, cib => !_isAllStopped
-            && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun));
+
+        // The CIB lacks the stops that a node without quorum ran on its own, but the start record has them.
+        _mayRunResources = cib => !_isAllStopped && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun);
+        var watchdog = HostWatchdog.Of(settings, started.Boot, _mayRunResources);
         _watchdog = watchdog?.Feeder;
         _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db"));
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
@@ -307,7 +310,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         {
             // Disarm the watchdog only if no managed resource can still be running. Otherwise it stays armed, and
             // resets the host unless the next daemon feeds it in time.
-            if (_mayDisarm || _isAllStopped || !MayRunSomething(View.Cib))
+            if (_mayDisarm || !_mayRunResources(View.Cib))
             {
                 _watchdog?.DisarmOnExit();
             }
@@ -386,7 +389,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
     private long Now() => _system.Scheduler.Now.ToUnixTimeSeconds();
 
-    private bool MayRunSomething(Cib cib) => LeaveMachine.Remaining(cib, _settings.Name).Count > 0;
+    public long ClusterSeconds => View.Seconds(_system.Scheduler.MonotonicClock, _system.Scheduler.Now);
 
     private void OnReplica(object happened)
     {

@@ -136,7 +136,7 @@ internal sealed class MetricsCollector : IAsyncDisposable
         _routers.Dispose();
     }
 
-    private long Seconds => _time.GetUtcNow().ToUnixTimeSeconds();
+    private long Seconds => _node.ClusterSeconds;
 
     private async Task<T> WithLock<T>(Func<Task<T>> work, CancellationToken cancel)
     {

@@ -86,6 +86,7 @@ internal static class LiveResources
             IsBlocked = instances.Exists(instance => instance.IsBlocked),
             IsWanted = !run.Options.IsStopAll
                 && instances.Exists(instance => !instance.IsRemoved && !ResourceSettings.IsDisabled(instance)),
+            NeedsPromotion = instances[0].Top().Clone is { IsPromotable: true, PromotedMax: > 0 },
             InFlight = InFlight(run, holds, instances),
         };
     }

@@ -92,6 +92,11 @@ public static class ResumeProbes
         var migrating = LiveMigrations.Of(cib.Status.Nodes).Select(one => one.ResourceId).ToList();
         var byResource = new Dictionary<string, (bool Was, bool Is)>(StringComparer.Ordinal);
         var resumed = new Dictionary<(string, string), ResourceHistory>();
+
+        // A resource on a node in maintenance mode is unmanaged everywhere, so it may have been moved to any node.
+        var onPausedNodes = cib.Status.Nodes.Where(state => MaintenanceRules.IsNodeInMaintenance(paused, state.Name)
+                && !MaintenanceRules.IsNodeInMaintenance(cib, state.Name))
+            .SelectMany(ActivityChecks.PossiblyRunning).ToHashSet(StringComparer.Ordinal);
         foreach (var state in cib.Status.Nodes.Where(state => !MaintenanceRules.IsNodeInMaintenance(cib, state.Name)))
         {
             var wasPaused = MaintenanceRules.IsNodeInMaintenance(paused, state.Name);
@@ -105,7 +110,7 @@ public static class ResumeProbes
                         MaintenanceRules.IsUnmanaged(paused, id, ""), MaintenanceRules.IsUnmanaged(cib, id, ""));
                 }
 
-                if ((wasPaused || unmanaged.Was) && !unmanaged.Is)
+                if ((wasPaused || unmanaged.Was || onPausedNodes.Contains(id)) && !unmanaged.Is)
                 {
                     resumed[(id, state.Name)] = history;
                 }

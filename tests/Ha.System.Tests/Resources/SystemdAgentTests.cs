@@ -248,6 +248,25 @@ public sealed class SystemdAgentTests
             systemd.Calls.Where(call => call.StartsWith("StopUnit", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task A_managed_unit_that_was_found_running_gets_the_drop_in_once(bool isUnmanaged, int reloads)
+    {
+        await using var systemd = new StandInSystemd();
+        systemd.Units[Web] = new StandInUnit { Active = "active" };
+        using var agent = new SystemdAgent(systemd.Folder) { IsUnmanaged = _ => isUnmanaged };
+        var monitor = new AgentRequest
+        {
+            Agent = new AgentName("systemd", null, "nginx"), ResourceId = "web", Action = "monitor",
+            Interval = TimeSpan.FromMinutes(1), Timeout = TimeSpan.FromMinutes(1),
+        };
+        Assert.Equal(0, (await agent.Run(monitor, CancellationToken.None)).ExitCode);
+        Assert.Equal(0, (await agent.Run(monitor, CancellationToken.None)).ExitCode);
+        Assert.Equal(reloads, systemd.Calls.Count(call => call == "Reload"));
+        Assert.Equal(reloads, systemd.Units[Web].DropIns.Length);
+    }
+
     [Fact]
     public async Task Fifty_units_at_once_share_one_connection()
     {

@@ -180,6 +180,18 @@ public sealed class MembershipTests : IDisposable
     }
 
     [Fact]
+    public void A_restored_cluster_keeps_its_witness_when_a_file_is_applied()
+    {
+        Start("n1", "n2", "n3");
+        var file = _cib.Configuration;
+        var backup = file with { Nodes = file.Nodes.Select(one => one.Name == "n3" ? Witnesses.Mark(one) : one).ToValueList() };
+        var (log, _) = RecoveryRules.Restore(
+            new ReplicaLog { Meta = new LogMeta("", 0, 0, 0, []), Cib = Cib.Empty },
+            new CibChange.SetConfiguration(backup, "", null, ""), _engine, "n1", "new", "root");
+        Assert.Equal(["n3"], Witnesses.Of(Ha.InformationBase.ConfigFile.ClusterNodes.Of(log.Cib.Configuration)!.Complete(file)));
+    }
+
+    [Fact]
     public void Recovery_leaves_one_voter_in_a_new_cluster()
     {
         Start("n1", "n2", "n3");

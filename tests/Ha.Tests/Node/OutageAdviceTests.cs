@@ -262,6 +262,40 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
+    public void A_paused_dependent_fails_a_restart_and_degrades_a_stop()
+    {
+        Assert.Equal("ok", _world.Do("cluster", Base + """
+            resources.ip.agent = "ocf:lab:ip"
+            groups.g.members = [ip, web]
+            """));
+        Do("settle", "meta web maintenance true", "settle");
+        var restart = new CibChange.SetMeta("ip", RestartRequests.Attribute, "true", "");
+        var failure = Assert.Single(OutcomeView.Failures(restart, _world.Cib, _world.Cib, _world.Now));
+        Assert.StartsWith("ip was not restarted (", failure.Text, StringComparison.Ordinal);
+
+        Do("meta g target-role Stopped", "settle");
+        Assert.Contains(Status(Active()).Attention, item => item.Text.StartsWith("ip should be stopped", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_fence_agent_that_outlasts_its_request_shows_in_the_status_and_the_history()
+    {
+        var request = new FencingRecord { Id = "f 1", Target = "n3", Action = "reboot", Executor = "n1" };
+        _world.Apply(new CibChange.RequestFencing(request));
+        _world.Apply(new CibChange.RecordFencing(request.Id, FencingState.Failed, "", FencingRecord.JoinedAgain, _world.Now));
+        (string, bool) After(params LateFencing[] reports)
+        {
+            _world.Apply(new CibChange.SetAttribute("n1", LateFencing.Attribute, LateFencing.TextOf(reports), false, ""));
+            return (Assert.Single(FenceView.History(_world.Cib, null).Records).State,
+                Status(Active()).Attention.Any(item => item.Text.Contains("may still reset it", StringComparison.Ordinal)));
+        }
+
+        Assert.Equal(("pending", true), After(new LateFencing(request.Id, "n3", true, 0, "")));
+        Assert.Equal(("succeeded", false), After(new LateFencing(request.Id, "n3", false, _world.Now, "power")));
+        Assert.Equal(("failed", false), After());
+    }
+
+    [Fact]
     public void Status_shows_a_patch_in_progress()
     {
         _world.Apply(PatchLock.Replace(_world.Cib, new PatchLock("n2", PatchPhase.Running, _world.Now + 60), ""));

@@ -48,9 +48,7 @@ internal static class ChangeRun
             return call.Fail(error!);
         }
 
-#pragma warning disable RS0030 // The command line's time is the time of day.
-        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-#pragma warning restore RS0030
+        var now = state.Now ?? TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         if (check(cib) is { } nameError)
         {
             return call.Fail(ExitCode.NoSuchObject, nameError);

@@ -108,6 +108,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         call.Note($"Draining {Self}.");
         var error = await Drain();
         error ??= program.Length == 0 ? null : await Execute(program);
+        error ??= reboots ? null : await ProbeAgain();
         error ??= await HandOver(reboots);
         if (error is null && reboots)
         {
@@ -210,6 +211,21 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         {
             return $"{program[0]} could not be started ({new Win32Exception(e.NativeErrorCode).Message})";
         }
+    }
+
+    // A package script may have started a service that the cluster manages.
+    private async Task<string?> ProbeAgain()
+    {
+        var services = _cib.Configuration.Resources.Where(one => one is not Primitive { IsFencingDevice: true });
+        foreach (var resource in services)
+        {
+            if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "ha node patch")))
+            {
+                return $"{resource.Id} could not be probed again";
+            }
+        }
+
+        return null;
     }
 
     private async Task<string?> HandOver(bool reboots)

@@ -94,7 +94,7 @@ internal static class RestartCommand
             .SelectMany(set => set.Values.Where(pair => pair.Name == Role).Select(pair => (set.Id, pair.Value)))
             .ToList();
         before = roles.FirstOrDefault(role => role.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).Value;
-        return (before ?? roles.FirstOrDefault().Value) == Stopped
+        return string.Equals(before ?? roles.FirstOrDefault().Value, Stopped, StringComparison.OrdinalIgnoreCase)
             ? $"{resource} is disabled. Run 'ha start {resource}' to enable it." : null;
     }
 }

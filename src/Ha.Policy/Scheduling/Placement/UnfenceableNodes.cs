@@ -3,7 +3,8 @@ using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
 
-/// <summary>Keeps resources from starting on a node that has reported that fencing it would have no effect.</summary>
+/// <summary>Keeps resources from starting on a node that has reported that fencing it would have no effect, or that
+/// a fence agent may be about to reset.</summary>
 internal static class UnfenceableNodes
 {
     public static void Apply(PolicyRun run)
@@ -13,18 +14,25 @@ internal static class UnfenceableNodes
             if (node.IsOnline && SbdReport.ProblemOf(node.State) is { } problem)
             {
                 // What runs there is left alone. The fencer does not use fence_sbd against the node, so that is safe.
-                Ban(
-                    run, node, resource => !resource.IsFencingDevice && !resource.ActiveOn.Contains(node),
-                    $"fence_sbd could not reset that node ({problem})");
+                BanStarts(run, node, Cause.NodeUnfenceable, $"fence_sbd could not reset that node ({problem})");
+            }
+        }
+
+        foreach (var (target, executor) in LateFencing.ImminentResets(run.Cib.Status))
+        {
+            if (run.FindNode(target) is { IsOnline: true } node)
+            {
+                BanStarts(run, node, Cause.NodeAboutToReset, $"a fence agent on {executor} may be about to reset that node");
             }
         }
     }
 
-    private static void Ban(PolicyRun run, PolicyNode node, Func<PolicyResource, bool> isBanned, string text)
+    private static void BanStarts(PolicyRun run, PolicyNode node, string cause, string text)
     {
-        foreach (var resource in run.All().Where(resource => resource.IsPrimitive && isBanned(resource)))
+        foreach (var resource in run.All().Where(resource =>
+            resource is { IsPrimitive: true, IsFencingDevice: false } && !resource.ActiveOn.Contains(node)))
         {
-            Locations.ApplyNow(run, resource, node, Scores.MinusInfinity, Cause.NodeUnfenceable, text);
+            Locations.ApplyNow(run, resource, node, Scores.MinusInfinity, cause, text);
         }
     }
 }

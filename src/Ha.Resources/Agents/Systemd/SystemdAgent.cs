@@ -58,7 +58,11 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
             _watch.Unwatch(request.ResourceId);
         }
 
-        var run = new UnitRun(_bus, runDirectory, request.Action, unit, keepStopped, limit.Token);
+        var run = new UnitRun(_bus, runDirectory, request.Action, unit, keepStopped, limit.Token)
+        {
+            AdoptsUnit = request is { Action: OperationName.Monitor, Interval.Ticks: > 0 }
+                && !IsUnmanaged(request.ResourceId),
+        };
         var answer = await RunWithRetry(run, limit.Token);
         cancel.ThrowIfCancellationRequested();
         if (answer is { ExitCode: 0 } && request.Action is not (OperationName.Stop or "validate-all")

@@ -22,6 +22,10 @@ internal sealed class UnitRun(
     private bool _ignoresOrdering;
     private int _jobs;
 
+    /// <summary>True to add the drop-in to a unit that is active without it, because the cluster did not start
+    /// it.</summary>
+    public bool AdoptsUnit { get; init; }
+
     /// <summary>The unit's D-Bus object path; empty until it has been resolved.</summary>
     public string Path { get; private set; } = "";
 
@@ -62,6 +66,12 @@ internal sealed class UnitRun(
                     if (keepStopped && answer is { ExitCode: OcfExit.NotRunning })
                     {
                         await SubmitForTriggers(connection, "StopUnit");
+                    }
+
+                    if (AdoptsUnit && answer is { ExitCode: 0 } && !File.Exists(UnitDropIn.PathOf(runDirectory, _unit))
+                        && UnitDropIn.Write(runDirectory, _unit).Length == 0)
+                    {
+                        await LoadDropIn(connection, path);
                     }
 
                     return answer is null ? null : Finish(answer);
@@ -206,8 +216,8 @@ internal sealed class UnitRun(
     private async Task<UnitStep.Answer?> LoadDropIn(DbusConnection connection, string path)
     {
         var file = UnitDropIn.PathOf(runDirectory, _unit);
-        if (action != OperationName.Start || _last!.DropIns.Contains(file, StringComparer.Ordinal) || !File.Exists(
-            file))
+        if ((action != OperationName.Start && !AdoptsUnit) || _last!.DropIns.Contains(file, StringComparer.Ordinal)
+            || !File.Exists(file))
         {
             return null;
         }

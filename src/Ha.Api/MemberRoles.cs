@@ -1,0 +1,36 @@
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api;
+
+/// <summary>Makes <c>ha stop</c> of a group or clone apply to all its members. As in Pacemaker, a member's own
+/// target-role overrides its parent's, so a member that was started by name would otherwise keep running.</summary>
+internal static class MemberRoles
+{
+    private const string Role = "target-role";
+
+    // Roles are compared without case. This spelling marks the members that the next start of a parent enables again.
+    private const string StoppedWithParent = "stopped";
+
+    /// <summary>Returns the changes that must precede a change of a group's or clone's target-role.</summary>
+    public static IEnumerable<CibChange> Before(Cib cib, CibChange change)
+    {
+        if (change is not CibChange.SetMeta { Name: Role, Value: "Stopped" or "Started" } set)
+        {
+            return [];
+        }
+
+        var stops = set.Value == "Stopped";
+        return NameLookup.AllResources(cib.Configuration).Where(one => one.Id == set.ResourceId)
+            .SelectMany(ResourceTree.Of).Where(member => member.Id != set.ResourceId)
+            .Where(member => member.Meta.EffectiveValue(Role) is var role
+                && (stops ? string.Equals(role, "Started", StringComparison.OrdinalIgnoreCase)
+                    : role == StoppedWithParent && member.Meta.Any(own => own.Id == CibChange.LivePrefix + member.Id
+                        && own.Values.Any(pair => pair.Name == Role))))
+            .Select(member => set with { ResourceId = member.Id, Value = stops ? StoppedWithParent : "Started" });
+    }
+
+    /// <summary>Applies a change together with the changes that precede it, for a preview.</summary>
+    public static ApplyResult Apply(Cib cib, CibChange change) =>
+        CibChanges.Apply(Before(cib, change).Aggregate(cib, (state, one) => CibChanges.Apply(state, one).Cib), change);
+}

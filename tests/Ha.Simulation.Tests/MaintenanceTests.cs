@@ -1,0 +1,65 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary>Maintenance mode, combined with shutdowns and quorum loss, stops and resets nothing.</summary>
+[Collection("one world at a time")]
+public sealed class MaintenanceTests
+{
+    private const string Resources = """
+        resources { db.agent = "ocf:lab:a", app.agent = "ocf:lab:b" }
+        constraints.location { one { rsc = db, node = n1, score = 10 }, two { rsc = app, node = n2, score = 10 } }
+
+        """;
+
+    private const string Device = "fencing.power.agent = fence_lab\n";
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_that_a_paused_resource_on_another_node_depends_on_shuts_down_without_being_fenced(bool isByNode)
+    {
+        using var scene = Started(Device + "constraints.order.after { first = db, then = app }");
+        scene.Commit(isByNode
+            ? new CibChange.SetAttribute("n2", "maintenance", "true", IsPermanent: true, "")
+            : new CibChange.SetMeta("app", "maintenance", "true", ""));
+        scene.Cluster.Leave("n1", keepsResources: false, TimeSpan.FromHours(1));
+        scene.Stays(() => scene.Where("app") == "n2", seconds: 300);
+        Assert.Empty(scene.Cib.Status.Fencing);
+        Assert.Null(scene.Cluster["n1"].Daemon);
+        Assert.Matches("^n[23]$", scene.Where("db"));
+    }
+
+    [Fact]
+    public void The_watchdog_does_not_reset_a_host_whose_daemon_stops_with_only_paused_resources()
+    {
+        using var scene = Started("cluster.properties.fencing-watchdog-timeout = 20s", TimeSpan.FromSeconds(10));
+        scene.Commit(new CibChange.SetMeta("db", "maintenance", "true", ""));
+        scene.Cluster.Leave("n1", keepsResources: false, TimeSpan.FromHours(1));
+        scene.Stays(() => scene.Where("db") == "n1", seconds: 300);
+        Assert.Null(scene.Cluster["n1"].Daemon);
+    }
+
+    [Fact]
+    public void A_loss_of_quorum_in_maintenance_mode_keeps_the_attributes_that_agents_have_set()
+    {
+        using var scene = Started(Device);
+        scene.Commit(new CibChange.SetAttribute("n1", "ready", "1", IsPermanent: false, "an agent"));
+        scene.Commit(new CibChange.SetProperty("maintenance-mode", "true", ""));
+        scene.Stays(() => true, seconds: 2);
+        scene.Cluster.Leave("n2", keepsResources: false, TimeSpan.FromMinutes(1));
+        scene.Cluster.Leave("n3", keepsResources: false, TimeSpan.FromMinutes(1));
+        scene.Until(() => scene.Cluster["n1"].View is { IsActive: false, LinkMembers.Count: 1 });
+        scene.Stays(() => scene.Where("db") == "n1", seconds: 120);
+        Assert.Equal("1", scene.Cib.Status.Find("n1")!.Attributes.EffectiveValue("ready"));
+    }
+
+    private static Scene Started(string more, TimeSpan? watchdog = null)
+    {
+        var scene = new Scene(3, isEmbedded: true, watchdog);
+        scene.Apply(Resources + more);
+        scene.Until(() => scene.Where("db") == "n1" && scene.Where("app") == "n2");
+        scene.Stays(() => true, seconds: 5);
+        return scene;
+    }
+}

@@ -1,0 +1,128 @@
+using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+using Ha.Policy.Live;
+using Ha.Tests.Policy;
+
+namespace Ha.Tests.Node;
+
+/// <summary>Commands have the effect that they name, and the status and <c>--wait</c> report it truthfully.</summary>
+public sealed class CommandOutcomeTests
+{
+    private const string Base = """
+        cluster { name = t }
+        nodes { n1 { id = 1 }, n2 { id = 2 } }
+        fencing { power { agent = fence_lab, targets = [n1, n2] } }
+        resources { fs.agent = "ocf:lab:fs", app.agent = "ocf:lab:app" }
+        groups.web.members = [fs, app]
+        constraints.location.there { rsc = web, node = n1, score = 50 }
+
+        """;
+
+    private readonly PolicyWorld _world = new(0);
+
+    [Theory]
+    [InlineData("", "fs")]
+    [InlineData("", "app")]
+    [InlineData("resources.fs.meta.target-role = Started", "")]
+    public void A_group_stops_and_starts_as_a_whole_although_a_member_has_its_own_role(string more, string started)
+    {
+        Start(more);
+        if (started.Length > 0)
+        {
+            SetRole(started, "Started");
+        }
+
+        SetRole("web", "Stopped");
+        Assert.Equal(("HEALTHY", ""), (Status().State, Running()));
+        SetRole("web", "Started");
+        Assert.Equal(("HEALTHY", "app fs"), (Status().State, Running()));
+    }
+
+    [Fact]
+    public void A_member_that_was_stopped_by_name_stays_stopped_when_its_group_starts()
+    {
+        Start("");
+        SetRole("app", "Stopped");
+        SetRole("web", "Stopped");
+        SetRole("web", "Started");
+        Assert.Equal("fs", Running());
+    }
+
+    [Fact]
+    public void A_drain_that_leaves_no_promoted_instance_is_an_outage()
+    {
+        Start("resources.db.agent = \"ocf:lab:db\"\nclones.db-clone { of = db, meta.promotable = true }");
+        Do("attribute n1 master-db 100", "settle");
+        Assert.NotEqual("DOWN", Status().State);
+
+        var (before, drain) = (_world.Cib, new CibChange.SetAttribute("n1", "standby", "on", true, ""));
+        Assert.Equal(["db"], PreviewView.StoppedByDrain(before, drain, _world.Now));
+        _world.Apply(drain);
+        Do("settle");
+        Assert.Equal("DOWN", Status().State);
+        Assert.StartsWith(
+            "db is not promoted", Assert.Single(OutcomeView.Failures(drain, before, _world.Cib, _world.Now)).Text,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_fence_device_without_a_node_degrades_the_cluster_but_is_no_outage()
+    {
+        Start("constraints.location.away { rsc = power, node = n2, score = -INFINITY }");
+        _world.Apply(PatchRules.Drain("n1", isOn: true));
+        Do("settle");
+        Assert.Equal(("DEGRADED", "app fs"), (Status().State, Running()));
+    }
+
+    [Theory]
+    [InlineData(FencingState.Succeeded, "", 0)]
+    [InlineData(FencingState.Failed, FencingRecord.JoinedAgain, 0)]
+    [InlineData(FencingState.Failed, "wrong password", 1)]
+    public void Manual_fencing_fails_the_command_if_the_device_fails(FencingState state, string error, int failures)
+    {
+        Start("");
+        Do("leave n2", "settle");
+        var (before, request) = (_world.Cib, new CibChange.RequestFencing(new FencingRecord { Id = "f", Target = "n2", Action = "off" }));
+        _world.Apply(request);
+        _world.Apply(new CibChange.RecordFencing("f", state, "power", error, _world.Now));
+        Assert.Equal(failures, OutcomeView.Failures(request, before, _world.Cib, _world.Now).Count);
+    }
+
+    [Fact]
+    public void The_resources_of_a_node_that_leaves_maintenance_mode_are_probed_on_all_nodes()
+    {
+        Start("");
+        Do("attribute n1 maintenance true", "settle");
+        var paused = _world.Cib.Configuration;
+        _world.Apply(new CibChange.SetAttribute("n1", "maintenance", "false", IsPermanent: true, ""));
+        Assert.Equal(
+            ["app n1", "app n2", "fs n1", "fs n2"],
+            ResumeProbes.Plan(paused, _world.Cib, _world.Now)!.Actions.Select(one => $"{one.ResourceId} {one.Node}").Order());
+    }
+
+    private void Start(string more)
+    {
+        Assert.Equal("ok", _world.Do("cluster", Base + more));
+        Do("join n1 n2", "settle");
+    }
+
+    private void SetRole(string resource, string role)
+    {
+        var change = new CibChange.SetMeta(resource, "target-role", role, "");
+        MemberRoles.Before(_world.Cib, change).Append(change).ToList().ForEach(one => _world.Apply(one));
+        Do("settle");
+    }
+
+    private string Running() => string.Join(' ', PolicyEngine.Plan(_world.Cib, _world.Now).Resources
+        .Where(one => one is { Collective: "web", ActiveOn.IsEmpty: false }).Select(one => one.Id).Order());
+
+    private StatusReply Status() => StatusView.Of(
+        new ReplicaView("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2"], "n1"), 9, ["n1", "n2"]),
+        PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now);
+
+    private void Do(params string[] commands) => Array.ForEach(commands, command => _world.Do(command, ""));
+}
