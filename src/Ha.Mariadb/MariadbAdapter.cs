@@ -1,5 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Resources.Database;
+using MySqlConnector;
 
 namespace Ha.Mariadb;
 
@@ -9,6 +10,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     private const string ForeignServerError =
         "the running server was not started by the cluster and must be restarted. To keep systemd from starting it, run 'systemctl disable "
         + "mariadb.socket mariadb' (for MySQL, 'systemctl disable mysql')";
+
+    private const string AccessDenied = "28000";
+
+    // ER_ACCOUNT_HAS_BEEN_LOCKED of MySQL and of MariaDB.
+    private static readonly int[] s_lockedAccountErrors = [3118, 4151];
 
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
 
@@ -90,6 +96,29 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 
         var isPrimary = !status.IsReadOnly && _server.Facts.Record?.Primary == _server.Facts.Cluster.Self;
         return (isPrimary ? ServerRole.Primary : ServerRole.Standby, status.IsOurs ? "" : ForeignServerError);
+    }
+
+    /// <inheritdoc/>
+    public async Task<string> CheckLogin()
+    {
+        try
+        {
+            using var session = await MariadbSession.Open(_server.Settings, _server.Account);
+            return "";
+        }
+        catch (MySqlException e) when (e.SqlState == AccessDenied || s_lockedAccountErrors.Contains(e.Number))
+        {
+            return e.Message;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task ObserveForeign(CancellationToken cancel)
+    {
+        if (_server.Facts.Record?.Primary == _server.Facts.Cluster.Self)
+        {
+            await UnloggedWrites.Check(_server, await _server.QueryStatus(cancel), cancel);
+        }
     }
 
     /// <inheritdoc/>

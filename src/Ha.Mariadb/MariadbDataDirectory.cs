@@ -24,7 +24,7 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
         ["mysql", "performance_schema", "sys", "lost+found", StagingName, Seed, Complete, Moving];
 
     /// <summary>The subdirectory in which a copy is assembled before it replaces the data.</summary>
-    public const string StagingName = "ha-new";
+    public const string StagingName = DataDirectorySwap.StagingName;
 
     /// <summary>The name of the init file that contains <see cref="ServerDialect.InitFileSql"/>.</summary>
     public const string InitFile = "ha-first.sql";

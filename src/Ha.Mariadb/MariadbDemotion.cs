@@ -48,8 +48,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
         if (isAtRest && server.IsComplete && server.DataDirectory.Marker is { } marker
             && await server.QueryStatus(CancellationToken.None) is { } last && !isDiverged(last))
         {
-            server.DataDirectory.Write(
-                marker with { Run = MariadbMarker.Clean, Gtid = GtidText.MergeAll(last.Logged, last.Applied) });
+            MarkClean(marker with { Gtid = GtidText.MergeAll(last.Logged, last.Applied) });
         }
 
         if (isAtRest)
@@ -71,6 +70,18 @@ internal sealed class MariadbDemotion(MariadbServer server)
             && (await server.Execute("set global transaction read write", cancel)).Length == 0)
         {
             (server.GuardedAt, _mayBeGuarded) = (null, false);
+        }
+    }
+
+    private void MarkClean(MariadbMarker marker)
+    {
+        try
+        {
+            server.DataDirectory.Write(marker with { Run = MariadbMarker.Clean });
+        }
+        catch (IOException)
+        {
+            // On a full disk, the server still shuts down cleanly. Without the mark, its data only counts as incomplete.
         }
     }
 

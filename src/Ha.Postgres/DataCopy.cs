@@ -8,7 +8,7 @@ namespace Ha.Postgres;
 /// account that owns the data.</summary>
 internal sealed class DataCopy
 {
-    private const string FreshName = "ha-new";
+    private const string FreshName = DataDirectorySwap.StagingName;
     private const string CompleteName = "ha-complete";
     private const string VersionFile = "PG_VERSION";
     private const string LogName = "pg_wal";

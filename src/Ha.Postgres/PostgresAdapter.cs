@@ -1,5 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Resources.Database;
+using Npgsql;
 
 namespace Ha.Postgres;
 
@@ -58,6 +59,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     public bool IsBusy => server.IsFull;
 
     /// <inheritdoc/>
+    public bool MayBePrimary => server.DataDirectory.State() != DataState.Standby;
+
+    /// <inheritdoc/>
     public string MissingData => _data.Missing;
 
     /// <inheritdoc/>
@@ -67,8 +71,24 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     public Task<string> CheckInstalled(CancellationToken cancel) => Task.FromResult(server.Programs.CheckInstalled());
 
     /// <inheritdoc/>
-    public Task<string> CheckBeforeStart(CancellationToken cancel) =>
-        Task.FromResult(server.DataDirectory.HasData ? server.DataDirectory.Control().Error : "");
+    public async Task<string> CheckBeforeStart(CancellationToken cancel) =>
+        server.DataDirectory.HasData && server.DataDirectory.Control().Error is { Length: > 0 } error ? error
+            : await server.Programs.CheckDataDirectory(cancel);
+
+    /// <inheritdoc/>
+    public async Task<string> CheckLogin()
+    {
+        try
+        {
+            using var session = await PostgresSession.Open(server.Settings, server.Account, "ha:postgresql login check");
+            return "";
+        }
+        catch (NpgsqlException e) when (e.SqlState is ['2', '8', ..] || e.Message.StartsWith("No password", StringComparison.Ordinal))
+        {
+            // Class 28 is "invalid authorization specification". Npgsql has no code for a password that it lacks.
+            return e.Message;
+        }
+    }
 
     /// <inheritdoc/>
     public async Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel) =>
@@ -137,7 +157,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
     /// <inheritdoc/>
     public bool HasRoomForCopy() => DataDirectories.All(directory =>
-        DiskSpace.HasRoomForCopy(server.Account, directory, name => name is not ("pg_wal" or "ha-new") && name.Length != 24));
+        DiskSpace.HasRoomForCopy(
+            server.Account, directory, name => name is not ("pg_wal" or DataDirectorySwap.StagingName) && name.Length != 24));
 
     /// <inheritdoc/>
     public Task<string> Restore(SettingDrift drift, CancellationToken cancel)
@@ -292,6 +313,15 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         {
             yield return new SettingDrift(
                 SynchronousCommit, $"commits do not wait for a standby for {overrides}. Reset synchronous_commit with ALTER ROLE or ALTER DATABASE", CanRestore: false);
+        }
+
+        foreach (var twins in status.Standbys.Where(one => role == ServerRole.Primary && one.State == "streaming")
+            .CountBy(one => one.Name).Where(count => count.Value > 1 && server.Facts.Cluster.Nodes.Contains(count.Key)))
+        {
+            yield return new SettingDrift(
+                "application_name",
+                $"several standbys connect as {twins.Key}, so a server outside the cluster can acknowledge commits that a failover would lose. Change the application_name in that server's primary_conninfo",
+                CanRestore: false);
         }
 
         if (role == ServerRole.Standby && status.IsDelayed)

@@ -41,6 +41,14 @@ internal sealed class PostgresPrograms(
                 ? $"; the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, so install that version or set the parameter bindir to the directory of its binaries" : "");
     }
 
+    /// <summary>Returns an error if the configuration file sets another data directory, otherwise empty. That setting
+    /// overrides the command line, so the server would open data that the agent has not prepared as a standby.</summary>
+    public async Task<string> CheckDataDirectory(CancellationToken cancel) =>
+        await Setting("data_directory", cancel) is ['/', ..] other && other.TrimEnd('/') != settings.Data.TrimEnd('/')
+        && !(FileStatus.Of(other) is { } found && FileStatus.Of(settings.Data)?.IsSameAs(found) == true)
+            ? SafeText.Of($"data_directory is {other} in {settings.ConfigFile ?? "postgresql.conf"}, but the resource's pgdata is {settings.Data}. Set both to the same directory")
+            : "";
+
     /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
     /// the daemon.</summary>
     /// <param name="timeline">The timeline to recover along; null for the latest.</param>

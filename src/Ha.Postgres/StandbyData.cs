@@ -50,7 +50,7 @@ internal sealed class StandbyData(PostgresServer server)
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            // The next status query reports a connection that is lost for good.
+            // The next status query reports the error if the connection cannot be opened again.
         }
     }
 }

@@ -10,6 +10,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     private const string AppendOnly = "appendonly";
 
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_loginTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_configInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_hostInterval = TimeSpan.FromSeconds(2);
@@ -98,6 +99,22 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         : (server.MayStayPrimary(status) ? ServerRole.Primary : ServerRole.Standby, "");
 
     /// <inheritdoc/>
+    public async Task<string> CheckLogin()
+    {
+        var cluster = server.Facts.Cluster;
+        try
+        {
+            using var session = await server.Connect(cluster.AddressOf(cluster.Self), s_loginTimeout, CancellationToken.None);
+            return await session.Send(s_loginTimeout, CancellationToken.None, "ping") is RespReply.Error refusal
+                && refusal.Reason.StartsWith("NOAUTH", StringComparison.Ordinal) ? refusal.Reason : "";
+        }
+        catch (IOException e) when (e.Message.StartsWith(RedisSession.LoginRefused, StringComparison.Ordinal))
+        {
+            return e.Message;
+        }
+    }
+
+    /// <inheritdoc/>
     public void Reset(bool isPromoted)
     {
         _follower.Reset();
@@ -136,12 +153,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         var own = server.Describe(status);
         var isReplicating = _follower.IsReplicating(status);
         SaveProgress(role, own, isReplicating);
-        if (status is { IsAofEnabled: true, IsRewritingAof: false, IsSyncing: false }
-            && files is { Marker: not null, Latest: not RedisFile.Aof } && files.HasAof(server.Config))
-        {
-            server.RecordLatest(RedisFile.Aof);
-        }
-
+        TrackLatestFile(status);
         var config = _config.Poll(() => Task.FromResult<RedisConfig?>(server.ReadConfig())) ?? server.Config;
         return new ServerView(ServerPhase.Up)
         {
@@ -281,6 +293,20 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     /// <inheritdoc/>
     public Task<StopOutcome> Stop(TimeSpan limit) => _demotion.Stop(limit);
 
+    private void TrackLatestFile(RedisStatus status)
+    {
+        var files = server.Files;
+        if (status is { IsAofEnabled: true, IsRewritingAof: false, IsSyncing: false }
+            && files is { Marker: not null, Latest: not RedisFile.Aof } && files.HasAof(server.Config))
+        {
+            server.RecordLatest(RedisFile.Aof);
+        }
+        else if (!status.IsAofEnabled && files.Latest == RedisFile.Aof && files.IsSnapshotNewer(server.Config))
+        {
+            server.RecordLatest(RedisFile.Rdb);
+        }
+    }
+
     private Divergence? FindDivergence(RedisStatus status) => server.Files.Marker?.Run == RedisMarker.Written
         ? new Divergence("replica-read-only was set to no or REPLICAOF was run by hand, so the data of this replica may have changed") { HasOwnWrites = true }
         : _follower.MustKeepData(status) ? new Divergence("a full resync from the primary will replace this replica's data") { IsRoutine = true } : null;
@@ -323,7 +349,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         var problems = _hostProblems.Poll(() => Task.FromResult<string[]>(
         [
             RedisUnit.Warning(server.Settings, server.Process.Id, status), server.Files.ExternalData(config),
-            RedisHostInspection.Rewritten(server.Settings, config),
+            RedisHostInspection.Rewritten(server.Settings, config), server.Files.SavedReplicaUsers(config),
         ]));
         var denied = replies?.OfType<RespReply.Error>().FirstOrDefault(
             refusal => refusal.Reason.StartsWith("NOPERM", StringComparison.Ordinal))?.Reason ?? _permissions.Poll(FindDenied);

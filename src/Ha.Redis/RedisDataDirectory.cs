@@ -79,6 +79,18 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     public bool HasAof(RedisConfig config) =>
         account.Impersonate(() => config.LogFiles.Any(name => File.Exists(PathOf(name))));
 
+    /// <summary>True if the snapshot was written after the last write to the append-only file.</summary>
+    public bool IsSnapshotNewer(RedisConfig config) => account.Impersonate(() => config.LogFiles
+        .Select(file => PathOf(file.Split('/')[0]))
+        .SelectMany(entry => Directory.Exists(entry) ? Directory.GetFiles(entry) : [entry])
+        .All(file => File.GetLastWriteTimeUtc(file) < File.GetLastWriteTimeUtc(PathOf(config.SnapshotFile))));
+
+    /// <summary>Returns a warning if the ACL file has the users with which replicas connect, otherwise empty.</summary>
+    public string SavedReplicaUsers(RedisConfig config) => config.Value("aclfile") is { Length: > 0 } file
+        && Read(file).Split('\n').Any(line => line.StartsWith($"user {RedisServer.UserOf("")}", StringComparison.Ordinal))
+            ? SafeText.Of($"ACL SAVE has saved the replicas' users, so a server that is started by hand could overwrite the data of its replicas. In {file}, remove the lines that begin with 'user ha-'")
+            : "";
+
     /// <summary>Returns a warning if a snapshot or an append-only file is stored elsewhere, otherwise empty. The marker
     /// would not show that such a file was restored, and a re-clone could not keep it.</summary>
     public string ExternalData(RedisConfig config) => account.Impersonate(() => config.LogFiles

@@ -10,6 +10,9 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
     /// <summary>The name of the drift for the replicas' ACL users.</summary>
     public const string AclDrift = "the replicas' ACL users";
 
+    // The additional time for a replica that was just allowed to connect, which is its longest pause between attempts.
+    private const int ConnectSeconds = 2;
+
     // How long a replica must be offline before its ACL user is disabled. A replica that merely lost its connection
     // reconnects within this time.
     private static readonly TimeSpan s_offlineTimeout = TimeSpan.FromSeconds(1);
@@ -124,7 +127,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         foreach (var node in nodes)
         {
             _deniedAt.Remove(node);
-            _seen[node] = server.Time.GetTimestamp();
+            _seen[node] = server.Time.GetTimestamp() + (ConnectSeconds * server.Time.TimestampFrequency);
         }
 
         return await server.Execute(cancel, [.. nodes.Select(server.AllowReplica)]);
@@ -136,8 +139,9 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         var seen = new List<RedisReplicaView>();
         foreach (var (node, address) in addresses)
         {
+            // A replica that is receiving its first copy is connected, but not online. That can take hours.
             var follower = status.Replicas.FirstOrDefault(one => one.Address == address && one.IsOnline);
-            if (follower is not null || !_seen.ContainsKey(node))
+            if (status.Replicas.Any(one => one.Address == address) || !_seen.ContainsKey(node))
             {
                 _seen[node] = server.Time.GetTimestamp();
             }

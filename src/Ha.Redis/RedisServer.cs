@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Ha.Resources.Agents;
 using Ha.Resources.Database;
+using Ha.Resources.Linux.Processes;
 
 namespace Ha.Redis;
 
@@ -325,6 +326,13 @@ internal sealed class RedisServer : DatabaseServer
         var began = Time.GetTimestamp();
         if (!Process.Find() || await QueryStatus(CancellationToken.None) is not { IsLoading: false } last)
         {
+            if (Process.IsAlive() && LastError.Contains(RedisSession.LoginRefused, StringComparison.Ordinal))
+            {
+                // The server is healthy, and saves its data on SIGTERM. Its final position is unknown.
+                Process.Signal(NativeProcess.Terminate);
+                return await WaitForExit(began, limit) is var ended and not StopOutcome.Clean ? ended : StopOutcome.Aborted;
+            }
+
             return await Kill(Process.IsAlive() ? StopOutcome.Aborted : StopOutcome.Clean, limit);
         }
 

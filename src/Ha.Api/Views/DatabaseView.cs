@@ -11,6 +11,8 @@ namespace Ha.Api.Views;
 /// <param name="Type">The agent's name without its class.</param>
 internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string Type)
 {
+    private const int MaxSwitchoverLagSeconds = 5;
+
     /// <summary>The committed sync record; null before the first promotion.</summary>
     public SyncRecord? Record =>
         SyncRecord.TryParse(Cib.Configuration.Property(NameOf(DatabaseNames.Record)), out var record) ? record : null;
@@ -55,7 +57,9 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     public string? WhyNotPromotable(string node)
     {
         var score = int.TryParse(Attribute(node, $"master-{Id}"), CultureInfo.InvariantCulture, out var own) ? own : 0;
-        return Primary is null || Primary == node || score > 0 ? null
+        return Primary is null || Primary == node ? null
+            : score > 0 ? ServerOn(node).LagSeconds is >= MaxSwitchoverLagSeconds and var lag
+                ? $"the replica on {node} is {lag} s behind, and writes would be blocked until it has caught up" : null
             : score == PromotionScoreRules.Excluded ? $"{node} is marked no-promote or no-sync"
             : $"the server on {node} is not ready to be promoted";
     }

@@ -52,10 +52,19 @@ internal static class FeasibilityView
             : null;
 
     // A move outweighs any promotion score. The agent would refuse the promotion only after the primary was demoted.
-    private static string? WhyNotPromoted(Cib cib, CibChange.RequestMove move) =>
-        move.ToNode is { } to && DatabaseView.Find(cib, move.ResourceId) is { } database
-        && database.WhyNotPromotable(to) is { } why
-            ? $"{move.ResourceId} cannot move to {to}: {why}. For details, run 'ha why {database.Id}'" : null;
+    private static string? WhyNotPromoted(Cib cib, CibChange.RequestMove move)
+    {
+        if (DatabaseView.Find(cib, move.ResourceId) is not { } database)
+        {
+            return null;
+        }
+
+        var reasons = Witnesses.OtherNodes(cib.Configuration).Select(node => node.Name)
+            .Where(node => move.ToNode is { } to ? node == to : node != database.Primary)
+            .Select(database.WhyNotPromotable).ToList();
+        return reasons.Count == 0 || reasons.Contains(null) ? null
+            : $"{move.ResourceId} cannot move{(move.ToNode is null ? "" : $" to {move.ToNode}")}: {string.Join("; ", reasons)}. For details, run 'ha why {database.Id}'";
+    }
 
     // Executes the move in a simulation, ends it, and plans again. A promotable clone is not checked, because its agent
     // changes the promotion scores during the move.

@@ -7,6 +7,9 @@ namespace Ha.Resources.Database;
 /// mount point.</summary>
 internal static class DataDirectorySwap
 {
+    /// <summary>The name of the staging subdirectory, which receives a copy.</summary>
+    public const string StagingName = "ha-new";
+
     /// <summary>The name of the staging subdirectory while its entries are being moved up into the data
     /// directory.</summary>
     public const string MovingName = "ha-moving";

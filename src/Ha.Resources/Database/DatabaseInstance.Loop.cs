@@ -96,17 +96,27 @@ internal sealed partial class DatabaseInstance
         {
             await Adapter.Hold(cancel);
         }
+        else
+        {
+            await Adapter.ObserveForeign(cancel);
+        }
 
         await Volunteer(cancel);
         await ManageKeptData(cancel);
     }
 
-    // An operation that the scheduler has ordered is completed even if maintenance mode has begun since.
+    // A start that the scheduler has requested is completed even if maintenance mode has begun since.
     private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(
-        CancellationToken cancel, bool isOrdered = false)
+        CancellationToken cancel, bool ignoresPause = false)
     {
         var observed = await Adapter.Observe(_state.Role, cancel);
-        var cluster = isOrdered ? View() with { IsPaused = false } : View();
+        if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
+        {
+            var problem = SafeText.Of($"the agent can no longer log in, so a failover or a restart of ha can fail ({refusal}). Restore its access, or update the resource's credentials");
+            observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
+        }
+
+        var cluster = ignoresPause ? View() with { IsPaused = false } : View();
         var server = DatabaseMachine.Qualify(observed, cluster);
         if (cluster is { IsPrimaryUp: true, IsLastPrimary: false, IsPaused: false }
             && (server.NeedsFirstCopy || server.Divergence is not null

@@ -1,3 +1,4 @@
+using Ha.Resources.Agents;
 using static Ha.InformationBase.Model.OcfExit;
 
 namespace Ha.Resources.Database;
@@ -13,6 +14,7 @@ internal sealed partial class DatabaseInstance : IDisposable
 
     private static readonly TimeSpan s_readyInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_loginInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(10);
     private static readonly DatabaseDecision s_joining = new(DatabaseAction.Wait, "the server is joining as a replica");
     private static readonly DatabaseDecision s_idle = new(DatabaseAction.Wait);
@@ -22,6 +24,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     private readonly PromotionPoll _poll;
     private readonly FailoverTimings _timings;
     private readonly ServerLock _serverLock = new();
+    private readonly PeriodicCheck<string> _login;
     private readonly Action _ended;
     private readonly long _origin;
 
@@ -42,6 +45,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     {
         (Adapter, _server, _facts, _ended) = (adapter, adapter.Server, adapter.Server.Facts, ended);
         _origin = _server.Time.GetTimestamp();
+        _login = new PeriodicCheck<string>(_server.Time, s_loginInterval, "", IsExpected);
         _poll = new PromotionPoll(adapter, View);
         _timings = new FailoverTimings(_facts, _server.Time, _server.Log, adapter.CountCommits);
         _ = Task.Run(() => _serverLock.RunLoop(
@@ -83,7 +87,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         }
 
         Enter(ServerRole.Standby);
-        var (server, decision) = await Decide(cancel, isOrdered: true);
+        var (server, decision) = await Decide(cancel, ignoresPause: true);
         if (decision.Action == DatabaseAction.Launch)
         {
             await Act(decision, cancel);
@@ -119,7 +123,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         _stopTimeout = limit;
         Enter(ServerRole.Stopped);
         var publishing = PublishDemotion(score: null);
-        var outcome = await Adapter.Stop((limit - (Now - began)) * AdapterShare);
+        var outcome = await OrKill(Adapter.Stop((limit - (Now - began)) * AdapterShare));
         var (code, reason, warning) = MonitorRules.OfStop(outcome);
         if (wasPrimary && outcome == StopOutcome.Clean)
         {
@@ -152,7 +156,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         // while clients wait for the failover.
         var isUnfit = _facts.ScoreOf(_facts.Cluster.Self) == PromotionScoreRules.Unfit;
         var publishing = PublishDemotion(isUnfit ? PromotionScoreRules.Unfit : null);
-        var outcome = await Adapter.Demote((limit - (Now - began)) * AdapterShare);
+        var outcome = await OrKill(Adapter.Demote((limit - (Now - began)) * AdapterShare));
         if (wasPrimary && outcome == StopOutcome.Clean)
         {
             await RecordFinalPosition();
@@ -236,6 +240,20 @@ internal sealed partial class DatabaseInstance : IDisposable
         _server.Dispose();
     }
 
+    // A failed stop would get the node fenced, so an error such as a full disk must not end it.
+    private async Task<StopOutcome> OrKill(Task<StopOutcome> stopping)
+    {
+        try
+        {
+            return await stopping;
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            _server.Log(SafeText.Of($"the orderly shutdown failed, so any remaining server process is killed: {e.Message}"));
+            return await _server.Kill(StopOutcome.Aborted, s_killTimeout);
+        }
+    }
+
     private ClusterView View() => _facts.View(_final);
 
     private void Enter(ServerRole role, bool isPromoted = false)
@@ -271,8 +289,26 @@ internal sealed partial class DatabaseInstance : IDisposable
                 await _facts.PublishScore(PromotionScoreRules.Primary, cancel);
             }
         }
+        else if (failure.Length == 0 && _facts.Record is { } record)
+        {
+            await AttachSilent(record.Primary == _facts.Cluster.Self && Adapter.MayBePrimary, cancel);
+        }
 
         _failure = failure;
+    }
+
+    // A busy primary must not be reported as a replica, or the scheduler would promote another server without demoting
+    // this one. It gets the usual time to respond.
+    private async Task AttachSilent(bool isPrimary, CancellationToken cancel)
+    {
+        _server.Log($"found a running server that does not respond, and is recorded as {(isPrimary ? "the primary" : "a replica")}");
+        Enter(isPrimary ? ServerRole.Primary : ServerRole.Standby);
+        if (isPrimary)
+        {
+            _state = _state with { WasUp = true };
+            _server.MarkReplied();
+            await _facts.PublishScore(PromotionScoreRules.Primary, cancel);
+        }
     }
 
     // Lowers the promotion score before the scheduler runs, so that a standby is promoted. If no standby can take over,

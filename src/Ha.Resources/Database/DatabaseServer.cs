@@ -96,6 +96,6 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
         Process.Dispose();
     }
 
-    /// <summary>Records that the server has responded.</summary>
-    protected void MarkReplied() => Volatile.Write(ref _repliedAt, Time.GetTimestamp());
+    /// <summary>Records that the server has responded, or must be treated as if it had until now.</summary>
+    public void MarkReplied() => Volatile.Write(ref _repliedAt, Time.GetTimestamp());
 }

@@ -26,10 +26,12 @@ internal static class DiskSpace
         }
     }
 
-    /// <summary>True if the directory's file system can hold a second copy of the directory's data.</summary>
+    /// <summary>True if the directory's file system can hold a second copy of the directory's data. A new copy replaces
+    /// an interrupted one.</summary>
     /// <param name="isCopied">Selects the top-level entries that a copy would contain.</param>
     public static bool HasRoomForCopy(ServerAccount account, string path, Func<string, bool> isCopied) =>
         account.Impersonate(() => !Directory.Exists(path) || new DriveInfo(path).AvailableFreeSpace - MinFreeBytes
+            + SizeOf(Path.Combine(path, DataDirectorySwap.StagingName))
             >= DataDirectorySwap.Entries(path).Where(isCopied).Sum(name => SizeOf(Path.Combine(path, name))));
 
     private static long SizeOf(string path)

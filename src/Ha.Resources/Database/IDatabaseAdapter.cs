@@ -24,6 +24,9 @@ internal interface IDatabaseAdapter
     /// connection.</summary>
     bool IsBusy { get; }
 
+    /// <summary>False if the files of a server that does not respond show that it runs as a replica.</summary>
+    bool MayBePrimary => true;
+
     /// <summary>See <see cref="ServerView.MissingData"/>.</summary>
     string MissingData => "";
 
@@ -39,6 +42,14 @@ internal interface IDatabaseAdapter
     /// <summary>Examines a running server that this daemon did not start.</summary>
     /// <returns>Its role, which is null if it does not respond, and the reason if it must be restarted.</returns>
     Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel);
+
+    /// <summary>Opens a new connection to the local server. The agent's open connection survives a changed password,
+    /// but a failover needs new ones.</summary>
+    /// <returns>The server's refusal of the login, or empty for a success or any other error.</returns>
+    Task<string> CheckLogin() => Task.FromResult("");
+
+    /// <summary>Observes a server that was started by hand while the resource is stopped.</summary>
+    Task ObserveForeign(CancellationToken cancel) => Task.CompletedTask;
 
     /// <summary>Resets the adapter's timers and findings for a new role.</summary>
     /// <param name="isPromoted">True if the server was just promoted.</param>

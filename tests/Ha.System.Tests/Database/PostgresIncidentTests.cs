@@ -12,6 +12,27 @@ namespace Ha.Tests.Database;
 public sealed class PostgresIncidentTests
 {
     [Fact, Requires(Need.Postgres)]
+    public async Task A_server_whose_configuration_names_another_data_directory_is_not_started()
+    {
+        using var farm = await Start("n1", "n2");
+        await farm.Done("n2", "stop");
+        farm.Set("n2", $"data_directory = '{farm.DataOf("n1")}'");
+        Assert.Contains("Set both to the same directory", (await farm.Order("n2", "start")).Reason, StringComparison.Ordinal);
+        farm.Set("n2", $"data_directory = '{farm.DataOf("n2")}/'");
+        await farm.Done("n2", "start");
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_login_that_the_server_has_begun_to_refuse_is_reported()
+    {
+        using var farm = await Start("n1", "n2");
+        var rules = await farm.Ask("n2", "show hba_file");
+        await File.WriteAllTextAsync(rules, "local all all scram-sha-256\n" + await File.ReadAllTextAsync(rules));
+        farm.Signal("n2", "HUP");
+        await farm.Reports("n2", "the agent can no longer log in");
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task Maintenance_mode_changes_no_setting_and_the_guarantee_returns_afterward()
     {
         using var farm = await Start("n1", "n2");

@@ -53,6 +53,26 @@ public sealed class MariadbIncidentTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task Rows_without_a_binlog_are_detected_while_the_resource_is_stopped()
+    {
+        using var farm = await Start();
+        await farm.Done("n1", "demote");
+        await farm.Done("n1", "stop");
+        await farm.StartByHand("n1");
+        await farm.Ask("n1", "insert into d.t values (1)");
+        await farm.Until(
+            "the warning", () => Task.FromResult(farm.Log.Contains("run 'ha db adopt db n1'", StringComparison.Ordinal)));
+    }
+
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_locked_account_of_the_agent_is_reported()
+    {
+        using var farm = await Start();
+        await farm.Rule("n2", "set sql_log_bin = 0; alter user mysql@localhost account lock");
+        await farm.Reports("n2", "the agent can no longer log in");
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_replica_that_lacks_a_database_is_not_promoted_and_a_dropped_database_is_not_missing()
     {
         using var farm = await Start();

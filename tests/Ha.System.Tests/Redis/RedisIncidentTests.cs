@@ -21,6 +21,65 @@ public sealed class RedisIncidentTests
     }
 
     [Fact, Requires(Need.Redis)]
+    public async Task A_slow_first_copy_completes_while_another_replica_is_online()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2", "n3");
+        await farm.StartAll("n1", "n2");
+        await farm.Ask("n1", "mset a 1 b 2 c 3 d 4 e 5", "config set rdb-key-save-delay 1000000");
+        await farm.Done("n3", "start");
+        await farm.Answers("n3", "5", "get e");
+        Assert.DoesNotContain("n3 is disconnected", farm.Log, StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_new_daemon_reports_a_primary_that_does_not_respond_as_promoted()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        farm.Signal("n1", "STOP");
+        farm.Begin("n1");
+        Assert.Equal(8, (await farm.Order("n1", "monitor")).Code);
+        await farm.Until("the failure", async () => (await farm.Order("n1", "monitor")).Code == 9);
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_stop_succeeds_although_the_marker_cannot_be_written()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Healthy("n1", "n2");
+        await farm.Shell("n2", $"mkdir {Ha.Redis.RedisMarker.FileName}.ha");
+        await farm.Done("n2", "stop");
+        Assert.Equal(7, (await farm.Order("n2", "monitor")).Code);
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_snapshot_that_is_newer_than_a_disabled_append_only_file_is_loaded_after_a_crash()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Until("the record", () => Task.FromResult(File.Exists($"{farm.DataOf("n1")}/ha-latest")));
+        farm.Configure("n1", "appendonly no");
+        await farm.Until("the new file", () => Task.FromResult(farm.Cluster.Attribute("n1", "redis-restart-db") is not null));
+        await farm.Ask("n1", "config set appendonly no", "set late 1");
+        await farm.Until("the snapshot", async () => await farm.Ask("n1", "save") == "OK"
+            && await File.ReadAllTextAsync($"{farm.DataOf("n1")}/ha-latest") == "Rdb\n");
+        await farm.Done("n2", "stop");
+        await farm.Kill("n1");
+        await farm.Done("n1", "start");
+        await farm.Answers("n1", "1", "get late");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_changed_password_and_saved_replica_users_are_reported()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        await farm.StartAll("n1", "n2");
+        await farm.Shell("n1", "echo 'user ha-n2 on' > users.acl");
+        farm.Configure("n1", $"aclfile {farm.DataOf("n1")}/users.acl");
+        await farm.Reports("n1", "ACL SAVE has saved");
+        await farm.Ask("n2", "config set requirepass other");
+        await farm.Reports("n2", "the agent can no longer log in");
+    }
+
+    [Fact, Requires(Need.Redis)]
     public async Task After_a_promotion_from_disk_the_data_of_a_replica_is_pinned_and_reported()
     {
         using var farm = await RedisFarm.Make("n1", "n2");

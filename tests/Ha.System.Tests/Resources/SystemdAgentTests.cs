@@ -258,8 +258,8 @@ public sealed class SystemdAgentTests
         using var agent = new SystemdAgent(systemd.Folder) { IsUnmanaged = _ => isUnmanaged };
         var monitor = new AgentRequest
         {
-            Agent = new AgentName("systemd", null, "nginx"), ResourceId = "web", Action = "monitor",
-            Interval = TimeSpan.FromMinutes(1), Timeout = TimeSpan.FromMinutes(1),
+            Agent = new AgentName("systemd", null, "nginx"), ResourceId = "web", Node = "n1",
+            Action = "monitor", Interval = TimeSpan.FromMinutes(1), Timeout = TimeSpan.FromMinutes(1),
         };
         Assert.Equal(0, (await agent.Run(monitor, CancellationToken.None)).ExitCode);
         Assert.Equal(0, (await agent.Run(monitor, CancellationToken.None)).ExitCode);

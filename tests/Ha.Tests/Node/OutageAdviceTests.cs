@@ -76,6 +76,15 @@ public sealed class OutageAdviceTests
             "the server on n2 is not ready to be promoted",
             FeasibilityView.WhyUnachievable(database.Cib, new CibChange.RequestMove("db-clone", "n2", "", _world.Now), _world.Now),
             StringComparison.Ordinal);
+        var lagging = ((CibChange[])
+        [
+            new CibChange.SetAttribute("n2", "master-db", "400", false, ""),
+            new CibChange.SetAttribute("n2", "redis-lag-db", "30", false, ""),
+        ]).Aggregate(database.Cib, (cib, one) => CibChanges.Apply(cib, one).Cib);
+        Assert.Contains(
+            "the replica on n2 is 30 s behind",
+            FeasibilityView.WhyUnachievable(lagging, new CibChange.RequestMove("db-clone", null, "", _world.Now), _world.Now),
+            StringComparison.Ordinal);
         Assert.Null(DatabaseCommands.Refusal(database, "n3", "reclone"));
         Assert.StartsWith("db is not running on n3", DatabaseCommands.Refusal(database, "n3", "restart"), StringComparison.Ordinal);
     }
