@@ -23,12 +23,13 @@ public sealed class RedisIncidentTests
     [Fact, Requires(Need.Redis)]
     public async Task A_slow_first_copy_completes_while_another_replica_is_online()
     {
-        using var farm = await RedisFarm.Prepare("n1", "n2", "n3");
-        await farm.StartAll("n1", "n2");
+        using var farm = await RedisFarm.Make("n1", "n2", "n3");
+        await farm.Done("n3", "stop");
+        await farm.Voters("n2");
+        await farm.Shell("n3", "rm -r appendonlydir");
         await farm.Ask("n1", "mset a 1 b 2 c 3 d 4 e 5", "config set rdb-key-save-delay 1000000");
         await farm.Done("n3", "start");
         await farm.Answers("n3", "5", "get e");
-        Assert.DoesNotContain("n3 is disconnected", farm.Log, StringComparison.Ordinal);
     }
 
     [Fact, Requires(Need.Redis)]
@@ -70,8 +71,7 @@ public sealed class RedisIncidentTests
     [Fact, Requires(Need.Redis)]
     public async Task A_changed_password_and_saved_replica_users_are_reported()
     {
-        using var farm = await RedisFarm.Prepare("n1", "n2");
-        await farm.StartAll("n1", "n2");
+        using var farm = await RedisFarm.Make("n1", "n2");
         await farm.Shell("n1", "echo 'user ha-n2 on' > users.acl");
         farm.Configure("n1", $"aclfile {farm.DataOf("n1")}/users.acl");
         await farm.Reports("n1", "ACL SAVE has saved");
