@@ -159,6 +159,7 @@ public sealed partial class SimulatedCluster : IDisposable
         {
             Record(name, "boots");
             host.Truth.PowerOn();
+            host.Disk.Boot();
             host.WallClockJump = TimeSpan.Zero;
         }
 

@@ -408,8 +408,7 @@ internal static class FormationMachine
             .ThenBy(known => known.Id, StringComparer.Ordinal)
             .Select(known => known.Id)
             .FirstOrDefault() ?? step.Config.NewClusterId;
-        var epoch = 1 + gathering.Statuses.Values.Select(status => status.Promised)
-            .Append(state.Log.Meta.Promised).Max();
+        var epoch = FormationChecks.NextEpoch(step, state, gathering, [.. answered.Except(learners)], basis);
         var basisEpoch = gathering.Statuses.Values.Select(status => status.Log.Epoch)
             .Append(state.Log.Meta.LogEpoch).Max();
         step.Send(new ClusterMessage.Propose(

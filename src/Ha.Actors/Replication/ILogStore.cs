@@ -62,7 +62,7 @@ public readonly record struct LogHash(string Hex)
 /// <param name="LogEpoch">The last epoch whose base was adopted. Invariant: it is at most the promised epoch.</param>
 /// <param name="Commit">The commit index at the time of the write. It may lag behind the real commit index.</param>
 /// <param name="FenceBasis">The nodes that were fenced, confirmed off or shut down cleanly, and have not joined an
-/// epoch since.</param>
+/// epoch since. The store discards the list after a reboot.</param>
 public sealed record LogMeta(
     string ClusterId, long Promised, long LogEpoch, long Commit, ValueList<string> FenceBasis)
 {

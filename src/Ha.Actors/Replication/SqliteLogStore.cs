@@ -21,6 +21,10 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     // After a failed write, this connection must not be used. The file has to be reopened and verified first.
     private SqliteConnection? _connection;
 
+    /// <summary>Identifies the host's current boot; empty if that is unknown. A fence basis is valid only in the boot
+    /// in which it was written.</summary>
+    public string Boot { get; init; } = "";
+
     /// <inheritdoc/>
     public Task<LogOpening> Open(CancellationToken cancel)
     {
@@ -263,10 +267,11 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     {
         using var command = Command("SELECT name, value FROM meta");
         using var reader = command.ExecuteReader();
-        var meta = LogMeta.Empty;
+        var (meta, boot) = (LogMeta.Empty, "");
         while (reader.Read())
         {
             var value = reader.GetString(1);
+            boot = reader.GetString(0) == "boot" ? value : boot;
             meta = reader.GetString(0) switch
             {
                 "cluster_id" => meta with { ClusterId = value },
@@ -281,7 +286,8 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
             };
         }
 
-        return meta;
+        // While this host was down, an administrator may have confirmed that it is off, and started the other nodes.
+        return boot.Length > 0 && Boot.Length > 0 && boot != Boot ? meta with { FenceBasis = [] } : meta;
     }
 
     // Writes the metadata in one statement that updates only changed rows, because it runs with every append.
@@ -290,13 +296,14 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         """
         INSERT INTO meta(name, value) VALUES
           ('cluster_id', $cluster), ('promised', $promised), ('log_epoch', $epoch), ('commit_index', $commit),
-          ('fence_basis', $basis)
+          ('fence_basis', $basis), ('boot', $boot)
         ON CONFLICT(name) DO UPDATE SET value = excluded.value WHERE value <> excluded.value
         """,
         ("$cluster", meta.ClusterId),
         ("$promised", meta.Promised.ToString(CultureInfo.InvariantCulture)),
         ("$epoch", meta.LogEpoch.ToString(CultureInfo.InvariantCulture)),
         ("$commit", meta.Commit.ToString(CultureInfo.InvariantCulture)),
+        ("$boot", Boot),
         ("$basis", string.Join(',', meta.FenceBasis)));
 
     private void PutSnapshot(LogSnapshot snapshot, SqliteTransaction transaction) => Run(

@@ -11,6 +11,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     private ImmutableList<LogEntry> _entries = [];
     private Action? _pendingWrite;
     private Func<ILogStore, Task>? _mirrored;
+    private LogMeta? _ofEarlierBoot;
     private int _boot;
     private bool _isOpen;
 
@@ -69,6 +70,9 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         _boot++;
     }
 
+    /// <summary>Like the production store, ignores a fence basis that was written before this boot.</summary>
+    public void Boot() => _ofEarlierBoot = Meta;
+
     private bool Matches(LogOpening found) => found is LogOpening.Opened opened && opened.Meta == Meta
         && opened.Snapshot?.Index == _snapshot?.Index && opened.Snapshot?.Hash == _snapshot?.Hash
         && opened.Entries.SequenceEqual(_entries);
@@ -124,7 +128,8 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
             OnStored?.Invoke(Meta, null);
         }
 
-        return Task.FromResult(opening);
+        return Task.FromResult(opening is LogOpening.Opened opened && ReferenceEquals(Meta, _ofEarlierBoot)
+            ? opened with { Meta = Meta with { FenceBasis = [] } } : opening);
     }
 
     /// <inheritdoc/>

@@ -22,6 +22,21 @@ public sealed class SqliteLogStoreTests : IDisposable
         Assert.Equal(Chain(5).Select(entry => entry.Hash), opened.Entries.Select(entry => entry.Hash));
     }
 
+    [Theory]
+    [InlineData("first", 1)]
+    [InlineData("second", 0)]
+    public async Task A_fence_basis_is_valid_only_in_the_boot_that_wrote_it(string boot, int count)
+    {
+        using (var first = new SqliteLogStore(Path) { Boot = "first" })
+        {
+            await first.Open(default);
+            await first.SaveMeta(new LogMeta("cluster", 4, 3, 0, ["beta"]), default);
+        }
+
+        using var store = new SqliteLogStore(Path) { Boot = boot };
+        Assert.Equal(count, Assert.IsType<LogOpening.Opened>(await store.Open(default)).Meta.FenceBasis.Count);
+    }
+
     [Fact]
     public async Task Passwords_in_the_log_are_for_its_owner_also_where_an_older_program_made_it()
     {
