@@ -7,15 +7,22 @@ namespace Ha.Api;
 /// target-role overrides its parent's, so a member that was started by name would otherwise keep running.</summary>
 internal static class MemberRoles
 {
+    /// <summary>The role of the members that the next start of a parent enables again. The scheduler compares roles
+    /// without case, so the spelling can serve as the mark.</summary>
+    public const string StoppedWithParent = "stopped";
+
     private const string Role = "target-role";
 
-    // Roles are compared without case. This spelling marks the members that the next start of a parent enables again.
-    private const string StoppedWithParent = "stopped";
-
-    /// <summary>Returns the changes that must precede a change of a group's or clone's target-role.</summary>
+    /// <summary>Returns the changes that must precede a change of a group's or clone's target-role, or of its
+    /// members.</summary>
     public static IEnumerable<CibChange> Before(Cib cib, CibChange change)
     {
-        if (change is not CibChange.SetMeta { Name: Role, Value: "Stopped" or "Started" } set)
+        if (change is CibChange.SetConfiguration file)
+        {
+            return Renames.LostStops(cib.Configuration, file.Configuration);
+        }
+
+        if (change is not CibChange.SetMeta { Name: Role, Value: "Stopped" or "Started" or null } set)
         {
             return [];
         }

@@ -22,14 +22,43 @@ internal static class Renames
         };
     }
 
-    /// <summary>Returns warnings about what a new configuration does to resources in maintenance mode, because its
-    /// planned actions do not show that.</summary>
+    /// <summary>Returns the changes that keep a primitive stopped when it leaves a stopped group or clone.</summary>
+    public static IEnumerable<CibChange.SetMeta> LostStops(Configuration before, Configuration after)
+    {
+        var stopped = All(before).Where(one => OverrideOf(one, "target-role") == "Stopped").ToList();
+        var ids = stopped.Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
+        ids.UnionWith([.. Pairs(before, after).Where(pair => ids.Contains(pair.Old.Id)).Select(pair => pair.New.Id)]);
+        return stopped.SelectMany(ResourceTree.Of).OfType<Primitive>()
+            .Where(one => OverrideOf(one, "target-role") is null).Select(one => one.Id)
+            .Intersect(All(after).Select(one => one.Id))
+            .Except(All(after).Where(one => ids.Contains(one.Id)).SelectMany(ResourceTree.Of).Select(one => one.Id))
+            .Select(id => new CibChange.SetMeta(id, "target-role", MemberRoles.StoppedWithParent, ""));
+    }
+
+    private static string? OverrideOf(Resource resource, string name) =>
+        resource.Meta.Where(IsOverride).ToValueList().EffectiveValue(name);
+
+    private static string? FileValueOf(Resource resource, string name) =>
+        resource.Meta.Where(set => !IsOverride(set)).ToValueList().EffectiveValue(name);
+
+    /// <summary>Returns warnings about what a new configuration does to resources with runtime overrides, because
+    /// its planned actions do not show that.</summary>
     public static IEnumerable<string> Warnings(Cib cib, CibChange.SetConfiguration set)
     {
         var after = CibChanges.Apply(cib, set).Cib;
         var kept = All(after.Configuration).Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
-        foreach (var paused in All(cib.Configuration).Where(one =>
-            BooleanText.IsTrue(one.Meta.Where(IsOverride).ToValueList().EffectiveValue("maintenance"))))
+        foreach (var (old, edited) in All(cib.Configuration).Join(
+            All(after.Configuration), one => one.Id, one => one.Id, (old, edited) => (old, edited)))
+        {
+            if (FileValueOf(edited, "target-role") is { } role && role != FileValueOf(old, "target-role")
+                && OverrideOf(edited, "target-role") is { } other && !other.Equals(role, StringComparison.OrdinalIgnoreCase))
+            {
+                yield return $"target-role = {role} has no effect on {edited.Id}, because an earlier 'ha start' or 'ha stop' overrides it. "
+                    + $"To remove that override, run 'crm_resource --resource {edited.Id} --meta --delete-parameter target-role'.";
+            }
+        }
+
+        foreach (var paused in All(cib.Configuration).Where(one => BooleanText.IsTrue(OverrideOf(one, "maintenance"))))
         {
             var resumed = ResourceTree.Of(paused).OfType<Primitive>().Select(one => one.Id)
                 .Where(id => kept.Contains(id) && !MaintenanceRules.IsUnmanaged(after, id, "")).ToList();

@@ -81,7 +81,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
         }
         catch (IOException)
         {
-            // On a full disk, the server still shuts down cleanly. Without the mark, its data only counts as incomplete.
+            // On a full disk, the server still shuts down cleanly. Its data then counts as incomplete.
         }
     }
 

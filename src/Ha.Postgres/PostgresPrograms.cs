@@ -42,7 +42,7 @@ internal sealed class PostgresPrograms(
     }
 
     /// <summary>Returns an error if the configuration file sets another data directory, otherwise empty. That setting
-    /// overrides the command line, so the server would open data that the agent has not prepared as a standby.</summary>
+    /// overrides the command line, so the server would open data that is not prepared as a standby.</summary>
     public async Task<string> CheckDataDirectory(CancellationToken cancel) =>
         await Setting("data_directory", cancel) is ['/', ..] other && other.TrimEnd('/') != settings.Data.TrimEnd('/')
         && !(FileStatus.Of(other) is { } found && FileStatus.Of(settings.Data)?.IsSameAs(found) == true)

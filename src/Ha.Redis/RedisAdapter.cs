@@ -104,7 +104,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         var cluster = server.Facts.Cluster;
         try
         {
-            using var session = await server.Connect(cluster.AddressOf(cluster.Self), s_loginTimeout, CancellationToken.None);
+            using var session = await server.Connect(
+                cluster.AddressOf(cluster.Self), s_loginTimeout, CancellationToken.None);
             return await session.Send(s_loginTimeout, CancellationToken.None, "ping") is RespReply.Error refusal
                 && refusal.Reason.StartsWith("NOAUTH", StringComparison.Ordinal) ? refusal.Reason : "";
         }

@@ -330,7 +330,8 @@ internal sealed class RedisServer : DatabaseServer
             {
                 // The server is healthy, and saves its data on SIGTERM. Its final position is unknown.
                 Process.Signal(NativeProcess.Terminate);
-                return await WaitForExit(began, limit) is var ended and not StopOutcome.Clean ? ended : StopOutcome.Aborted;
+                var ended = await WaitForExit(began, limit);
+                return ended == StopOutcome.Clean ? StopOutcome.Aborted : ended;
             }
 
             return await Kill(Process.IsAlive() ? StopOutcome.Aborted : StopOutcome.Clean, limit);

@@ -67,6 +67,7 @@ public sealed class AvailabilityTests
         scene.Until(() => scene.Where("web") != "");
         var (boots, host) = (cluster["n2"].Truth.Boots, scene.Where("web"));
         Assert.Equal(("n1", "n2"), (host, Assert.Single(LateFencing.ImminentResets(scene.Cib.Status)).Target));
+        Assert.Contains(scene.PlanOf("web").Reasons, reason => reason.Code == Policy.Cause.NodeAboutToReset);
 
         scene.Until(() => !cluster["n2"].Truth.IsPowered || scene.Where("web") != host);
         Assert.Equal(host, scene.Where("web"));

@@ -27,10 +27,10 @@ public static class RecoveryRules
     {
         var cib = log.CommitTo(log.LastIndex, out _).Cib;
         var committed = MemberList.Of(cib.Configuration) ?? engine;
-        var own = engine.Find(self)!;
+        var (own, isWitness) = (engine.Find(self)!, Witnesses.Contains(cib.Configuration, self));
         var members = new MemberList(
             Math.Max(engine.Revision, committed.Revision) + RevisionLead, Math.Max(engine.LastId, committed.LastId),
-            [new ClusterMember(own.Id, self, 1, own.Addresses)]);
+            [new ClusterMember(own.Id, self, 1, own.Addresses) { IsWitness = isWitness }]);
 
         // Fencing targets are included, or a failed fencing of a name that never existed would be reported forever.
         var others = cib.Status.Nodes.Where(state => !state.IsRemote).Select(state => state.Name)

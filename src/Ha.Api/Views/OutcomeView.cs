@@ -35,6 +35,11 @@ internal static class OutcomeView
         ValueList<string> EarlierPlacesOf(ResourcePlan resource) =>
             earlier.Value.Resources.FirstOrDefault(one => one.Id == resource.Id) is { } old ? PlacesOf(old) : [];
 
+        // Not checked after a start, because an agent may set its promotion score only when the cluster is idle.
+        string? ProblemOfPromoted(ResourcePlan resource) => HealthRules.LacksPromotion(resource)
+            && earlier.Value.Resources.Any(one => one.Id == resource.Id && !one.PromotedOn.IsEmpty)
+                ? "is not promoted on any node" : null;
+
         string? ProblemOf(ResourcePlan resource) => change switch
         {
             CibChange.SetMeta { Name: "target-role", Value: "Stopped" } =>
@@ -47,13 +52,11 @@ internal static class OutcomeView
             CibChange.SetConfiguration => resource.IsManaged ? ProblemOfRunning(resource) : null,
             CibChange.RequestMove when !resource.IsWanted => null,
             CibChange.RequestMove { ToNode: { } to } => PlacesOf(resource).Contains(to) ? null : $"did not move to {to}",
-            CibChange.RequestMove => ProblemOfRunning(resource)
+            CibChange.RequestMove => ProblemOfRunning(resource) ?? ProblemOfPromoted(resource)
                 ?? (PlacesOf(resource) == EarlierPlacesOf(resource) ? "did not move" : null),
             CibChange.SetAttribute { Name: "standby", Value: not null } drain
                 when resource.ActiveOn.Contains(drain.Node) => $"is still active on {drain.Node}",
-            CibChange.SetAttribute { Name: "standby", Value: not null } when HealthRules.LacksPromotion(resource)
-                && earlier.Value.Resources.Any(one => one.Id == resource.Id && !one.PromotedOn.IsEmpty) =>
-                ProblemOfRunning(resource),
+            CibChange.SetAttribute { Name: "standby", Value: not null } => ProblemOfPromoted(resource),
             _ => null,
         };
 
@@ -108,6 +111,5 @@ internal static class OutcomeView
     private static string? ProblemOfRunning(ResourcePlan resource) =>
         resource.IsBlocked ? "is blocked"
         : resource.IsWanted && resource.ActiveOn.IsEmpty ? "is not running"
-        : HealthRules.LacksPromotion(resource) ? "is not promoted on any node"
         : null;
 }

@@ -66,6 +66,10 @@ internal static class PreviewView
             WithoutNamedParent(touched, change, cib));
     }
 
+    /// <summary>Appends warnings to a plan's summary, for clients that show only the plan.</summary>
+    public static PlanReply WithWarnings(PlanReply plan, IEnumerable<string> warnings) =>
+        plan with { Summary = plan.Summary + string.Concat(warnings.Select(text => $" Warning: {text.TrimEnd('.')}.")) };
+
     private static bool EndsMaintenance(CibChange change) => change switch
     {
         CibChange.SetProperty { Name: "maintenance-mode" } set => !BooleanText.IsTrue(set.Value),

@@ -207,7 +207,7 @@ internal static class StatusView
         }
 
         foreach (var resource in plan.Resources.Where(resource => resource.Code.Length > 0 && resource.IsWanted
-            && resource.Code is not Cause.MaintenanceCluster
+            && resource.Code is not (Cause.MaintenanceCluster or Cause.TargetUnpromoted)
             && (resource.Code is not Cause.Running || resource.InFlight.Split(' ')[0] is "start" or "stop")))
         {
             yield return new AttentionReply($"{resource.Id}: {resource.Text}", $"ha why {resource.Id}");

@@ -77,16 +77,23 @@ internal static class WhyNext
         or Cause.BadConfiguration or Cause.NotPermitted or Cause.ActionMissing or Cause.StopFailedBlocked
         or Cause.OnFailBlock or Cause.OnFailStop or Cause.OnFailBan or Cause.OnFailStandby;
 
+    private static bool IsStopped(string? role) => string.Equals(role, "Stopped", StringComparison.OrdinalIgnoreCase);
+
+    // Returns the outermost resource that has a setting. A command for one of its members would not undo that.
+    private static string HolderOf(ReplicaView view, ResourcePlan resource, string name, Func<string?, bool> isSet) =>
+        NameLookup.AllResources(view.Cib.Configuration).FirstOrDefault(one => isSet(one.Meta.EffectiveValue(name))
+            && ResourceTree.Of(one).Any(part => part.Id == InstanceId.ResourceOf(resource.Id)))?.Id ?? resource.Id;
+
     private static IEnumerable<string> OfCause(ReplicaView view, ResourcePlan resource)
     {
         return resource.Code switch
         {
             Cause.None => resource.ActiveOn.IsEmpty ? [] : [$"ha move {resource.Id} --to NODE     to move it to another node"],
-            Cause.TargetStopped => [$"ha start {resource.Id}"],
+            Cause.TargetStopped => [$"ha start {HolderOf(view, resource, "target-role", IsStopped)}"],
             Cause.StopAll => EditConfiguration(resource.Origin),
             var code when IsFailure(code) => [$"ha cleanup {resource.Id}{AfterFixHint}"],
             Cause.MaintenanceCluster => ["ha resume"],
-            Cause.MaintenanceResource => [$"ha resume {resource.Id}"],
+            Cause.MaintenanceResource => [$"ha resume {HolderOf(view, resource, "maintenance", BooleanText.IsTrue)}"],
             Cause.MaintenanceNode => resource.ActiveOn.Select(node => $"ha node maintenance {node} --off"),
             Cause.NodeDrained => Drained(view, resource),
             Cause.WaitsForFencing or Cause.NodeUnclean => Unclean(view),

@@ -60,7 +60,10 @@ public sealed record ClusterNodes(Configuration Committed, MemberList Members, b
         var current = Committed.Nodes.Any(node => node.Kind == NodeKind.Member)
             ? Committed.Nodes.Where(node => node.Kind == NodeKind.Member).Select(node => node.Name)
             : Members.Members.Where(member => !member.IsLearner).Select(member => member.Name);
-        var hasAddresses = listed.Count == 0 || listed.Exists(node => !node.Addresses.IsEmpty);
+
+        // Agents reach a node without addresses by its name. A cluster that already runs that way keeps doing so.
+        var hasAddresses = listed.Count == 0 || Committed.Nodes.IsEmpty
+            || listed.Concat(Committed.Nodes).Any(node => !node.Addresses.IsEmpty);
         var nodes = listed
             .Concat(current.Where(name => !listed.Exists(node => node.Name == name))
                 .Select(name => new Node { Name = name, Id = name }))
@@ -73,6 +76,17 @@ public sealed record ClusterNodes(Configuration Committed, MemberList Members, b
                 ? Witnesses.Mark(node) : node);
         return file with { Nodes = WithIds(nodes.ToValueList()) };
     }
+
+    /// <summary>Like <see cref="Complete(Configuration)"/>, for an old revision or a backup. The addresses and IDs that
+    /// it has stored may have changed since, so the present ones replace them.</summary>
+    public Configuration CompleteOld(Configuration old) => Complete(old with
+    {
+        Nodes = old.Nodes.Select(node => node.Kind != NodeKind.Member ? node : node with
+        {
+            Addresses = Configured(node.Name)?.Addresses ?? [],
+            Id = Configured(node.Name)?.Id ?? node.Name,
+        }).ToValueList(),
+    });
 
     private bool IsKnown(string name) => Members.Find(name) is not null || Configured(name) is not null;
 

@@ -4,6 +4,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli;
+using Ha.Cli.Commands.Changes;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Commands;
@@ -64,7 +65,12 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
         {
             GuardVerdict.Invalid invalid => Refuse(context, ExitCode.Refused, invalid.Reason),
             GuardVerdict.DryRun dryRun => ApiServer.Write(
-                context, dryRun.Plan with { Disturbed = dryRun.Disturbed, Doubt = dryRun.WhyUnreachable },
+                context,
+                dryRun.Plan with
+                {
+                    Disturbed = dryRun.Disturbed,
+                    Doubt = dryRun.WhyUnreachable ?? DisruptionPrompt.StillPaused(cib, change)?.TrimEnd('.'),
+                },
                 ReplyJson.Default.PlanReply),
             GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
                 context, ExitCode.Refused,

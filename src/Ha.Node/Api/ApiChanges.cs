@@ -104,6 +104,10 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 
         var file = ClusterFileReader.Read(
             [("cluster.conf", body)], agents: BuiltInAgents.Catalog.Validation, cluster: NodeCompletion.NodesOf(node.View));
+
+        // Only admins may make this node run agents.
+        file = ApiServer.RoleOf(context, node.View.Cib.Configuration) == AccessRole.Admin
+            ? await node.CheckAgents(file, context.RequestAborted) : file;
         if (file.Configuration is not { } configuration)
         {
             await ApiServer.Write(
@@ -113,17 +117,19 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         }
 
         configuration = EditedConfiguration.WithCibadminConstraints(node.View.Cib.Configuration, configuration);
-        var change = new CibChange.SetConfiguration(configuration, Encoding.UTF8.GetString(body), expected, "");
+        var change = Renames.WithOverrides(
+            node.View.Cib, new CibChange.SetConfiguration(configuration, Encoding.UTF8.GetString(body), expected, ""));
         if (isDryRun)
         {
             // Compare with what the caller may see. The real values would confirm a guessed password.
             var cib = EncodedCibCache.For(ApiServer.RoleOf(context, node.View.Cib.Configuration), node.View.Cib);
             var preview = PreviewView.Of(cib, change, now());
+            var plan = PreviewView.WithWarnings(preview.Reply, Renames.Warnings(cib, change));
             await (preview.Refusal.Length > 0
                 ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.RevisionMoved, preview.Refusal)
                 : ApiServer.Write(
                     context,
-                    preview.Reply with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, configuration)] },
+                    plan with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, configuration)] },
                     ReplyJson.Default.PlanReply));
             return;
         }

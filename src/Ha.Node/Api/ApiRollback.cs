@@ -54,8 +54,8 @@ internal sealed class ApiRollback(INodeGateway node, ApiRevisions revisions, Api
 
         var cib = node.View.Cib;
         var restored = EditedConfiguration.RolledBack(cib.Configuration, old.Configuration);
-        var change = new CibChange.SetConfiguration(
-            restored, old.SourceText, expected ?? cib.Revision, $"rollback to revision {old.Revision}");
+        var change = Renames.WithOverrides(cib, new CibChange.SetConfiguration(
+            restored, old.SourceText, expected ?? cib.Revision, $"rollback to revision {old.Revision}"));
         if (!isDryRun)
         {
             await changes.Propose(context, change);
@@ -63,11 +63,12 @@ internal sealed class ApiRollback(INodeGateway node, ApiRevisions revisions, Api
         }
 
         var preview = PreviewView.Of(cib, change, changes.Now);
+        var plan = PreviewView.WithWarnings(preview.Reply, Renames.Warnings(cib, change));
         await (preview.Refusal.Length > 0
             ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.Refused, preview.Refusal)
             : ApiServer.Write(
                 context,
-                preview.Reply with { Changes = Difference(context, cib, cib with { Configuration = restored }) },
+                plan with { Changes = Difference(context, cib, cib with { Configuration = restored }) },
                 ReplyJson.Default.PlanReply));
     }
 

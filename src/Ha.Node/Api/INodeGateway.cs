@@ -2,6 +2,7 @@ using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.History;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Linux.Cgroups;
 
@@ -22,6 +23,9 @@ internal interface INodeGateway
 
     /// <summary>Carries out requests for the cluster's hosts; null if the node supports none.</summary>
     Hosts.HostService? HostService => null;
+
+    /// <summary>Checks a file's parameters against this node's agents, and adds their default monitors.</summary>
+    Task<ClusterFile> CheckAgents(ClusterFile file, CancellationToken cancel) => Task.FromResult(file);
 
     /// <summary>Completes at the next committed change or epoch change.</summary>
     Task NextChange(CancellationToken cancel);

@@ -22,8 +22,10 @@ internal static class AgentInspection
     /// added. If any diagnostic is an error, the result contains no configuration.</summary>
     /// <param name="read">The parsed file; returned unchanged if it already has errors.</param>
     /// <param name="settings">Provides the agent directories.</param>
+    /// <param name="checksHost">False to skip the checks of databases and storage, which can take seconds.</param>
     /// <param name="cancel">Cancels the agent queries.</param>
-    public static async Task<ClusterFile> Of(ClusterFile read, NodeSettings settings, CancellationToken cancel)
+    public static async Task<ClusterFile> Of(
+        ClusterFile read, NodeSettings settings, bool checksHost, CancellationToken cancel)
     {
         if (read.Configuration is not { } configuration)
         {
@@ -44,7 +46,7 @@ internal static class AgentInspection
             found.RemoveAll(item => item.Severity != Severity.Error);
         }
 
-        found.AddRange(await InspectHost(configuration, primitives, secrets, settings.Name, cancel));
+        found.AddRange(checksHost ? await InspectHost(configuration, primitives, secrets, settings.Name, cancel) : []);
         found.AddRange(MissingAlerts(configuration, settings.Name));
         found.AddRange(Alerts.AlertProgramChecks.Check(configuration));
         found.AddRange(HostWatchdog.Check(configuration, settings));

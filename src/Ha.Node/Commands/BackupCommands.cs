@@ -6,6 +6,7 @@ using Ha.Cli.Commands.Changes;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
+using Ha.Node.Hosts;
 using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
@@ -82,6 +83,16 @@ internal static class BackupCommands
                 return code;
             }
 
+            if (Witnesses.Contains(cib.Configuration, state.Node))
+            {
+                return call.Fail(ExitCode.Refused, $"{state.Node} is a witness, which has none of the cluster's secrets. Run 'ha backup' on another node.");
+            }
+
+            if (!state.Active)
+            {
+                call.Note($"Warning: {state.Node} has no quorum, so its configuration and secrets may be out of date.");
+            }
+
             var name = cib.Configuration.ClusterName is { Length: > 0 } cluster ? cluster : "cluster";
             var path = parsed.GetValue(file) ?? $"ha-{name}.tar";
             if (IsOtherFile(path))
@@ -152,18 +163,24 @@ internal static class BackupCommands
     }
 
     // A node with quorum has the current key and node list. With older ones it could not rejoin after its next restart.
+    // It also has the current cluster-wide secrets and web UI tokens, which old ones must not replace.
     private static async Task<Backup> WithoutMembership(Invocation call, Backup backup, CancellationToken cancel)
     {
         using var client = call.Connect();
+        var shared = backup.Files
+            .Where(file => file is { Place: BackupLocation.State, Name: SharedSecretFile.FileName })
+            .SelectMany(file => SharedSecretFile.NamesIn(file.Bytes)).ToList();
         var kept = backup.Files
-            .Where(file => file is not { Place: BackupLocation.Host, Name: "cluster.key" or "nodes.conf" }).ToList();
+            .Where(file => file is not { Place: BackupLocation.Host, Name: "cluster.key" or "nodes.conf" }
+                && file.Place != BackupLocation.State
+                && !(file.Place == BackupLocation.Secrets && shared.Contains(file.Name))).ToList();
         if (kept.Count == backup.Files.Count || !File.Exists(call.Socket)
             || (await client.ReadCib(cancel)).State is not { Active: true })
         {
             return backup;
         }
 
-        call.Note("This node has quorum, so cluster.key and nodes.conf are not restored. To restore them too, stop ha first.");
+        call.Note("This node has quorum, so cluster.key, nodes.conf, the cluster-wide secrets and the web UI's tokens are not restored. To restore them too, stop ha first.");
         return backup with { Files = kept };
     }
 
@@ -189,9 +206,7 @@ internal static class BackupCommands
                 "The cluster has no quorum or a node is still joining, so the effect of the restore cannot be predicted. Check 'ha status' and try again.");
         }
 
-        var restored = EditedConfiguration.WithCibadminConstraints(
-            cib.Configuration,
-            ClusterNodes.Of(cib.Configuration)?.Complete(backup.Change.Configuration) ?? backup.Change.Configuration);
+        var restored = EditedConfiguration.RolledBack(cib.Configuration, backup.Change.Configuration);
         var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"from the backup {Path.GetFileName(path)}";
         var change = new CibChange.SetConfiguration(restored, backup.Change.SourceText, cib.Revision, reason);
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();

@@ -171,7 +171,7 @@ internal static class ClusterCommands
         using var client = call.Connect();
         var cib = (await client.ReadCib(cancel)).Cib;
         var members = cib is null ? null : MemberList.Of(cib.Configuration);
-        call.Note($"This cluster already exists. Nothing was changed.{(cib is null ? " ha is not running on this host." : "")}");
+        call.Note($"This cluster already exists. Nothing was changed.{(cib is null ? " ha is not running on this host. Run 'systemctl enable --now ha', and repeat this command to get the join tokens." : "")}");
         return Invite(
             call, settings, list,
             list.Nodes.Where(
@@ -248,7 +248,7 @@ internal static class ClusterCommands
             }
 
             return await JoinedList(settings, token, cancel) is { } list
-                ? Unchanged(call, list, $"This host is already {token.Node} in this cluster.")
+                ? Unchanged(call, list, $"This host is already {token.Node} in this cluster.{(File.Exists(call.Socket) ? "" : " If ha is not running here, run 'systemctl enable --now ha'.")}")
                 : SetupSteps.Refusal(settings) is { Length: > 0 } refusal ? call.Fail(ExitCode.Refused, refusal)
                 : parsed.GetValue(dryRun) ? Unchanged(
                     call, new NodeList(),

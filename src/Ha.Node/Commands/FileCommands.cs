@@ -72,7 +72,8 @@ internal static class FileCommands
 
             if (!parsed.GetValue(noAgents))
             {
-                read = await AgentInspection.Of(read, AgentInspection.SettingsIn(NodeFile.DefaultPath), cancel);
+                read = await AgentInspection.Of(
+                    read, AgentInspection.SettingsIn(NodeFile.DefaultPath), checksHost: true, cancel);
             }
 
             Report(call, path, read, always: true);
@@ -210,7 +211,8 @@ internal static class FileCommands
 
         if (agents)
         {
-            read = await AgentInspection.Of(read, AgentInspection.SettingsIn(NodeFile.DefaultPath), cancel);
+            read = await AgentInspection.Of(
+                read, AgentInspection.SettingsIn(NodeFile.DefaultPath), checksHost: true, cancel);
         }
 
         if (read.HasErrors || read.Diagnostics.Count > 0)

@@ -12,6 +12,8 @@ namespace Ha.Node.Commands;
 /// <summary>The <c>ha run</c> command, which runs the daemon.</summary>
 internal static class RunCommand
 {
+    private static readonly TimeSpan s_failedStartPause = TimeSpan.FromSeconds(3);
+
     public static void AddTo(RootCommand root)
     {
         var config = new Option<string>("--config") { Description = $"Read this node's settings from this file (default: {NodeFile.DefaultPath}, if it exists)" };
@@ -30,7 +32,7 @@ internal static class RunCommand
             var (code, read) = ReadSettings(call, parsed.GetValue(config));
             if (read is not { } file)
             {
-                return code;
+                return await AfterPause(code);
             }
 
             // Command line options override node.conf.
@@ -43,7 +45,7 @@ internal static class RunCommand
                 Debug = parsed.GetValue(debug) || file.Debug,
                 Socket = call.IsSocketGiven ? call.Socket : file.Socket,
             };
-            return await Run(call, settings);
+            return await Run(call, settings, parsed.GetValue(config) ?? NodeFile.DefaultPath);
         });
         root.Add(command);
     }
@@ -70,11 +72,11 @@ internal static class RunCommand
         return (settings is null ? ExitCode.BadConfiguration : ExitCode.Ok, settings);
     }
 
-    private static async Task<int> Run(Invocation call, NodeSettings settings)
+    private static async Task<int> Run(Invocation call, NodeSettings settings, string nodeFile)
     {
         try
         {
-            await using var host = new NodeHost(settings);
+            await using var host = new NodeHost(settings) { NodeFilePath = nodeFile };
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Leave(context, host));
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Leave(context, host));
             await host.Start(CancellationToken.None);
@@ -82,10 +84,10 @@ internal static class RunCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SocketException)
         {
-            return call.Fail(
+            return await AfterPause(call.Fail(
                 ExitCode.Failed,
                 $"The ha daemon cannot start: {e.Message.TrimEnd('.')}."
-                + (e is IOException ? "" : $" It must run as root, with access to {settings.StateDirectory} and {settings.Socket}."));
+                + (e is IOException ? "" : $" It must run as root, with access to {settings.StateDirectory} and {settings.Socket}.")));
         }
     }
 
@@ -93,5 +95,17 @@ internal static class RunCommand
     {
         context.Cancel = true;
         _ = host.Leave();
+    }
+
+    // systemd restarts a failed daemon at once and without limit, because a missing device may appear later. The pause
+    // keeps an error that lasts from flooding the journal.
+    private static async Task<int> AfterPause(int code)
+    {
+        if (Environment.GetEnvironmentVariable("INVOCATION_ID") is not null)
+        {
+            await Task.Delay(s_failedStartPause, TimeProvider.System);
+        }
+
+        return code;
     }
 }

@@ -2,8 +2,10 @@ using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
+using Ha.Node.Commands;
 using Ha.Node.Events;
 
 namespace Ha.Node.Hosting;
@@ -15,9 +17,19 @@ internal sealed partial class NodeHost
     private readonly LocalEventLog _localEvents;
     private readonly StateTimes _stateTimes;
 
+    /// <summary>The path of the node.conf that the next daemon will read.</summary>
+    public required string NodeFilePath { get; init; }
+
     /// <inheritdoc/>
     public LocalFacts Local =>
         _localEvents.Facts with { ChangedAt = _stateTimes.ChangedAt, Events = () => EventsAfter(0) };
+
+    /// <inheritdoc/>
+    public long ClusterSeconds => View.Seconds(_system.Scheduler.MonotonicClock, _system.Scheduler.Now);
+
+    /// <inheritdoc/>
+    public Task<ClusterFile> CheckAgents(ClusterFile file, CancellationToken cancel) =>
+        AgentInspection.Of(file, _settings, checksHost: false, cancel);
 
     /// <inheritdoc/>
     public IReadOnlyList<EventReply> EventsAfter(long after) => _localEvents.After(after) is { Count: > 0 } local

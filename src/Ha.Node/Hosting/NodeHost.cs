@@ -103,7 +103,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _mayRunResources = cib => !_isAllStopped && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun);
         var watchdog = HostWatchdog.Of(settings, started.Boot, _mayRunResources);
         _watchdog = watchdog?.Feeder;
-        _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db"));
+        _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db")) { Boot = started.Boot };
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
         _link = EngineChoice.LinkOf(settings, this, Log);
         View = new ReplicaView(
@@ -193,8 +193,18 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     public async Task Leave()
     {
         // A second signal exits without waiting for resources to move.
-        var keepsResources = Interlocked.Exchange(ref _isLeaveRequested, true) || await OwnUnit.Job(
-            _settings.RunDirectory, _engine is null ? null : EngineUnit) == OwnUnitJob.Restart;
+        var keepsResources = Interlocked.Exchange(ref _isLeaveRequested, true);
+        if (!keepsResources
+            && await OwnUnit.Job(_settings.RunDirectory, _engine is null ? null : EngineUnit) == OwnUnitJob.Restart)
+        {
+            var obstacle = RestartCheck.Obstacle(NodeFilePath);
+            keepsResources = obstacle is null;
+            if (!keepsResources)
+            {
+                Warn($"The ha daemon could not start again, because {obstacle}. It shuts down cleanly instead, so that this host is not fenced.");
+            }
+        }
+
         _log.Info(keepsResources
             ? "The ha daemon is restarting. Resources keep running."
             : "The ha daemon is shutting down. Moving resources off this node first.");
@@ -388,8 +398,6 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private void Log(LogLevel level, string text) => _log.Write(level, text);
 
     private long Now() => _system.Scheduler.Now.ToUnixTimeSeconds();
-
-    public long ClusterSeconds => View.Seconds(_system.Scheduler.MonotonicClock, _system.Scheduler.Now);
 
     private void OnReplica(object happened)
     {

@@ -100,7 +100,7 @@ internal sealed class SecretSharing(
 
         if (isWitness(settings.Name))
         {
-            return [new HostAnswer(settings.Name, HostAnswer.Failed, "A witness holds no secrets. Run this command on another node.")];
+            return [new HostAnswer(settings.Name, HostAnswer.Failed, "A witness holds no secrets. Run this command on another node. If the witness needs the secret to send alerts, add --local.")];
         }
 
         // Fetch first, so that the new version is above every reachable one, whatever the clocks say.

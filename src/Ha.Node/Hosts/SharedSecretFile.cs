@@ -50,6 +50,19 @@ internal sealed class SharedSecretFile(string stateDirectory)
     public static SharedSecret[] Decode(byte[]? bytes) =>
         bytes is null ? [] : JsonSerializer.Deserialize(bytes, SharedSecretJson.Default.SharedSecretArray) ?? [];
 
+    /// <summary>Returns the names in a saved copy of the file, or none if it is damaged.</summary>
+    public static IEnumerable<string> NamesIn(byte[] bytes)
+    {
+        try
+        {
+            return Decode(bytes).Select(secret => secret.Name);
+        }
+        catch (JsonException)
+        {
+            return [];
+        }
+    }
+
     /// <exception cref="JsonException">The file is damaged.</exception>
     public SharedSecret[] All() => File.Exists(_path) ? Decode(File.ReadAllBytes(_path)) : [];
 

@@ -85,11 +85,18 @@ internal static class LiveResources
             IsManaged = instances.TrueForAll(instance => instance.IsManaged || instance.IsBlocked),
             IsBlocked = instances.Exists(instance => instance.IsBlocked),
             IsWanted = !run.Options.IsStopAll
-                && instances.Exists(instance => !instance.IsRemoved && !ResourceSettings.IsDisabled(instance)),
-            NeedsPromotion = instances[0].Top().Clone is { IsPromotable: true, PromotedMax: > 0 },
+                && instances.Exists(instance => !instance.IsRemoved
+                    && ResourceSettings.TargetRole(instance) != Role.Stopped),
+            NeedsPromotion = NeedsPromotion(instances[0]),
             InFlight = InFlight(run, holds, instances),
         };
     }
+
+    // A virtual router that shares its VRID with routers outside the cluster is a backup while one of those is active.
+    private static bool NeedsPromotion(PolicyResource instance) =>
+        instance.Top().Clone is { IsPromotable: true, PromotedMax: > 0 } && !ResourceSettings.IsDisabled(instance)
+        && !(instance.Agent is { Class: "ha", Type: "virtual-router" }
+            && BooleanText.IsTrue(instance.Source.Parameters.EffectiveValue("foreign")));
 
     // The scheduler counts a migrating resource as active on the target, but it runs on the source until migrate_to
     // ends.

@@ -110,6 +110,13 @@ internal sealed partial class DatabaseInstance
         CancellationToken cancel, bool ignoresPause = false)
     {
         var observed = await Adapter.Observe(_state.Role, cancel);
+        if (_isRoleAssumed && observed.Phase == ServerPhase.Up && (await Adapter.Probe(cancel)).Role is { } found)
+        {
+            _isRoleAssumed = found != ServerRole.Primary;
+            observed = !_isRoleAssumed ? observed
+                : observed with { Failure = "the last primary was restarted as a replica, and has not been promoted again" };
+        }
+
         if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
         {
             var problem = SafeText.Of($"the agent can no longer log in, so a failover or a restart of ha can fail ({refusal}). Restore its access, or update the resource's credentials");

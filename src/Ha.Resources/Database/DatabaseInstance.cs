@@ -39,6 +39,9 @@ internal sealed partial class DatabaseInstance : IDisposable
     private long? _busyAt;
     private int _watched;
 
+    // True while a server counts as the primary only because of the record, until it first responds.
+    private bool _isRoleAssumed;
+
     /// <summary>Creates the instance and starts its reconcile loop.</summary>
     /// <param name="ended">Called when the server exits or fails, so that a monitor runs immediately.</param>
     public DatabaseInstance(IDatabaseAdapter adapter, Action ended)
@@ -260,6 +263,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     {
         (_state, _failure) = (DatabaseMachine.Enter(_state, role, Now), "");
         _last = role == ServerRole.Standby ? s_joining : s_idle;
+        _isRoleAssumed = false;
         _promotedAt = isPromoted ? _server.Time.GetTimestamp() : null;
         Adapter.Reset(isPromoted);
     }
@@ -305,7 +309,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         Enter(isPrimary ? ServerRole.Primary : ServerRole.Standby);
         if (isPrimary)
         {
-            _state = _state with { WasUp = true };
+            (_state, _isRoleAssumed) = (_state with { WasUp = true }, true);
             _server.MarkReplied();
             await _facts.PublishScore(PromotionScoreRules.Primary, cancel);
         }

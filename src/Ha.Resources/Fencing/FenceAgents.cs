@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Metadata;
@@ -70,6 +71,9 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
             return new FenceResult(false, missing, "", TimeSpan.Zero);
         }
 
+        var hidden = parameters.Where(pair => pair.Value.Length > 0
+                && (SecretChecks.IsSecret(pair.Key) || request.Parameters.GetValueOrDefault(pair.Key) != pair.Value))
+            .Select(pair => pair.Value).OrderByDescending(value => value.Length).ToList();
         request = request with { Parameters = parameters };
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
@@ -77,6 +81,11 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
             ["LC_ALL"] = "C",
         };
         var end = await ChildProcess.Run(path, [path], environment, InputOf(request, known), request.Timeout, cancel);
+
+        // An agent that cannot run a helper program prints that program's command line, including passwords.
+        string Hide(string text) => hidden.Aggregate(text, (rest, value) => rest.Replace(value, "***", StringComparison.Ordinal));
+        end = end with { Errors = Hide(end.Errors), Output = end.ExitCode == 0 ? end.Output : Hide(end.Output) };
+
         // On success, prefer standard output, because standard error may contain only warnings from the agent's
         // interpreter.
         var message = SafeText.Of(

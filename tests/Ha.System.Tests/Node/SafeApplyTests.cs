@@ -70,6 +70,27 @@ public sealed class SafeApplyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_file_is_reported_as_outdated_after_a_setting_has_changed_twice()
+    {
+        static string With(int value) => $"{TestNode.Configuration}\nrsc-defaults.resource-stickiness = {value}";
+        var mine = Write("mine.conf", With(1));
+        await Run("apply", mine);
+        await Run("apply", Write("other.conf", With(2)));
+        await Run("apply", Write("other.conf", With(3)));
+        Assert.Contains("based on an older revision", (await Run("apply", mine, "--dry-run")).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("engine = embedded", null)]
+    [InlineData("metrics {", "node.conf has an error")]
+    [InlineData("watchdog = /nonexistent/watchdog", "/nonexistent/watchdog does not exist")]
+    public void A_restart_keeps_the_resources_only_if_the_next_daemon_can_start(string text, string? obstacle)
+    {
+        var found = Ha.Node.Hosting.RestartCheck.Obstacle(Write("node.conf", $"nodes-file = \"{_node.Folder}/none\"\n{text}"));
+        Assert.True(obstacle is null ? found is null : found?.Contains(obstacle, StringComparison.Ordinal), found);
+    }
+
+    [Fact]
     public async Task The_file_comes_back_as_it_was_written()
     {
         var path = Write("a.conf", WithC);

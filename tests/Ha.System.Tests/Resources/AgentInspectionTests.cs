@@ -45,7 +45,7 @@ public sealed class AgentInspectionTests : IDisposable
         systemd.Units["web.service"] = new StandInUnit { FileState = "enabled" };
         var read = ClusterFileReader.ReadText("resources.web { agent = \"systemd:web\" }");
         var inspected = await AgentInspection.Of(
-            read, new NodeSettings { RunDirectory = systemd.Folder }, CancellationToken.None);
+            read, new NodeSettings { RunDirectory = systemd.Folder }, checksHost: true, CancellationToken.None);
         Assert.False(inspected.HasErrors);
         var warning = Assert.Single(inspected.Diagnostics, item => item.Code == "HA2129");
         Assert.Equal(
@@ -67,7 +67,7 @@ public sealed class AgentInspectionTests : IDisposable
         systemd.Units["db.socket"] = new StandInUnit { Active = "active" };
         var inspected = await AgentInspection.Of(
             ClusterFileReader.ReadText("resources.db { agent = \"systemd:db\" }"),
-            new NodeSettings { RunDirectory = systemd.Folder }, CancellationToken.None);
+            new NodeSettings { RunDirectory = systemd.Folder }, checksHost: true, CancellationToken.None);
         Assert.Collection(
             inspected.Diagnostics.Where(item => item.Code == "HA2129"),
             item => Assert.EndsWith(": systemd:db@main", item.Message, StringComparison.Ordinal),
@@ -102,7 +102,7 @@ public sealed class AgentInspectionTests : IDisposable
             InitDirectory = _folder.Path,
             RunDirectory = _folder.Path,
         };
-        var inspected = await AgentInspection.Of(read, settings, CancellationToken.None);
+        var inspected = await AgentInspection.Of(read, settings, checksHost: true, CancellationToken.None);
         var said = string.Join(" | ", inspected.Diagnostics.Skip(known).Select(item =>
             $"{(item.Severity == Severity.Error ? "error" : "warning")} {item.Code} {item.Message}"
             + (item.Fix.Length > 0 ? $" ({item.Fix})" : "")));

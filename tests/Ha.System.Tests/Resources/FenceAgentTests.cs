@@ -67,6 +67,14 @@ public sealed class FenceAgentTests : IDisposable
     }
 
     [Fact]
+    public async Task An_error_does_not_show_a_password()
+    {
+        Agent("echo \"ERROR: Cannot run command snmpwalk -c 'hunter2' 192.0.2.1\" >&2; exit 1\n");
+        var result = await Run("off", "n1", "password=hunter2 ip=192.0.2.1");
+        Assert.EndsWith("-c '***' 192.0.2.1", result.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_agent_that_reads_nothing_keeps_nobody_waiting()
     {
         Agent("exit 0\n");

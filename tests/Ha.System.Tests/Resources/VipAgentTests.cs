@@ -24,6 +24,27 @@ public sealed class VipAgentTests
     public Task An_address_that_somebody_takes_away_is_noticed_and_one_that_is_stopped_is_not() =>
         OwnNamespace.Run($"{typeof(VipAgentTests).FullName}.{nameof(Inside_an_address_is_missed)}");
 
+    [Fact, Requires(Need.Namespaces)]
+    public Task An_address_starts_again_while_the_host_lacks_its_own() =>
+        OwnNamespace.Run($"{typeof(VipAgentTests).FullName}.{nameof(Inside_the_hosts_address_is_removed)}");
+
+    [Fact, Trait("Tier", "inner")]
+    public async Task Inside_the_hosts_address_is_removed()
+    {
+        if (!OwnNamespace.IsHere())
+        {
+            return;
+        }
+
+        using var agent = new VipAgent();
+        Assert.Equal(0, await Code(agent, "start", $"ip={Old}"));
+        await OwnNamespace.Say("/usr/bin/ip", "-4", "addr", "flush", "dev", "v0");
+        Assert.Equal(0, await Code(agent, "stop", $"ip={Old}"));
+        Assert.Equal(0, await Code(agent, "start", $"ip={Old}"));
+        Assert.Equal(0, await Code(agent, "monitor", $"ip={Old}"));
+        Assert.Equal(0, await Code(agent, "stop", $"ip={Old}"));
+    }
+
     [Fact, Trait("Tier", "inner")]
     public async Task Inside_an_address_is_missed()
     {

@@ -70,6 +70,24 @@ public sealed class CommandOutcomeTests
     }
 
     [Fact]
+    public void A_clone_that_is_configured_to_stay_unpromoted_is_healthy()
+    {
+        Start("resources.db.agent = \"ocf:lab:db\"\nclones.db-clone { of = db, meta { promotable = true, target-role = Unpromoted } }");
+        Assert.Equal("HEALTHY", Status().State);
+    }
+
+    [Theory]
+    [InlineData("target-role", "Stopped", "ha start web")]
+    [InlineData("maintenance", "true", "ha resume web")]
+    public void The_advice_for_a_member_names_the_group_that_has_the_setting(string name, string value, string advice)
+    {
+        Start("");
+        _world.Apply(new CibChange.SetMeta("web", name, value, ""));
+        Do("settle");
+        Assert.Contains(advice, WhyView.Of(View(), PolicyEngine.Plan(_world.Cib, _world.Now), "fs", null, [])!.Next);
+    }
+
+    [Fact]
     public void A_fence_device_without_a_node_degrades_the_cluster_but_is_no_outage()
     {
         Start("constraints.location.away { rsc = power, node = n2, score = -INFINITY }");
@@ -120,9 +138,9 @@ public sealed class CommandOutcomeTests
     private string Running() => string.Join(' ', PolicyEngine.Plan(_world.Cib, _world.Now).Resources
         .Where(one => one is { Collective: "web", ActiveOn.IsEmpty: false }).Select(one => one.Id).Order());
 
-    private StatusReply Status() => StatusView.Of(
-        new ReplicaView("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2"], "n1"), 9, ["n1", "n2"]),
-        PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now);
+    private ReplicaView View() => new("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2"], "n1"), 9, ["n1", "n2"]);
+
+    private StatusReply Status() => StatusView.Of(View(), PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now);
 
     private void Do(params string[] commands) => Array.ForEach(commands, command => _world.Do(command, ""));
 }

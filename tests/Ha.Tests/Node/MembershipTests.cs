@@ -180,6 +180,18 @@ public sealed class MembershipTests : IDisposable
     }
 
     [Fact]
+    public void Nodes_keep_their_present_addresses_through_an_attribute_and_a_rollback()
+    {
+        Start("n1", "n2", "n3");
+        Commit(Set(Read(Resources + "nodes.n1.attributes.site = east").Configuration!));
+        var present = _cib.Configuration;
+        Assert.Equal(["10.0.0.1", "10.0.0.2", "10.0.0.3"], present.Nodes.SelectMany(node => node.Addresses));
+
+        var old = present with { Nodes = present.Nodes.Select(node => node with { Addresses = ["10.9.9.9"] }).ToValueList() };
+        Assert.Equal(present.Nodes, Ha.InformationBase.Xml.Import.EditedConfiguration.RolledBack(present, old).Nodes);
+    }
+
+    [Fact]
     public void A_restored_cluster_keeps_its_witness_when_a_file_is_applied()
     {
         Start("n1", "n2", "n3");

@@ -43,6 +43,24 @@ public sealed class RenameTests
     }
 
     [Fact]
+    public void A_member_that_leaves_a_stopped_group_stays_stopped()
+    {
+        _world.Apply(new CibChange.SetMeta("shop", "target-role", "Stopped", ""));
+        var after = MemberRoles.Apply(_world.Cib, Edit("[front, back]", "[front]")).Cib;
+        Assert.False(Ha.Policy.PolicyEngine.Plan(after, _world.Now).Resources.Single(one => one.Id == "back").IsWanted);
+    }
+
+    [Fact]
+    public void A_role_in_the_file_that_an_override_hides_causes_a_warning()
+    {
+        _world.Apply(new CibChange.SetMeta("lone", "target-role", "Started", ""));
+        Assert.StartsWith(
+            "target-role = Stopped has no effect on lone",
+            Assert.Single(Renames.Warnings(_world.Cib, Edit("port = 82", "port = 82, meta.target-role = Stopped"))),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_member_that_leaves_a_paused_group_causes_a_warning()
     {
         _world.Apply(new CibChange.SetMeta("shop", "maintenance", "true", ""));

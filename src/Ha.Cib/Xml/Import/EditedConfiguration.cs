@@ -80,7 +80,7 @@ public static class EditedConfiguration
     /// <summary>Returns the configuration that a rollback to <paramref name="old"/> applies. The members and the
     /// constraints from cibadmin are state, and stay as they are in <paramref name="present"/>.</summary>
     public static Configuration RolledBack(Configuration present, Configuration old) =>
-        WithCibadminConstraints(present, ClusterNodes.Of(present)?.Complete(old) ?? old);
+        WithCibadminConstraints(present, ClusterNodes.Of(present)?.CompleteOld(old) ?? old);
 
     /// <summary>True if the configuration has constraints created with cibadmin, or has a DRBD resource, whose handlers
     /// can create one at any time.</summary>

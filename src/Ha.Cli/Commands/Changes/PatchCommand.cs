@@ -107,8 +107,13 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
         call.Note($"Draining {Self}.");
         var error = await Drain();
-        error ??= program.Length == 0 ? null : await Execute(program);
-        error ??= reboots ? null : await ProbeAgain();
+        if (error is null && program.Length > 0)
+        {
+            error = await Execute(program);
+            var probing = reboots && error is null ? null : await ProbeAgain();
+            error ??= probing;
+        }
+
         error ??= await HandOver(reboots);
         if (error is null && reboots)
         {

@@ -63,8 +63,10 @@ internal static class OutdatedFile
         }
     }
 
-    // An added or removed object is identified by its path alone, because a later revision may have edited it.
-    private static string Key(string line) => line[0] == '~' ? line : string.Join(' ', line.Split(' ').Take(2));
+    // An added or removed object is identified by its path alone, because a later revision may have edited it. A
+    // changed setting is identified by its old value too, but not by the new one, which may have changed again.
+    private static string Key(string line) =>
+        line[0] == '~' ? line.Split(" → ")[0] : string.Join(' ', line.Split(' ').Take(2));
 
     private static string FullPath(string path) => path == "-" ? path : Path.GetFullPath(path);
 

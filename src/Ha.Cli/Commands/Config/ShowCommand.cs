@@ -58,7 +58,17 @@ internal static class ShowCommand
                 return call.Fail(ExitCode.Failed, $"Cannot write {output}: {why}");
             }
 
-            OutdatedFile.Record(call, output, cib.Revision);
+            // 'ha apply' also reads the drop-ins, which may be older than this revision.
+            var dropIns = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(output))!, "conf.d");
+            if (Directory.Exists(dropIns) && Directory.EnumerateFiles(dropIns, "*.conf", new EnumerationOptions()).Any())
+            {
+                call.Note($"Warning: The files in {dropIns} were not updated. Run 'ha diff' to check that they agree with the cluster.");
+            }
+            else
+            {
+                OutdatedFile.Record(call, output, cib.Revision);
+            }
+
             call.Note($"Wrote revision {cib.Revision} to {output}.{(old is null ? "" : $" The previous file is now {old}.")}");
         }
 

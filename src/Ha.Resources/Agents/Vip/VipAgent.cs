@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
@@ -58,6 +59,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
     private readonly Func<IReadOnlyCollection<IPAddress>> _ringAddresses = ringAddresses ?? (static () => []);
     private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<IPAddress, (string Device, int Prefix)> _lastPlaces = new();
     private readonly Dictionary<string, LeasedAddress> _held = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
@@ -168,6 +170,13 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         var (device, connected, error) = DeviceFor(place, nic);
+        if (device is null && nic is null && _lastPlaces.TryGetValue(place.Address, out var last))
+        {
+            // Network managers remove the host's own address while a link is down. A failed start would ban the
+            // resource from this node even after the link has returned.
+            (device, connected) = (DeviceFor(place, last.Device).Device, last.Prefix);
+        }
+
         if (device is null)
         {
             return (5, error);
@@ -183,6 +192,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         Hold(request.ResourceId, held);
+        _lastPlaces[place.Address] = (device.Name, prefix ?? connected);
         if (device.GetPhysicalAddress() is var mac && mac.GetAddressBytes().Length == 6)
         {
             _ = AddressAnnouncer.Announce(place.Address, index, mac, held.Ended);
@@ -231,6 +241,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         // After a daemon restart the address is still assigned, so adopt it and resume renewing its lease.
         var device = NameOf(found.Device);
+        _lastPlaces[place.Address] = (device, found.Prefix);
         lock (_gate)
         {
             if (!_held.TryGetValue(request.ResourceId, out var held) || held.Device != found.Device)
