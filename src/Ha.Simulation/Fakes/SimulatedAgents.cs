@@ -105,7 +105,10 @@ internal sealed class SimulatedAgents(
                 return new AgentResult(OperationStatus.Done, 0, "", took);
             case OperationName.Stop when random.Next(100) < now.StopFailPercent && runs:
                 return new AgentResult(OperationStatus.Done, 1, "simulated stop failure", took);
-            case OperationName.Stop when random.Next(100) < now.FalseStopPercent && runs:
+
+            // The end of the faults also ends the falsely stopped resources, so a slow stop must not add one later.
+            case OperationName.Stop when random.Next(100) < now.FalseStopPercent && runs
+                && faults() != AgentFaults.None:
                 host.FalselyStopped.Add(request.ResourceId);
                 return new AgentResult(OperationStatus.Done, 0, "", took);
             case OperationName.Monitor when runs && now.FailingResource.Length > 0 && InstanceId.ResourceOf(
