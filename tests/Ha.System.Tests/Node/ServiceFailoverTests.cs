@@ -55,7 +55,7 @@ public sealed class ServiceFailoverTests : IDisposable
         var (code, output, _) = await CommandLine.Run(
             null, "test", "failover", "127.0.0.1", "--kind", "tcp", "--port", $"{Port}", "--run", command, "--run-after", "0s", "--then", "100ms", "--attempt", "30s");
         Assert.Equal(expected, code);
-        Assert.StartsWith("GOOD: No request failed.", output, StringComparison.Ordinal);
+        Assert.StartsWith(expected == 0 ? "GOOD: No request failed." : "NOT TESTED: ", output, StringComparison.Ordinal);
     }
 
     [Fact]
