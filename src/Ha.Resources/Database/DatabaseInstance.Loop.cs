@@ -105,7 +105,7 @@ internal sealed partial class DatabaseInstance
         await ManageKeptData(cancel);
     }
 
-    // A start that the scheduler has requested is completed even if maintenance mode has begun since.
+    // The start action sets ignoresPause, so that entering maintenance mode does not interrupt a start in progress.
     private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(
         CancellationToken cancel, bool ignoresPause = false)
     {
