@@ -25,10 +25,12 @@ public sealed class ClockSchedulerTests : IDisposable
         var cancelled = new Cancelable(Actions);
         Actions.ScheduleOnce(TimeSpan.FromMilliseconds(20), () => _order.Add("cancelled"), cancelled);
         cancelled.Cancel();
-        Actions.ScheduleOnce(TimeSpan.FromMilliseconds(250), () => _order.Add("late"));
-        Actions.ScheduleOnce(TimeSpan.FromMilliseconds(30), () => _order.Add("early"));
-        Assert.Equal(("early", "late"), (Next(), Next()));
-        Assert.True(_scheduler.MonotonicClock >= TimeSpan.FromMilliseconds(250));
+
+        // Two timers that are both overdue may run in either order, so the later one must never become due.
+        Actions.ScheduleOnce(TimeSpan.FromHours(1), () => _order.Add("late"));
+        var (began, delay) = (_scheduler.MonotonicClock, TimeSpan.FromMilliseconds(250));
+        Actions.ScheduleOnce(delay, () => _order.Add(_scheduler.MonotonicClock - began >= delay ? "due" : "too early"));
+        Assert.Equal("due", Next());
         Assert.Empty(_order);
     }
 
