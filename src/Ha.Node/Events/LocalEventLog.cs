@@ -162,6 +162,8 @@ internal sealed class LocalEventLog : IDisposable
         {
             _file.Save(Snapshot);
         }
+
+        _file.Close();
     }
 
     private static IEnumerable<(string Key, Alert Alert, string Recipient)> RecipientsOf(ReplicaView view) =>

@@ -8,6 +8,17 @@ namespace Ha.Node.Events;
 internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<string> warn) where T : class, new()
 {
     private readonly Lock _gate = new();
+    private bool _isClosed;
+
+    /// <summary>Waits for a write in progress, and ignores later ones. They could overwrite a successor's
+    /// file.</summary>
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+        }
+    }
 
     /// <summary>Returns the content, or an empty value if the file is missing or unreadable.</summary>
     public T Load()
@@ -29,6 +40,11 @@ internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<str
     {
         lock (_gate)
         {
+            if (_isClosed)
+            {
+                return;
+            }
+
             try
             {
                 using (var file = new FileStream($"{path}.new", FileMode.Create))
