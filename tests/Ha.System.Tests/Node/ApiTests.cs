@@ -125,9 +125,12 @@ public sealed class ApiTests : IAsyncLifetime
     [Fact]
     public async Task A_helper_command_has_its_own_limit_and_longer_bodies_come_in_turn()
     {
-        using var long1 = await _http.PostAsync("/v1/tool", new ByteArrayContent(new byte[ApiLimits.MaxToolBytes + 1]));
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, long1.StatusCode);
-        Assert.Equal("The request body is longer than 131072 bytes.", (await ErrorOf(long1)).Text);
+        // Only the headers are sent, because the server may close the connection before a body is written.
+        using var socket = Connect(_node.Socket);
+        await Send(socket, $"POST /v1/tool HTTP/1.1\r\nHost: ha\r\nContent-Length: {ApiLimits.MaxToolBytes + 1}\r\n\r\n");
+        var reply = await ReadAll(socket);
+        Assert.StartsWith("HTTP/1.1 413 ", reply, StringComparison.Ordinal);
+        Assert.Contains("\"The request body is longer than 131072 bytes.\"", reply, StringComparison.Ordinal);
 
         // As many as may be at all, each as long as may be: every one is answered, and the next is served.
         var body = new byte[ApiLimits.MaxBodyBytes];
