@@ -29,10 +29,6 @@ public static class GuardChecks
     /// <see cref="DeathWindowNs"/>.</summary>
     public const int MaxDeaths = 5;
 
-    /// <summary>The exit code with which the process requests an immediate restart because the host's interfaces have
-    /// changed. Source: EX_TEMPFAIL in sysexits.h.</summary>
-    public const int RestartExitCode = 75;
-
     /// <summary>The length of the sliding window in which deaths of the VRRP process count toward
     /// <see cref="MaxDeaths"/>.</summary>
     public const long DeathWindowNs = 60_000_000_000;

@@ -94,13 +94,8 @@ public sealed class GuardedProcess : IDisposable
                 // The process may have switched just before it exited.
                 ContinueReload();
                 var now = LinkClock.Now;
-                var isAgain = signal == 0 && exitCode == GuardChecks.RestartExitCode;
-                if (!isAgain)
-                {
-                    _deaths.Add(now);
-                }
-
-                var restarts = !_isEnding && (isAgain || (signal != 0 && GuardChecks.MayRestart(_deaths, now)));
+                _deaths.Add(now);
+                var restarts = !_isEnding && signal != 0 && GuardChecks.MayRestart(_deaths, now);
                 _guard.Begin(now, restarts);
                 child.Dispose();
                 code = signal == 0 ? exitCode : FailedCode;
@@ -168,7 +163,7 @@ public sealed class GuardedProcess : IDisposable
                 CultureInfo.InvariantCulture,
                 $"The VRRP process was killed by signal {signal}. {(restarts ? "Restarting it." : "It will not be restarted.")}"));
         }
-        else if (exitCode is not (0 or GuardChecks.RestartExitCode))
+        else if (exitCode != 0)
         {
             _log(string.Create(
                 CultureInfo.InvariantCulture, $"The VRRP process exited with status {exitCode}."));

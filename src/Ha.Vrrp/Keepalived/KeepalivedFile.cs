@@ -18,6 +18,11 @@ internal sealed class KeepalivedFile(
 
     public string Node => node;
 
+    /// <summary>True if the block of an instance, converted or not, has a statement with this name.</summary>
+    public bool HasStatement(string instance, string name) => _positions.Keys.Any(statement =>
+        statement.Name == "vrrp_instance" && statement.Value == instance
+        && (statement.Block ?? []).Any(line => line.Name == name));
+
     /// <summary>The global vrrp_version: the default for instances without a version of their own.</summary>
     public int Version { get; set; } = 2;
 

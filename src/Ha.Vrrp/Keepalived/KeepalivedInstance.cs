@@ -436,13 +436,15 @@ internal sealed class KeepalivedInstance
             _router.Add(("garp", HoconWriter.Object(_announce)));
         }
 
-        // The routers of a sync group change state together, so the group's notify scripts are attached to the first
-        // router only.
-        if (_group?.Routers[0] == instance.Value)
+        // The routers of a sync group change state together, so the group's notify scripts are attached to one
+        // router only. A script for one role gets no arguments, so it can go to any router that has none for that role.
+        foreach (var notify in _group?.NotifyStatements ?? [])
         {
-            foreach (var notifyStatement in _group.NotifyStatements)
+            var free = _group!.Routers.FirstOrDefault(
+                router => notify.Name == "notify" || !_file.HasStatement(router, notify.Name));
+            if ((free ?? _group.Routers[0]) == instance.Value)
             {
-                _notifyScripts.Take(notifyStatement, "GROUP");
+                _notifyScripts.Take(notify, "GROUP");
             }
         }
 

@@ -66,7 +66,8 @@ internal static class KeepalivedCommand
         call.PrintDocument(reply, ConfigJson.Default.ImportReply, item => output is null ? item.Text : "");
         if (!call.Json)
         {
-            foreach (var line in reply.Notes.Concat(reply.Problems))
+            foreach (var line in reply.Notes.Select(note => $"note {note}")
+                .Concat(reply.Problems.Select(problem => $"problem {problem}")))
             {
                 call.Note(line);
             }

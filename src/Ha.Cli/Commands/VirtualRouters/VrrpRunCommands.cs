@@ -103,15 +103,22 @@ internal static class VrrpRunCommands
     private static Command Check()
     {
         var (file, name) = (File(), Name());
-        var command = new Command("check", "Check a VRRP configuration file against this host, without changing anything") { file, name };
+        var allow = new Option<bool>("--allow-waiting") { Description = "Report a missing interface or address as a warning; 'ha vrrp run' waits for it" };
+        var command = new Command("check", "Check a VRRP configuration file against this host, without changing anything") { file, name, allow };
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
             var (path, host) = (parsed.GetValue(file)!, parsed.GetValue(name) ?? Environment.MachineName);
-            var (code, plan, _) = Load(call, path, host, InterfaceAddresses.Of);
+            var (code, plan, _) = Load(call, path, host, parsed.GetValue(allow) ? null : InterfaceAddresses.Of);
             if (plan is not null)
             {
-                var waiting = VrrpConfigResolver.Waiting(plan, host, InterfaceAddresses.Of, []);
+                var errors = new List<string>();
+                var waiting = VrrpConfigResolver.Waiting(plan, host, InterfaceAddresses.Of, errors);
+                if (errors.Count > 0)
+                {
+                    return call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", errors));
+                }
+
                 foreach (var (router, reason) in waiting)
                 {
                     call.Note($"warning {reason}, so router '{router}' would wait instead of starting");

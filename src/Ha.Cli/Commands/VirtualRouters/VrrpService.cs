@@ -21,6 +21,9 @@ namespace Ha.Cli.Commands.VirtualRouters;
 /// <param name="log">The log.</param>
 internal sealed class VrrpService(Invocation call, string path, string host, string control, ConsoleLog log)
 {
+    // A process without a guard exits with EX_TEMPFAIL after its interface was re-created, and the cluster restarts it.
+    private const int OutdatedExitCode = 75;
+
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly SemaphoreSlim _signaled = new(0);
@@ -53,7 +56,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
                 process = await reload!(process);
             }
 
-            return process.IsOutdated ? GuardChecks.RestartExitCode : ExitCode.Ok;
+            return process.IsOutdated ? OutdatedExitCode : ExitCode.Ok;
         }
         catch (LinkException e)
         {

@@ -180,6 +180,15 @@ public sealed class KeepalivedBehaviorTests
     public void A_change_of_behavior_is_a_problem(string lines, string expected) =>
         Assert.StartsWith(expected, Assert.Single(Import(Instance(lines)).Problems), StringComparison.Ordinal);
 
+    [Fact]
+    public void A_script_of_a_sync_group_goes_to_a_router_that_has_none_for_that_role()
+    {
+        var routers = Resolve(
+            "vrrp_sync_group G {\ngroup {\nV\nW\n}\nnotify_master /opt/group.sh\n}\n" + Instance("notify_master /opt/own.sh")
+            + "vrrp_instance W {\ninterface eth0\nvirtual_router_id 6\n}\n").Routers;
+        Assert.Equal(["/opt/own.sh", "/opt/group.sh"], routers.Select(router => router.Source.NotifyOf["active"][0]));
+    }
+
     private static string Instance(string lines) =>
         $"vrrp_instance V {{\ninterface eth0\nvirtual_router_id 5\n{lines}\n}}\n";
 
