@@ -33,6 +33,9 @@ public sealed record NodePorts(
     /// <summary>True if an earlier daemon may have left resources running since the host booted.</summary>
     public bool InheritsResources { get; init; }
 
+    /// <summary>The definitions that this host's resources run with, including those of an earlier daemon.</summary>
+    public StartedDefinitions Started { get; init; } = new();
+
     /// <summary>The watchdog that resets the host, or null if there is none.</summary>
     public NodeWatchdog? Watchdog { get; init; }
 

@@ -8,7 +8,7 @@ namespace Ha.Api;
 /// attribute, which older releases store like any other attribute.</summary>
 internal static class NodeBuild
 {
-    private const string Attribute = "#ha-version";
+    private const string Attribute = NodeVersions.Attribute;
     private const string RestartAttribute = "#ha-completes-restarts";
 
     /// <summary>The version of this build, without the commit hash.</summary>

@@ -38,6 +38,12 @@ public static class PolicyEngine
         };
     }
 
+    /// <summary>Returns the CIB to preview a change on. A plan only completes a live migration in progress, so the
+    /// effects of a change appear in the plan after it. Fencing does not wait for a migration.</summary>
+    public static Cib BaseOfPreview(Cib cib, CibChange change) =>
+        change is CibChange.RequestFencing or CibChange.ConfirmOff or CibChange.StartEpoch
+            ? cib : LiveMigrations.AsFinished(cib);
+
     /// <summary>Returns true if the two CIBs differ in nothing that the scheduler reads, so that they give the same
     /// plan at any given time. Such differences are common, because agents store their own data in the cluster
     /// properties.</summary>

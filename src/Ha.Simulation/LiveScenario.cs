@@ -5,7 +5,11 @@ namespace Ha.Simulation;
 /// <summary>Builds configurations whose resources migrate and reload.</summary>
 public static class LiveScenario
 {
-    /// <summary>An agent that applies every parameter change with reload-agent.</summary>
+    /// <summary>The parameter by which the simulated agents identify their service, as real ones do by an address or a
+    /// file. It cannot be reloaded.</summary>
+    public const string Identity = "instance";
+
+    /// <summary>An agent that applies every other parameter change with reload-agent.</summary>
     internal static AgentName ReloadingAgent { get; } = new("ocf", "simulated", "reloading");
 
     /// <summary>Returns the base configuration, in which the database now reloads, and both it and the queue move by

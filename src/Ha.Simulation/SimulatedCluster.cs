@@ -237,6 +237,7 @@ public sealed partial class SimulatedCluster : IDisposable
             End = running.End,
             SbdProblem = devices => Task.FromResult(devices.IsEmpty ? "" : host.SbdProblem),
             InheritsResources = host.Truth.Started.MayRunAny,
+            Started = host.Truth.Definitions,
             Members = (Network as EmbeddedNetwork)?.Lists?.PortOf(host.Number),
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,
         };

@@ -37,6 +37,12 @@ internal static class Program
             return RunIncidents(int.Parse(start, null), int.Parse(seeds, null));
         }
 
+        if (arguments is ["changes", var firstRun, var runCount, .. var tail])
+        {
+            return OperatorSeedTests.Print(
+                int.Parse(firstRun, null), int.Parse(runCount, null), tail is [var one] ? int.Parse(one, null) : 0);
+        }
+
         if (arguments is ["witnesses", var firstSeed, var seedCount])
         {
             return WitnessSeedTests.Print(int.Parse(firstSeed, null), int.Parse(seedCount, null));

@@ -11,9 +11,9 @@ internal sealed class Scene : IDisposable
     private int _requests;
 
     /// <summary>Boots the nodes n1, n2 and so on, and waits for their epoch.</summary>
-    public Scene(int nodes, bool isEmbedded = false, TimeSpan? watchdog = null)
+    public Scene(int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1)
     {
-        Cluster = new SimulatedCluster(1, Scenario.Hosts(nodes), Knobs.Default with { IsEmbedded = isEmbedded })
+        Cluster = new SimulatedCluster(seed, Scenario.Hosts(nodes), Knobs.Default with { IsEmbedded = isEmbedded })
         {
             WatchdogTimeout = watchdog,
         };
@@ -23,6 +23,9 @@ internal sealed class Scene : IDisposable
     }
 
     public SimulatedCluster Cluster { get; }
+
+    /// <summary>How many lines of the timeline a failed check prints.</summary>
+    public int Lines { get; set; } = 50;
 
     /// <summary>The committed state of a node that is in an epoch.</summary>
     public Cib Cib => Active.View!.Cib;
@@ -35,12 +38,15 @@ internal sealed class Scene : IDisposable
     public void Dispose() => Cluster.Dispose();
 
     /// <summary>Applies a file, to which the cluster's name and nodes are added.</summary>
-    public void Apply(string text)
+    public void Apply(string text) => Commit(ChangeOf(text));
+
+    /// <summary>Returns the change that <see cref="Apply"/> commits.</summary>
+    public CibChange ChangeOf(string text)
     {
         var nodes = string.Concat(Cluster.Hosts.Select(host => $"nodes.{host.Name}.id = {host.Number}\n"));
         var read = ClusterFileReader.ReadText($"cluster.name = scene\n{nodes}{text}");
         Assert.True(read.Configuration is not null, string.Join('\n', read.Diagnostics));
-        Commit(new CibChange.SetConfiguration(read.Configuration, "", null, ""));
+        return new CibChange.SetConfiguration(read.Configuration, "", null, "");
     }
 
     public void Commit(CibChange change)
@@ -70,5 +76,5 @@ internal sealed class Scene : IDisposable
 
     private void Check(bool isGood) => Assert.True(
         isGood && Cluster.World.Violation.Length == 0,
-        $"{Cluster.World.Violation}\n{Cluster.Timeline.Render([.. Cluster.Hosts.Select(host => host.Name)], 50)}");
+        $"{Cluster.World.Violation}\n{Cluster.Timeline.Render([.. Cluster.Hosts.Select(host => host.Name)], Lines)}");
 }

@@ -53,7 +53,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly NodePorts _ports;
     private readonly string _self;
     private readonly RecurringOperations _recurring;
-    private readonly InheritedHistory _inherited = new();
     private ReplicaView? _view;
     /// <summary>The private CIB that this node plans from while it stops resources on its own; otherwise null.
     /// Invariant: it is never replicated, and discarding it increments <see cref="_generation"/>.</summary>
@@ -136,6 +135,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
         }
 
+        ProposeOwnProbes();
         ContinueLeave();
         TickSoon();
     }
@@ -147,7 +147,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case CibChange.RecordResult result:
                 OnResultAnswer(result.Entry.TransitionKey, answer.Outcome);
                 break;
-            case CibChange.ReportNode:
+            case CibChange.ReportNode or CibChange.RecordIntent:
                 if (answer.Outcome is not ChangeOutcome.Ok && answer.Request.RequestId == _reportId)
                 {
                     _reportedEpoch = 0;
@@ -170,7 +170,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void TickSoon()
     {
         var isQuiet = _view is { Epoch: EpochState.Active active } && _reportedEpoch == active.Number
-            && _stopReason.Length == 0 && _leave is null or { IsOver: true };
+            && _stopReason.Length == 0 && !_mayNeedOwnProbes && _leave is null or { IsOver: true };
         if (!_isTicking && !isQuiet)
         {
             _isTicking = true;
@@ -209,6 +209,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         foreach (var committed in changed.Changes.Where(committed => committed.Refusal.Length == 0))
         {
             ApplyCommitted(committed, active.Number);
+            FollowHistory(committed.Change);
         }
 
         DropUnmanaged(changed.View.Cib);
@@ -279,7 +280,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
 
         _reportedEpoch = active.Number;
-        _inherited.Save(_view.Cib.Status.Find(_self), Incarnation);
+        InheritDefinitions(_view.Cib);
         var doing = _running.Keys
             .Concat(_results.Keys)
             .Concat(_queued.Values.SelectMany(queue => queue).Select(queued => queued.Intent.Id))
@@ -315,7 +316,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _recurring.Cancel(recurring => recurring.Intent.ResourceId == intent.ResourceId);
         }
 
-        Enqueue(_inherited.First(intent, _view!.Cib));
+        Enqueue(intent);
     }
 
     private void Enqueue(OperationIntent intent)
@@ -340,8 +341,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
 
         Must.Hold(next.IsHarmless || (_view is { Epoch: EpochState.Active active } && next.Epoch == active.Number));
-        var intent = queue.Dequeue().Intent;
-
+        var intent = BeginWithDefinition(queue.Dequeue().Intent);
         _running.Add(intent.Id, intent);
         if (intent.Entry.Interval == TimeSpan.Zero && intent.Entry.Operation != OperationName.Monitor)
         {
@@ -364,7 +364,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         };
         var isRefused = !next.IsHarmless && Witnesses.Contains(_view!.Cib.Configuration, _self);
         Context.Run(
-            () => isRefused ? Task.FromResult(ResultRules.OnWitness) : _ports.Agents.Run(request, _ports.End),
+            () => isRefused ? Task.FromResult(ResultRules.OnWitness) : RunAgent(request),
             result => new ExecutorMessage.Ended(intent.Id, result),
             fault => new ExecutorMessage.Ended(
                 intent.Id, new AgentResult(OperationStatus.Error, 1, fault.Message, TimeSpan.Zero)));
@@ -377,7 +377,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (_inherited.Next(operationId, result) is { } requested)
+        if (EndWithDefinition(intent, result) is { } requested)
         {
             Enqueue(requested);
             return;

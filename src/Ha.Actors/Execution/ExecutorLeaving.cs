@@ -20,7 +20,7 @@ public sealed partial class ExecutorActor
         }
 
         var isBusy = _running.Values.Any(running => running.Entry.Operation != OperationName.Monitor)
-            || (view.IsActive && (_results.Count > 0 || _ports.IsSendingAlerts()));
+            || (view.IsActive && (_results.Count > 0 || _mayNeedOwnProbes || _ports.IsSendingAlerts()));
         switch (_leave.Next(new LeaveInputs(view, _localCib, isBusy, default, Context.Now, Now)))
         {
             case LeaveStep.RequestShutdown:

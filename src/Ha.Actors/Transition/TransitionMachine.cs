@@ -126,8 +126,8 @@ public static class TransitionMachine
     // Until a resource has stopped, it belongs to the agent that started it, even if another one is configured now.
     private static AgentName AgentOf(GraphAction action, Cib cib) =>
         action is not ({ Task: OperationName.Start } or { Task: OperationName.Monitor, Interval.Ticks: 0 })
-        && cib.Status.Find(action.Node)?.History.FirstOrDefault(
-            one => one.ResourceId == action.ResourceId) is { } history
+        && cib.Status.Find(action.Task == OperationName.MigrateFrom ? action.Meta["migrate_source"] : action.Node)
+            ?.History.FirstOrDefault(one => one.ResourceId == action.ResourceId) is { } history
         && history.Agent != action.Agent
         && (action.Task == OperationName.Stop || ActivityChecks.Of(history) != Activity.Stopped)
             ? history.Agent : action.Agent!;

@@ -23,8 +23,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     public static IEnumerable<DatabaseView> All(Cib cib) =>
         from top in cib.Configuration.Resources
         from primitive in ResourceTree.Of(top).OfType<Primitive>()
-        let agent = primitive.Agent
-            ?? cib.Configuration.Templates.FirstOrDefault(template => template.Id == primitive.TemplateId)?.Agent
+        let agent = primitive.Agent ?? cib.Configuration.TemplateOf(primitive)?.Agent
         where agent is { Class: "ha" } && DatabaseNames.AgentTypes.Contains(agent.Type)
         select new DatabaseView(cib, primitive.Id, top.Id, agent.Type);
 

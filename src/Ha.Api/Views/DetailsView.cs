@@ -22,10 +22,9 @@ internal static class DetailsView
             return null;
         }
 
-        if (resource is Primitive { TemplateId: { } name } partial
-            && cib.Configuration.Templates.FirstOrDefault(one => one.Id == name) is { } template)
+        if (resource is Primitive written)
         {
-            resource = template.Complete(partial);
+            resource = cib.Configuration.WithTemplate(written);
         }
 
         var ids = ResourceTree.Of(resource).Select(one => one.Id).ToHashSet(StringComparer.Ordinal);

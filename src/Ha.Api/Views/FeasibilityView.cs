@@ -14,6 +14,7 @@ internal static class FeasibilityView
     public static string? WhyUnachievable(Cib cib, CibChange change, long now) =>
         WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? change switch
         {
+            CibChange.SetMeta => ResumeView.WhyStillUnmanaged(cib, change),
             CibChange.RequestMove move => WhyNotPromoted(cib, move) ?? WhyMovedBack(cib, move, now),
             CibChange.SetAttribute { Name: "standby" } undrain when !BooleanText.IsTrue(undrain.Value) =>
                 WhyStillStandby(cib, undrain.Node, now),
@@ -91,7 +92,7 @@ internal static class FeasibilityView
     {
         var (id, node) = change switch
         {
-            CibChange.RequestMove { ToNode: { } to } move => (move.ResourceId, to),
+            CibChange.RequestMove move => (move.ResourceId, move.ToNode),
             CibChange.SetMeta { Name: "target-role", Value: "Started" } set => (set.ResourceId, null),
             _ => ("", null),
         };
@@ -111,6 +112,13 @@ internal static class FeasibilityView
         if (member is null || (node is null ? member.AssignedTo is not null : IsPlacedOn(after, id, member, node)))
         {
             return null;
+        }
+
+        // The move bans the present node, so the resource would stop and then start there again.
+        if (change is CibChange.RequestMove { ToNode: null })
+        {
+            return member is { IsWanted: true, ActiveOn.IsEmpty: false }
+                ? $"{id} cannot move, because no other node can run it. For details, run 'ha why {member.Id}'" : null;
         }
 
         // Prefer a ban on the target node; otherwise report the resource's general cause.

@@ -60,6 +60,7 @@ internal static class OutcomeView
                select new FailedResourceReply(
                    resource.Id, resource.Code,
                    $"{resource.Id} {problem}{(resource.Text.Length > 0 ? $" ({resource.Text})" : "")}"),
+            .. InterruptionView.Of(before, after),
         ];
     }
 

@@ -26,6 +26,7 @@ internal static class PreviewView
 
     public static Preview Of(Cib cib, CibChange change, long now)
     {
+        cib = PolicyEngine.BaseOfPreview(cib, change);
         var applied = CibChanges.Apply(cib, change);
         var before = PolicyEngine.Plan(cib, now, withReasons: false);
         var plan = PolicyEngine.Plan(

@@ -208,8 +208,7 @@ internal static class ConfigurationApply
     private static IEnumerable<Primitive> ResolvedPrimitives(Configuration configuration) => configuration.Resources
         .SelectMany(ResourceTree.Of)
         .OfType<Primitive>()
-        .Select(primitive => configuration.Templates.FirstOrDefault(template => template.Id == primitive.TemplateId)
-            ?.Complete(primitive) ?? primitive);
+        .Select(configuration.WithTemplate);
 
     private static Status WithoutMoves(Status status, Configuration configuration)
     {

@@ -16,6 +16,11 @@ public sealed record ClusterNodes(Configuration Committed, MemberList Members, b
     public static ClusterNodes? Of(Configuration committed) =>
         MemberList.Of(committed) is { } members ? new ClusterNodes(committed, members, IsCommitted: true) : null;
 
+    /// <summary>Returns the member list or, with corosync, the configured nodes. Use this for a file that names no
+    /// nodes, because it does not know a node that has just been added to corosync.</summary>
+    public static ClusterNodes OfConfigured(Configuration committed) =>
+        Of(committed) ?? new ClusterNodes(committed, new MemberList(0, 0, []), IsCommitted: false);
+
     /// <summary>Returns the change with its configuration completed, if it sets one and the cluster has a member list.
     /// Nodes that are no longer members, as in an old revision or a backup, are left out.</summary>
     public static CibChange Complete(Configuration committed, CibChange change) =>

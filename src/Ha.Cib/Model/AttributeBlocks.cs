@@ -13,6 +13,11 @@ public static class AttributeBlocks
         .Select(pair => pair.Value)
         .FirstOrDefault();
 
+    /// <summary>Returns the effective values of all attributes. An entry without a value counts as empty.</summary>
+    public static ValueMap<string> EffectiveValues(this IEnumerable<AttributeSet> sets) => ValueMap<string>.Of(
+        sets.OrderBy(set => set.Score).SelectMany(set => set.Values)
+            .Select(pair => KeyValuePair.Create(pair.Name, pair.Value ?? "")));
+
     /// <summary>Returns the first entry with the given name, or null if no set has it.</summary>
     public static NameValue? FindFirst(this IEnumerable<AttributeSet> sets, string name)
     {

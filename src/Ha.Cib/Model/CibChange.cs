@@ -21,6 +21,10 @@ public abstract record CibChange
     /// precedence over the configured capacities.</summary>
     public const string CapacityPrefix = "utilization-";
 
+    /// <summary>The reason of the attribute changes that <c>crm_attribute</c> and <c>attrd_updater</c>
+    /// propose.</summary>
+    public const string AgentReason = "an agent";
+
     /// <summary>Replaces the configuration. Rejected if <paramref name="ExpectedRevision"/> is set and is not the
     /// current revision.</summary>
     public sealed record SetConfiguration(

@@ -56,6 +56,13 @@ public sealed record Configuration
 
     /// <summary>Returns the value of a cluster option without evaluating rules, or null if it is not set.</summary>
     public string? Property(string name) => Properties.EffectiveValue(name);
+
+    /// <summary>Returns the template that a primitive references, or null if there is none.</summary>
+    public Template? TemplateOf(Primitive primitive) =>
+        primitive.TemplateId is { } id ? Templates.FirstOrDefault(template => template.Id == id) : null;
+
+    /// <summary>Returns a primitive merged with its template, or unchanged if it has none.</summary>
+    public Primitive WithTemplate(Primitive primitive) => TemplateOf(primitive)?.Complete(primitive) ?? primitive;
 }
 
 /// <summary>A name-value pair from the configuration, with the value as unparsed text. The value is null if the source

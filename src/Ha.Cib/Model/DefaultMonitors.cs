@@ -54,7 +54,7 @@ public static class DefaultMonitors
     {
         var own = primitive.Operations.Any(IsDefault)
             ? primitive.Operations.Where(one => !IsDefault(one)).ToValueList() : primitive.Operations;
-        var template = configuration.Templates.FirstOrDefault(one => one.Id == primitive.TemplateId);
+        var template = configuration.TemplateOf(primitive);
         var written = template?.Complete(primitive with { Operations = own }).Operations ?? own;
         if ((primitive.Agent ?? template?.Agent) is not { IsFencing: false } agent
             || written.Any(one => one.Name == OperationName.Monitor

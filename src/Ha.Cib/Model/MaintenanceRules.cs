@@ -42,8 +42,8 @@ public static class MaintenanceRules
         var id = InstanceId.ResourceOf(resourceId);
         return configuration.Resources.Select(resource => PathTo(resource, id))
             .FirstOrDefault(path => path.Count > 0)?
-            .SelectMany(resource => resource is Primitive { TemplateId: { } template }
-                ? [resource.Meta, configuration.Templates.FirstOrDefault(one => one.Id == template)?.Meta ?? []]
+            .SelectMany(resource => resource is Primitive { TemplateId: not null } primitive
+                ? [resource.Meta, configuration.TemplateOf(primitive)?.Meta ?? []]
                 : (ValueList<AttributeSet>[])[resource.Meta])
             .Append(configuration.ResourceDefaults).ToList() ?? [];
     }

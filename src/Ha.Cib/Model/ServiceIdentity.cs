@@ -23,9 +23,8 @@ public static class ServiceIdentity
             return null;
         }
 
-        var (templates, current) =
-            (cib.Configuration.Templates, cib.Configuration.Resources.SelectMany(ResourceTree.Of).ToList());
-        return current.Exists(one => one.Id == id) ? null : current.OfType<Primitive>().FirstOrDefault(one =>
-            Of(templates.FirstOrDefault(other => other.Id == one.TemplateId)?.Complete(one) ?? one) == identity)?.Id;
+        var current = cib.Configuration.Resources.SelectMany(ResourceTree.Of).ToList();
+        return current.Exists(one => one.Id == id) ? null : current.OfType<Primitive>()
+            .FirstOrDefault(one => Of(cib.Configuration.WithTemplate(one)) == identity)?.Id;
     }
 }

@@ -118,7 +118,7 @@ internal static class AgentTools
                 // This process is about to exit and cannot wait out the dampening delay, so set the attribute
                 // immediately.
                 step = new ToolOutcome.Change(new CibChange.SetAttribute(
-                    dampen.Node, dampen.Name, dampen.Value, IsPermanent: false, "an agent"));
+                    dampen.Node, dampen.Name, dampen.Value, IsPermanent: false, CibChange.AgentReason));
             }
 
             if (step is not ToolOutcome.Change { Wanted: var wanted })

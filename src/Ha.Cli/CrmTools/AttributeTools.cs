@@ -272,7 +272,7 @@ internal static class AttributeTools
             : !isPermanent && context.Cib.Status.Find(node) is { } state
                 && DampenedValues.Delayed(state, name) is not null
             ? new ToolOutcome.Dampen(node, name, value, 0)
-            : new ToolOutcome.Change(new CibChange.SetAttribute(node, name, value, isPermanent, "an agent"));
+            : new ToolOutcome.Change(new CibChange.SetAttribute(node, name, value, isPermanent, CibChange.AgentReason));
 
     // Evaluates "name++" and "name+=5" as increments of the current value.
     private static string ApplyIncrement(string wanted, string? present)

@@ -127,7 +127,9 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         return kept;
 
         Task<ToolOutcome> Set(string name, string? to) =>
-            Commit(new CibChange.SetAttribute(step.Node, name, to, IsPermanent: false, "an agent"), principal, default);
+            Commit(
+                new CibChange.SetAttribute(step.Node, name, to, IsPermanent: false, CibChange.AgentReason), principal,
+                default);
 
         async Task Settle()
         {

@@ -48,6 +48,8 @@ internal static class AgentInspection
         found.AddRange(MissingAlerts(configuration, settings.Name));
         found.AddRange(Alerts.AlertProgramChecks.Check(configuration));
         found.AddRange(HostWatchdog.Check(configuration, settings));
+        found.AddRange(settings.IsEmbedded ? []
+            : HostInspection.OfNodeName(NodeSettings.CorosyncFile, settings.Name, new HostReader()));
         if (!settings.IsEmbedded && configuration.Nodes.Any(node => node.Name == settings.Name))
         {
             found.AddRange(HostInspection.OfCorosync(NodeSettings.CorosyncFile, new HostReader()));
@@ -216,14 +218,8 @@ internal static class AgentInspection
         return diagnostics.Items;
     }
 
-    private static IEnumerable<Primitive> Primitives(Configuration configuration)
-    {
-        var templates = configuration.Templates.ToDictionary(template => template.Id, StringComparer.Ordinal);
-        return configuration.Resources.SelectMany(Within).Select(primitive =>
-            primitive.TemplateId is { } id && templates.TryGetValue(id, out var template)
-                ? template.Complete(primitive)
-                : primitive);
-    }
+    private static IEnumerable<Primitive> Primitives(Configuration configuration) =>
+        configuration.Resources.SelectMany(Within).Select(configuration.WithTemplate);
 
     private static IEnumerable<Primitive> Within(Resource resource) => resource switch
     {

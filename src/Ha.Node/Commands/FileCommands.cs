@@ -128,8 +128,7 @@ internal static class FileCommands
                 return call.Fail(error!);
             }
 
-            var lines = ConfigurationDiff.Of(
-                cib.Configuration, EditedConfiguration.WithCibadminConstraints(cib.Configuration, configuration));
+            var lines = ConfigurationDiff.Of(cib.Configuration, Completed(cib.Configuration, configuration));
             call.Print(
                 new PlanReply
                 {
@@ -180,7 +179,7 @@ internal static class FileCommands
 #pragma warning disable RS0030 // The command line's time is the time of day.
             var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 #pragma warning restore RS0030
-            configuration = EditedConfiguration.WithCibadminConstraints(cib.Configuration, configuration);
+            configuration = Completed(cib.Configuration, configuration);
             var change = new CibChange.SetConfiguration(
                 configuration, input.Text, parsed.GetValue(expected), parsed.GetValue(flags.Reason) ?? "");
             code = await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel, file: path);
@@ -199,6 +198,11 @@ internal static class FileCommands
         return ClusterFileInput.Read(
             path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration));
     }
+
+    // Adds what the cluster keeps although the file lacks it. With corosync, that includes an omitted nodes section.
+    private static Configuration Completed(Configuration committed, Configuration file) =>
+        EditedConfiguration.WithCibadminConstraints(
+            committed, file.Nodes.IsEmpty ? ClusterNodes.OfConfigured(committed).Complete(file) : file);
 
     private static async Task<(int Code, ClusterFile? File)> Load(
         Invocation call, string path, ClusterFileInput input, bool agents, CancellationToken cancel)

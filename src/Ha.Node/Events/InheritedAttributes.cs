@@ -1,18 +1,18 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.Policy.Live;
 
 namespace Ha.Node.Events;
 
 /// <summary>Restores the transient attributes that agents set on this node, after a restart of the daemon.</summary>
 /// <remarks>A new daemon's node report deletes all transient attributes, but its resources keep running, and many
 /// agents set an attribute only when they start. The names are kept in a file under /run, so nothing is restored after
-/// a reboot. The daemon and its built-in agents publish their own attributes again.</remarks>
+/// a reboot. The daemon and its built-in agents publish their own attributes again. The order of removed resources
+/// (<see cref="FormerOrders"/>) is restored too.</remarks>
 internal sealed class InheritedAttributes
 {
-    /// <summary>The reason of the changes that <c>crm_attribute</c> and <c>attrd_updater</c> propose.</summary>
-    public const string Reason = "an agent";
-
     private const int MaxNames = 10_000;
+    private const int MaxAttempts = 30;
 
     private readonly StateFile<List<string>> _file;
     private readonly string _incarnation;
@@ -31,12 +31,13 @@ internal sealed class InheritedAttributes
     /// <param name="before">The CIB before the changes.</param>
     /// <param name="self">This node's name.</param>
     /// <param name="changes">The committed changes.</param>
-    public List<CibChange> OnCommitted(Cib before, string self, ValueList<CommittedChange> changes)
+    public List<CibChange.SetAttribute> OnCommitted(Cib before, string self, ValueList<CommittedChange> changes)
     {
-        var (count, restored) = (_names.Count, new List<CibChange>());
+        var (count, restored) = (_names.Count, new List<CibChange.SetAttribute>());
         foreach (var change in changes.Where(one => one.Refusal.Length == 0).Select(one => one.Change))
         {
-            if (change is CibChange.SetAttribute { IsPermanent: false, Reason: Reason } set && set.Node == self
+            if (change is CibChange.SetAttribute { IsPermanent: false } set && set.Node == self
+                && (set.Reason == CibChange.AgentReason || set.Name == FormerOrders.Attribute)
                 && _names.Count < MaxNames)
             {
                 _names.Add(set.Name);
@@ -46,7 +47,8 @@ internal sealed class InheritedAttributes
             {
                 restored.AddRange((before.Status.Find(self)?.Attributes ?? []).SelectMany(one => one.Values)
                     .Where(pair => _inherited.Contains(pair.Name))
-                    .Select(pair => new CibChange.SetAttribute(self, pair.Name, pair.Value, false, Reason)));
+                    .Select(pair => new CibChange.SetAttribute(
+                        self, pair.Name, pair.Value, IsPermanent: false, CibChange.AgentReason)));
                 _inherited = [];
             }
         }
@@ -57,5 +59,33 @@ internal sealed class InheritedAttributes
         }
 
         return restored;
+    }
+
+    /// <summary>Proposes one of those changes until it is committed or an agent has set the attribute again. Logs a
+    /// warning if neither happens.</summary>
+    /// <param name="change">The change.</param>
+    /// <param name="propose">Proposes a change.</param>
+    /// <param name="cib">Returns the committed state.</param>
+    /// <param name="pause">Waits between two attempts.</param>
+    /// <param name="warn">Logs a warning.</param>
+    public static async Task Restore(
+        CibChange.SetAttribute change, Func<CibChange, Task<ChangeOutcome>> propose, Func<Cib> cib, Func<Task> pause,
+        Action<string> warn)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            if (await propose(change) is ChangeOutcome.Ok)
+            {
+                return;
+            }
+
+            await pause();
+            if (cib().Status.Find(change.Node)?.Attributes.FindFirst(change.Name) is not null)
+            {
+                return;
+            }
+        }
+
+        warn($"The node attribute {change.Name} could not be restored after the restart of the ha daemon, because the cluster accepted no changes. It stays unset until its agent sets it again.");
     }
 }

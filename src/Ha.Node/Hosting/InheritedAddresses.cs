@@ -1,7 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Vip;
-using Ha.Resources.Fencing;
 
 namespace Ha.Node.Hosting;
 
@@ -9,21 +8,27 @@ namespace Ha.Node.Hosting;
 /// do that too, but they need quorum, and the addresses would expire while the daemon waits for it.</summary>
 internal static class InheritedAddresses
 {
-    /// <summary>Returns a probe for each <c>ha:vip</c> resource that may be running on the node.</summary>
-    public static IEnumerable<AgentRequest> Probes(Cib cib, string node) =>
-        from id in cib.Status.Find(node) is { } state ? ActivityChecks.PossiblyRunning(state) : []
-        join written in cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
-            on InstanceId.ResourceOf(id) equals written.Id
-        let primitive = cib.Configuration.Templates.FirstOrDefault(one => one.Id == written.TemplateId)
-            ?.Complete(written) ?? written
-        where primitive.Agent == VipAgent.Metadata.Agent
+    /// <summary>Returns a probe for each <c>ha:vip</c> resource that may be running on the node, with the parameters
+    /// that it was started with if those are known.</summary>
+    public static IEnumerable<AgentRequest> Probes(Cib cib, string node, StartedDefinitions started) =>
+        from pair in started.All().UnionBy(Configured(cib, node), pair => pair.Key)
+        where pair.Value.Agent == VipAgent.Metadata.Agent
         select new AgentRequest
         {
             Agent = VipAgent.Metadata.Agent,
-            ResourceId = id,
+            ResourceId = pair.Key,
             Action = OperationName.Monitor,
             Timeout = TimeSpan.FromSeconds(5),
-            Parameters = FencingDevices.ParametersOf(primitive),
+            Parameters = pair.Value.Parameters,
             Node = node,
         };
+
+    private static IEnumerable<KeyValuePair<string, StartedDefinition>> Configured(Cib cib, string node) =>
+        from id in cib.Status.Find(node) is { } state ? ActivityChecks.PossiblyRunning(state) : []
+        join written in cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
+            on InstanceId.ResourceOf(id) equals written.Id
+        let primitive = cib.Configuration.WithTemplate(written)
+        where primitive.Agent is not null
+        select KeyValuePair.Create(
+            id, new StartedDefinition(primitive.Agent!, primitive.Parameters.EffectiveValues(), null));
 }

@@ -11,13 +11,13 @@ internal sealed partial class NodeHost
     // Runs on the first state that has a configuration, which comes from the local log and needs no quorum.
     private void AdoptAddressesOnce()
     {
-        if (_hasAdoptedAddresses || View.Cib.Configuration.Resources.IsEmpty)
+        if (_hasAdoptedAddresses || View.Cib.Revision == 0)
         {
             return;
         }
 
         _hasAdoptedAddresses = true;
-        foreach (var probe in InheritedAddresses.Probes(View.Cib, _settings.Name))
+        foreach (var probe in InheritedAddresses.Probes(View.Cib, _settings.Name, _definitions))
         {
             _ = _builtIn.Find<VipAgent>()?.Run(probe, CancellationToken.None);
         }
@@ -26,7 +26,7 @@ internal sealed partial class NodeHost
     // A managed address keeps its short lifetime, so that it disappears if a restarting daemon never returns.
     private void KeepUnmanagedAddresses()
     {
-        if (InheritedAddresses.Probes(View.Cib, _settings.Name)
+        if (InheritedAddresses.Probes(View.Cib, _settings.Name, _definitions)
             .All(probe => MaintenanceRules.IsUnmanaged(View.Cib, probe.ResourceId, _settings.Name)))
         {
             _builtIn.Find<VipAgent>()?.KeepWithoutDaemon();

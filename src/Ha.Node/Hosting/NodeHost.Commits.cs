@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Node.Events;
 
 namespace Ha.Node.Hosting;
@@ -15,8 +16,7 @@ internal sealed partial class NodeHost
         [
             // Creating cgroups in advance comes first, because a resource cannot start until its cgroup exists.
             batch => prefetch.OnCommitted(batch.Changes),
-            batch => attributes.OnCommitted(batch.Before, _settings.Name, batch.Changes)
-                .ForEach(change => _ = Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None)),
+            batch => attributes.OnCommitted(batch.Before, _settings.Name, batch.Changes).ForEach(Restore),
             _history.OnCommitted,
             batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
             batch => _metrics?.OnCommitted(batch.View, batch.Changes),
@@ -25,4 +25,8 @@ internal sealed partial class NodeHost
             _ => warmUp.OnStateChanged(),
         ];
     }
+
+    private void Restore(CibChange.SetAttribute attribute) => _ = InheritedAttributes.Restore(
+        attribute, change => Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None), () => View.Cib,
+        () => Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System), Warn);
 }

@@ -72,6 +72,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     // not block.
     private readonly Action<CommitBatch>[] _commitListeners;
     private readonly PlanCache _plans = new();
+    private readonly StartedDefinitionFiles _definitions;
     private readonly MetricsCollector? _metrics;
     private HealthServer? _health;
     private readonly TaskCompletionSource<int> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,6 +98,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _system = ActorSettings.Start(settings);
         _log = Logging.GetLogger(_system.EventStream, settings.Name);
         var started = StartRecordFile.Open(settings.StateDirectory, _system.Scheduler.Now);
+        PacemakerCheck.Run(settings.IsEmbedded, started.MayRunAny, Warn);
+        _definitions = new StartedDefinitionFiles(settings.DefinitionDirectory, started, Warn);
         var watchdog = HostWatchdog.Of(settings, started.Boot, cib => !_isAllStopped
             && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun));
         _watchdog = watchdog?.Feeder;
@@ -284,6 +287,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Watchdog = watchdog,
             SbdProblem = devices => Task.Run(() => sbd.Problem(devices)),
             InheritsResources = started.MayRunAny,
+            Started = _definitions,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
             IsSendingAlerts = () => _alerts.IsFlushing,
         };

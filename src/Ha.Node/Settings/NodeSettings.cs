@@ -48,6 +48,9 @@ internal sealed record NodeSettings
     /// unit stops.</summary>
     public string OperationDirectory => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-operations";
 
+    /// <summary>The directory with the definitions that this host's resources were started with.</summary>
+    public string DefinitionDirectory => Path.Combine(Path.GetDirectoryName(Socket) ?? "/run/ha", "started");
+
     /// <summary>The path of the file in which the daemon records the watchdog's state for a restarted daemon. Only a
     /// reboot clears it.</summary>
     public string WatchdogRecord => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-watchdog";

@@ -9,7 +9,8 @@ namespace Ha.Policy.Live;
 /// share.</remarks>
 public static class FormerOrders
 {
-    private const string Attribute = "#former-orders";
+    /// <summary>The name of the node attribute.</summary>
+    public const string Attribute = "#former-orders";
 
     // Far above 1,000 ordered resources. A longer value is not stored, and RemovalOrders then uses the start times.
     private const int MaxLength = 256 << 10;

@@ -161,7 +161,7 @@ internal static class LiveGraph
             }
         }
 
-        var started = StartEntryOf(action, resource, node);
+        var started = StartEntryOf(run, action, resource, node);
         if (started?.Digest is { } digest && StartedWith.ParametersOf(run, resource, node, digest) is { } former)
         {
             var present = Parameters.Of(run, resource, node);
@@ -188,11 +188,17 @@ internal static class LiveGraph
         };
     }
 
-    // For an action that deals with the resource as it was started, returns the history entry of that start.
-    private static HistoryEntry? StartEntryOf(PolicyAction action, PolicyResource resource, PolicyNode node) =>
-        action.Is(Tasks.Stop) || action.Is(Tasks.Demote)
-        || (action.Is(Tasks.MigrateFrom) && LiveMigrations.IsArrivalAssumed(node.State, resource.HistoryId))
-            ? StartedWith.EntryOf(StartedWith.HistoryOf(resource, node)) : null;
+    // For an action that deals with the resource as it was started, returns the history entry of that start. A
+    // migration applies no change, so the target records the old digest, and the next plan reloads or restarts there.
+    private static HistoryEntry? StartEntryOf(
+        PolicyRun run, PolicyAction action, PolicyResource resource, PolicyNode node) => action.Task switch
+        {
+            Tasks.Stop or Tasks.Demote => StartedWith.EntryOf(StartedWith.HistoryOf(resource, node)),
+            Tasks.MigrateTo or Tasks.MigrateFrom
+                when run.FindNode(action.Meta?.GetValueOrDefault("migrate_source") ?? "") is { } source =>
+                StartedWith.OutdatedEntryOf(run, resource, source),
+            _ => null,
+        };
 
     private static string KeyOf(PolicyAction action, PolicyResource resource)
     {

@@ -21,6 +21,7 @@ internal sealed class LiveHolds
     private readonly Dictionary<PolicyNode, List<PolicyAction>> _firstProbes = [];
     private readonly Dictionary<string, List<PolicyAction>> _probes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _reprobed = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _probingRemoved = new(StringComparer.Ordinal);
     private readonly List<PolicyAction> _cloneStarts = [];
     private readonly List<FailureStreak> _streaks;
     private readonly PolicyNode? _uncleanNode;
@@ -104,6 +105,12 @@ internal sealed class LiveHolds
             // A newly started daemon probes resources one after another. A resource that has not been probed yet may be
             // one that this resource depends on.
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), probes));
+        }
+
+        if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote)) && _probingRemoved.Contains(node.Name))
+        {
+            // A removed resource that is still running there may depend on this one.
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), null));
         }
 
         if (action.Is(Tasks.Promote))
@@ -330,6 +337,10 @@ internal sealed class LiveHolds
                     if (entry.Operation == Tasks.Monitor && HasHistory(state, history.ResourceId))
                     {
                         _reprobed.TryAdd(history.ResourceId, state.Name);
+                    }
+                    else if (entry.Operation == Tasks.Monitor && _run.Find(history.ResourceId) is { IsRemoved: true })
+                    {
+                        _probingRemoved.Add(state.Name);
                     }
                 }
                 else

@@ -61,6 +61,29 @@ internal static class LiveMigrations
     public static bool IsArrivalAssumed(NodeState? state, string resourceId) =>
         HistoryOf(state, resourceId)?.Entries is [{ Id: AssumedId, Operation: OperationName.MigrateFrom }];
 
+    /// <summary>Returns the CIB as it will be when the migrations without failures have finished.</summary>
+    public static Cib AsFinished(Cib cib)
+    {
+        var nodes = cib.Status.Nodes.ToList();
+        if (Of(nodes).Count == 0)
+        {
+            return cib;
+        }
+
+        Prepare(nodes);
+        foreach (var migration in Of(nodes).Where(one => one.Departure.CallId == int.MaxValue))
+        {
+            var stop = migration.Departure with
+            {
+                Id = AssumedId, Operation = OperationName.Stop, MigrateSource = null, MigrateTarget = null,
+            };
+            var source = nodes.FindIndex(state => state.Name == migration.Source.Name);
+            nodes[source] = With(nodes[source], migration.History with { Entries = [stop] });
+        }
+
+        return cib with { Status = cib.Status with { Nodes = nodes.ToValueList() } };
+    }
+
     /// <summary>Rewrites the nodes' histories in place.</summary>
     public static void Prepare(List<NodeState> nodes)
     {

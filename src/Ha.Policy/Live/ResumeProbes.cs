@@ -43,7 +43,7 @@ public static class ResumeProbes
         {
             if (action is { Kind: ActionKind.Operation, Task: OperationName.Monitor, Interval.Ticks: 0 }
                 && resumed.TryGetValue((action.ResourceId, action.Node), out var history)
-                && ExpectedExitCode(history, action) is { } expected)
+                && ExpectedExitCode(history, action, cib.Status) is { } expected)
             {
                 var first = probes.Count;
                 foreach (var monitor in OutdatedMonitors(history, expected))
@@ -75,13 +75,15 @@ public static class ResumeProbes
             && entry is { Interval.Ticks: > 0, ExpectedExitCode: OcfExit.RunningPromoted }
             && entry.Id == entry.OperationKey);
 
-    // Returns null if a probe would overwrite what a pending recovery or restart depends on.
-    private static int? ExpectedExitCode(ResourceHistory history, GraphAction probe) =>
+    // Returns null if a probe would overwrite what a pending recovery or restart depends on. The executor probes a
+    // changed resource with the definition that started it, but that of an older release would not.
+    private static int? ExpectedExitCode(ResourceHistory history, GraphAction probe, Status status) =>
         ActivityChecks.Of(history) switch
     {
         Activity.Stopped => OcfExit.NotRunning,
         Activity.Unknown => null,
-        _ when history.Agent != probe.Agent || StartedWith.EntryOf(history)?.Digest != probe.Digest => null,
+        _ when (history.Agent != probe.Agent || StartedWith.EntryOf(history)?.Digest != probe.Digest)
+            && !NodeVersions.AreEqual(status) => null,
         Activity.Promoted => OcfExit.RunningPromoted,
         _ => 0,
     };

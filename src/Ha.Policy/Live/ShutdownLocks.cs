@@ -80,8 +80,7 @@ public static class ShutdownLocks
             .Where(top => top is Primitive or Group
                 && !ResourceTree.Of(top).Any(part => cib.Status.Moves.Any(move => move.ResourceId == part.Id)))
             .SelectMany(ResourceTree.PrimitivesOutsideBundles)
-            .Select(one => cib.Configuration.Templates.FirstOrDefault(template => template.Id == one.TemplateId)
-                ?.Complete(one) ?? one)
+            .Select(cib.Configuration.WithTemplate)
             .Where(one => one.Agent is { IsFencing: false }
                 && (IsActive(state, one.Id) ? leavesAt > 0 : stored.Skip(1).Contains(one.Id))
                 && !cib.Status.Nodes.Any(other => other.Name != node.Name && IsActive(other, one.Id)))

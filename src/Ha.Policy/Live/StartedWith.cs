@@ -39,6 +39,20 @@ internal static class StartedWith
         return last;
     }
 
+    /// <summary>Returns the entry of the start on the node if the parameters have changed since; otherwise
+    /// null.</summary>
+    public static HistoryEntry? OutdatedEntryOf(PolicyRun run, PolicyResource resource, PolicyNode node) =>
+        EntryOf(HistoryOf(resource, node)) is { } entry
+        && entry.Digest != OperationDigests.Of(run, resource, Tasks.Start, 0, node) ? entry : null;
+
+    /// <summary>Returns true if the resource runs on the node with an earlier definition that a reload cannot replace.
+    /// A live migration would not apply the new one.</summary>
+    public static bool NeedsRestart(PolicyRun run, PolicyResource resource, PolicyNode node) =>
+        (HistoryOf(resource, node) is { } history && history.Agent != resource.Agent)
+        || (OutdatedEntryOf(run, resource, node) is { } entry && (entry.RestartDigest is null
+            || OperationDigests.Compare(run, resource, entry with { Operation = Tasks.Start }, node)
+                == DigestResult.NeedsRestart));
+
     /// <summary>Returns the parameters that have this digest. Returns null if they equal the current parameters or are
     /// no longer stored.</summary>
     public static IReadOnlyDictionary<string, string>? ParametersOf(

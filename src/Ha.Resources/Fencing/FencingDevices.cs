@@ -134,9 +134,7 @@ public static class FencingDevices
                 pair.Name == "target-role" && string.Equals(pair.Value, "Stopped", StringComparison.OrdinalIgnoreCase))));
 
     /// <summary>Returns a device's parameters, merged from all of its attribute sets.</summary>
-    public static ValueMap<string> ParametersOf(Primitive device) => ValueMap<string>.Of(
-        device.Parameters.OrderBy(set => set.Score).SelectMany(set => set.Values)
-            .Select(pair => new KeyValuePair<string, string>(pair.Name, pair.Value ?? "")));
+    public static ValueMap<string> ParametersOf(Primitive device) => device.Parameters.EffectiveValues();
 
     /// <summary>True if a device lists the node as a target, or does not restrict its targets. If
     /// <c>pcmk_host_check</c> is dynamic-list or status, the result is true without querying the device, because its

@@ -81,7 +81,8 @@ internal sealed class SimulatedAgents(
     private AgentResult End(AgentRequest request, AgentResult result)
     {
         witness.AgentEnds(host.Name, request, result);
-        return request.Agent == LiveScenario.ReloadingAgent ? result with { RestartParameters = [] } : result;
+        return request.Agent == LiveScenario.ReloadingAgent
+            ? result with { RestartParameters = [LiveScenario.Identity] } : result;
     }
 
     private AgentResult ResultOf(AgentRequest request, AgentFaults now, TimeSpan took)
@@ -89,6 +90,9 @@ internal sealed class SimulatedAgents(
         var runs = host.Running.Contains(request.ResourceId);
         switch (request.Action)
         {
+            case not OperationName.Start when host.RunsOtherInstance(request):
+                return new AgentResult(
+                    OperationStatus.Done, request.Action is OperationName.Stop or OperationName.Notify ? 0 : 7, "", took);
             case OperationName.MigrateTo:
                 return new AgentResult(OperationStatus.Done, Migrate(request, now) ? 0 : 1, "", took);
             case OperationName.Promote or OperationName.Demote or OperationName.MigrateFrom or OperationName.ReloadAgent
@@ -132,6 +136,7 @@ internal sealed class SimulatedAgents(
         }
 
         host.Stop(request.ResourceId);
+        target.StartedBy[request.ResourceId] = host.StartedBy.GetValueOrDefault(request.ResourceId) ?? request;
         target.Start(request.ResourceId);
         witness.ResourceStarted(target.Name, request.ResourceId);
         return random.Next(100) >= now.StartFailPercent;
@@ -144,7 +149,16 @@ internal sealed class SimulatedAgents(
     {
         switch (request.Action)
         {
+            case OperationName.ReloadAgent:
+                host.StartedBy[request.ResourceId] = request;
+                break;
             case OperationName.Start:
+                // Starting a service that is already running changes nothing.
+                if (!host.Running.Contains(request.ResourceId) || host.RunsOtherInstance(request))
+                {
+                    host.StartedBy[request.ResourceId] = request;
+                }
+
                 host.Start(request.ResourceId);
                 witness.ResourceStarted(host.Name, request.ResourceId);
                 break;

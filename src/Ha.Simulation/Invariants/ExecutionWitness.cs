@@ -174,7 +174,10 @@ internal sealed class ExecutionWitness(SimulatedCluster cluster) : Witness(clust
 
         _noted = cib.Configuration;
         var all = IsSet(cib.Configuration.Properties, "maintenance-mode");
-        foreach (var (owner, primitive) in cib.Configuration.Resources.SelectMany(Flatten))
+        var configured = cib.Configuration.Resources.SelectMany(Flatten).ToList();
+        _unmanagedSince.Keys.Except(configured.Select(one => one.Primitive.Id)).Where(_ => !all).ToList()
+            .ForEach(id => _unmanagedSince.Remove(id));
+        foreach (var (owner, primitive) in configured)
         {
             var isUnmanaged = all || HasValue(owner.Meta, "is-managed", "false") || HasValue(primitive.Meta, "is-managed", "false")
                 || IsSet(primitive.Meta, "maintenance") || IsSet(owner.Meta, "maintenance");

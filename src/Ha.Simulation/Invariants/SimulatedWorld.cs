@@ -87,6 +87,19 @@ public sealed class SimulatedHostTruth(string name)
     /// reboot.</summary>
     public StartRecord Started { get; private set; } = new();
 
+    /// <summary>The daemon's record of their definitions, which has the same lifetime.</summary>
+    public StartedDefinitions Definitions { get; internal set; } = new();
+
+    /// <summary>For each resource, the call that last started or reloaded it.</summary>
+    public Dictionary<string, AgentRequest> StartedBy { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Returns true if the resource runs with another agent or another value of the parameter
+    /// <see cref="LiveScenario.Identity"/>, so that the call does not find it.</summary>
+    public bool RunsOtherInstance(AgentRequest request) =>
+        Running.Contains(request.ResourceId) && StartedBy.TryGetValue(request.ResourceId, out var start)
+        && start.Parameters.TryGetValue(LiveScenario.Identity, out var identity)
+        && (start.Agent, identity) != (request.Agent, request.Parameters.GetValueOrDefault(LiveScenario.Identity));
+
     /// <summary>Powers the host on.</summary>
     public void PowerOn()
     {
@@ -102,7 +115,7 @@ public sealed class SimulatedHostTruth(string name)
         Running.Clear();
         Promoted.Clear();
         FalselyStopped.Clear();
-        Started = new StartRecord();
+        (Started, Definitions) = (new StartRecord(), new StartedDefinitions());
         Changed?.Invoke();
     }
 

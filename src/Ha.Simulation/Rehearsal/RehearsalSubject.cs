@@ -172,8 +172,7 @@ public sealed record RehearsalSubject
                 continue;
             }
 
-            var whole = configuration.Templates.FirstOrDefault(template => template.Id == primitive.TemplateId)
-                is { } template ? template.Complete(primitive) : primitive;
+            var whole = configuration.WithTemplate(primitive);
             var read = Read(configuration, whole);
             yield return read;
             if (isPromotable)

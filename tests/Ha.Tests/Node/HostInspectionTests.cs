@@ -96,6 +96,17 @@ public sealed class HostInspectionTests
         Assert.All(found, one => Assert.Contains("witness = true", one.Fix, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("node {\n name: D1\n}", "set 'name = D1' in /etc/ha/node.conf")]
+    [InlineData("node { name: d1.example.org }", "set 'name = d1.example.org' in /etc/ha/node.conf")]
+    [InlineData("name: D1\nname: d1", "")]
+    [InlineData("cluster_name: D1\n# name: D1\nname: d2", "")]
+    public void Another_spelling_of_the_node_name_in_corosync_is_reported(string text, string fix)
+    {
+        _host.Files["corosync.conf"] = text;
+        Assert.Equal(fix, string.Concat(HostInspection.OfNodeName("corosync.conf", "d1", _host).Select(one => one.Fix)));
+    }
+
     private async Task AssertFinds(string? expected, string resources)
     {
         var configuration = ClusterFileReader.ReadText($"cluster.name = x\nnodes.n1.id = 1\n{resources}").Configuration!;

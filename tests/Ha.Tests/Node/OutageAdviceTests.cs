@@ -276,8 +276,13 @@ public sealed class OutageAdviceTests
             groups.g.members = [ip, web]
             """));
         Do("settle");
-        Assert.Equal("192.0.2.1", Assert.Single(InheritedAddresses.Probes(_world.Cib, "n1")).Parameters["ip"]);
-        Assert.Empty(InheritedAddresses.Probes(_world.Cib, "n2"));
+        var started = new Ha.Resources.Agents.StartedDefinitions();
+        var probe = Assert.Single(InheritedAddresses.Probes(_world.Cib, "n1", started));
+        Assert.Equal("192.0.2.1", probe.Parameters["ip"]);
+        Assert.Empty(InheritedAddresses.Probes(_world.Cib, "n2", started));
+
+        started.Set(probe.ResourceId, new(probe.Agent, probe.Parameters.SetItem("ip", "192.0.2.9"), null));
+        Assert.Equal("192.0.2.9", Assert.Single(InheritedAddresses.Probes(_world.Cib, "n1", started)).Parameters["ip"]);
     }
 
     [Fact]

@@ -276,7 +276,7 @@ public sealed class TruthfulStatusTests : IDisposable
             changes.Select(change => new CommittedChange(1, 1, "", "", change, "")).ToValueList();
         CibChange[] set =
         [
-            new CibChange.SetAttribute("n1", "ready", "1", false, InheritedAttributes.Reason),
+            new CibChange.SetAttribute("n1", "ready", "1", false, CibChange.AgentReason),
             new CibChange.SetAttribute("n1", "shutdown", "1", false, ""),
         ];
         var report = Committed(new CibChange.ReportNode("n1", "new.0", [], 0, 0));

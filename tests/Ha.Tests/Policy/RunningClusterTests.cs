@@ -1,9 +1,7 @@
-using Ha.Actors.Execution;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Policy.Live;
-using Ha.Resources.Agents;
 
 namespace Ha.Tests.Policy;
 
@@ -120,33 +118,17 @@ public sealed class RunningClusterTests
     }
 
     [Theory]
-    [InlineData("params.port = 2", "app", "1")]
-    [InlineData("agent = \"ocf:lab:other\"", "app", "1")]
-    [InlineData("meta.priority = 1", null, null)]
-    public void A_new_daemon_first_probes_with_the_definition_that_a_resource_was_started_with(
-        string change, string? agent, string? port)
+    [InlineData("params.port = 2", "1")]
+    [InlineData("agent = \"ocf:lab:other\"", "1")]
+    [InlineData("meta.priority = 1", null)]
+    public void The_parameters_that_a_changed_resource_was_started_with_are_found_in_the_cib(
+        string change, string? port)
     {
         const string First = App + "resources.app.params.port = 1\nresources.app.";
         Begin(First + "meta.priority = 0");
         Configure(First + change);
-        var (state, inherited) = (_world.Cib.Status.Find("n1")!, new InheritedHistory());
-        inherited.Save(state, "new");
-        var nodes = _world.Cib.Status.Nodes.Select(one => one == state ? one with { History = [] } : one);
-        var restarted = _world.Cib with { Status = _world.Cib.Status with { Nodes = nodes.ToValueList() } };
-        var action = PolicyEngine.Plan(restarted, _world.Now).Graph.Actions
-            .Single(one => one is { Key: "app_monitor_0", Node: "n1" });
-        var probe = new OperationIntent
-        {
-            Node = "n1", ResourceId = "app", Agent = action.Agent!, Parameters = action.Parameters,
-            Entry = new HistoryEntry { Id = "p", Operation = "monitor", TransitionKey = "p", Digest = action.Digest },
-        };
-
-        var first = inherited.First(probe, restarted);
-        Assert.Equal((agent, port), first == probe ? (null, null) : (first.Agent.Type, first.Parameters["port"]));
-        Assert.Equal(
-            agent is null ? null : probe,
-            inherited.Next(probe.Id, new AgentResult(OperationStatus.Done, OcfExit.NotRunning, "", TimeSpan.Zero)));
-        Assert.Equal(probe, inherited.First(probe, restarted));
+        var history = _world.Cib.Status.Find("n1")!.History.Single(one => one.ResourceId == "app");
+        Assert.Equal(port, FormerDefinitions.Of(history, _world.Cib)?.Parameters["port"]);
     }
 
     [Theory]

@@ -47,7 +47,7 @@ internal sealed record ConfigurationChange(PlanReply Plan, IReadOnlyList<string>
     public static bool IsSourceComplete(Cib cib, AgentCatalog agents)
     {
         var current = cib.Configuration;
-        var nodes = ClusterNodes.Of(current) ?? new ClusterNodes(current, new MemberList(0, 0, []), IsCommitted: false);
+        var nodes = ClusterNodes.OfConfigured(current);
         var text = System.Text.Encoding.UTF8.GetBytes(cib.SourceText);
         var file = ClusterFileReader.Read([("cluster.conf", text)], agents: agents.Validation, cluster: nodes);
         return file.Configuration is { } read

@@ -153,8 +153,7 @@ internal static class RehearseCommand
         if (input is { Cib.Configuration.Nodes.IsEmpty: true } && cluster is not null)
         {
             // A file without a nodes section describes the cluster that this host belongs to.
-            var nodes = ClusterNodes.Of(cluster.Configuration)
-                ?? new ClusterNodes(cluster.Configuration, new MemberList(0, 0, []), IsCommitted: false);
+            var nodes = ClusterNodes.OfConfigured(cluster.Configuration);
             input = SimulationInput.Read(
                 path, parsed.GetValue(s_allow), call.Root.Agents, diagnostics, out error, nodes);
         }

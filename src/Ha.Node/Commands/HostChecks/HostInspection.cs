@@ -57,6 +57,21 @@ internal static partial class HostInspection
                 "replace the quorum device with a third corosync node that runs ha, and set nodes.NAME.witness = true for it"))
             .ToList();
 
+    /// <summary>Returns a warning if corosync.conf has this node's name only in another letter case or with another
+    /// domain. Pacemaker accepts that, but the ha daemon does not join.</summary>
+    public static IReadOnlyList<Diagnostic> OfNodeName(string file, string self, IHostReader host)
+    {
+        var names = host.Read(file).Split('\n').Index()
+            .SelectMany(line => NameSetting().Matches(line.Item.Split('#')[0]), (line, match) =>
+                (Line: line.Index + 1, Name: match.Groups[1].Value)).ToList();
+        return names.Exists(one => one.Name == self) ? [] : names
+            .Where(one => string.Equals(one.Name.Split('.')[0], self.Split('.')[0], StringComparison.OrdinalIgnoreCase))
+            .Take(1).Select(one => new Diagnostic(
+                Severity.Warning, "HA2197", new Position(file, one.Line, 1),
+                $"corosync names this node '{one.Name}', but its name in ha is '{self}', so the ha daemon will not join the cluster",
+                $"set 'name = {one.Name}' in /etc/ha/node.conf")).ToList();
+    }
+
     private static async Task<IEnumerable<HostFinding>> OfExclusiveStorage(
         string agent, ValueMap<string> parameters, IHostReader host, CancellationToken cancel) => agent switch
         {
@@ -71,4 +86,7 @@ internal static partial class HostInspection
     // Only the quorum section has a subsection with this name.
     [GeneratedRegex(@"^\s*device\s*\{")]
     private static partial Regex DeviceSection();
+
+    [GeneratedRegex(@"(?:^|[\s{])name:\s*([\w.-]+)")]
+    private static partial Regex NameSetting();
 }

@@ -32,9 +32,15 @@ internal static class ChangeStages
                     continue;
                 }
 
+                // Anonymous instances share a history ID. A deletion for another instance would not wait for the stop
+                // of the one that runs here.
+                var isActive = run.IsLive && resources.Exists(resource => resource.ActiveOn.Contains(node));
                 foreach (var resource in resources)
                 {
-                    CheckOne(run, resource, node, history);
+                    if (!isActive || resource.ActiveOn.Contains(node))
+                    {
+                        CheckOne(run, resource, node, history);
+                    }
                 }
             }
         }

@@ -1,3 +1,4 @@
+using Ha.Policy.Live;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
@@ -22,7 +23,8 @@ internal static class PrimitiveActions
         var current = resource.CurrentNode;
         var isMoving = current is not null && resource.AssignedTo is { } assigned && assigned != current
             && resource.NextRole >= Role.Started;
-        var isMigrating = isMoving && Migrations.CanMigrate(resource, current);
+        var isMigrating = isMoving && Migrations.CanMigrate(resource, current)
+            && !(run.IsLive && StartedWith.NeedsRestart(run, resource, current!));
         var mustStop = isMoving;
         if (resource.MigrationSource is not null && resource.MigrationTarget is not null && isMigrating
             && resource.ActiveOn.Count == 2 && current == resource.MigrationSource

@@ -142,7 +142,8 @@ internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resou
         var status = isFailure ? OperationStatus.Error : OperationStatus.Done;
         status = exitCode switch
         {
-            0 => isProbe && expected == 7 ? OperationStatus.Done : status,
+            // In a running cluster, a probe finds an instance that was demoted by hand in maintenance mode.
+            0 => isProbe && (expected == 7 || Run.IsLive) ? OperationStatus.Done : status,
             7 when isProbe || exitCode == expected || !resource.IsManaged => NotRunning(),
             8 or 191 => RunningPromoted(isProbe, isExpired, exitCode == expected, status),
             9 => FailedPromoted(isExpired),

@@ -1,0 +1,47 @@
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+
+namespace Ha.Api.Views;
+
+/// <summary>Checks that <c>ha resume NAME</c> makes the resource managed. The command removes only the resource's own
+/// runtime override.</summary>
+internal static class ResumeView
+{
+    /// <summary>Returns why the resource would stay unmanaged; null if it would not, or for any other change.</summary>
+    public static string? WhyStillUnmanaged(Cib cib, CibChange change)
+    {
+        if (change is not CibChange.SetMeta { Name: "maintenance", Value: null } set)
+        {
+            return null;
+        }
+
+        // Maintenance mode of the whole cluster is ended separately.
+        var after = CibChanges.Apply(cib, change).Cib.Configuration with { Properties = [] };
+        var all = NameLookup.AllResources(after).ToList();
+        var parts = all.Where(one => one.Id == set.ResourceId)
+            .SelectMany(ResourceTree.PrimitivesOutsideBundles).ToList();
+        if (!parts.TrueForAll(part => MaintenanceRules.IsUnmanaged(cib with { Configuration = after }, part.Id, "")))
+        {
+            return null;
+        }
+
+        var settings =
+            from owner in all.Where(one => ResourceTree.Of(one).Any(parts.Contains)).Reverse()
+            from block in (owner is Primitive primitive ? after.WithTemplate(primitive) : owner).Meta
+            select (Owner: owner.Id, Block: block);
+        var causes =
+            from setting in settings.Concat(after.ResourceDefaults.Select(block => (Owner: "", Block: block)))
+            from pair in setting.Block.Values
+            where setting.Block.Rule is null && (pair.Name == "maintenance" ? BooleanText.IsTrue(pair.Value)
+                : pair.Name == "is-managed" && BooleanText.IsFalse(pair.Value))
+            select Describe(set.ResourceId, setting.Owner, setting.Block, pair);
+        return causes.FirstOrDefault();
+    }
+
+    private static string Describe(string named, string owner, AttributeSet block, NameValue pair) =>
+        !block.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
+            ? $"{named} would stay unmanaged, because the configuration file sets '{pair.Name}'{(pair.Origin.File is { Length: > 0 } ? $" at {pair.Origin}" : "")}. Remove that setting and run 'ha apply'"
+            : pair.Name == "maintenance"
+            ? $"{named} would stay unmanaged, because {owner} is in maintenance mode. Run 'ha resume {owner}'"
+            : $"{named} would stay unmanaged, because a command has set '{pair.Name}' for {owner}. Run 'crm_resource --resource {owner} --meta --delete-parameter {pair.Name}'";
+}

@@ -1,0 +1,34 @@
+namespace Ha.Node.Hosting;
+
+/// <summary>Detects a running Pacemaker when the daemon starts. Two cluster managers on one host would start and fence
+/// independently of each other.</summary>
+internal static class PacemakerCheck
+{
+    // This list is specific to the network namespace, so Pacemaker in a container does not count.
+    private const string Sockets = "/proc/net/unix";
+
+    /// <summary>Refuses the start or logs a warning if Pacemaker is running.</summary>
+    /// <remarks>A daemon that has inherited resources must start, or its node would be fenced. With the embedded
+    /// engine, Pacemaker may belong to another cluster.</remarks>
+    /// <exception cref="IOException">The daemon must not start.</exception>
+    public static void Run(bool isEmbedded, bool inheritsResources, Action<string> warn) =>
+        Run(File.Exists(Sockets) ? File.ReadLines(Sockets) : [], isEmbedded, inheritsResources, warn);
+
+    /// <summary>Does the same for the given lines of /proc/net/unix.</summary>
+    public static void Run(IEnumerable<string> sockets, bool isEmbedded, bool inheritsResources, Action<string> warn)
+    {
+        // libqb pads the name of an abstract socket with zero bytes, which the list shows as @.
+        if (!sockets.Any(line => line.TrimEnd('@') is var name
+            && (name.EndsWith(" @pacemakerd", StringComparison.Ordinal) || name.EndsWith("/pacemakerd", StringComparison.Ordinal))))
+        {
+            return;
+        }
+
+        if (!isEmbedded && !inheritsResources)
+        {
+            throw new IOException("Pacemaker is running on this host, and both would manage the same cluster. Run 'systemctl disable --now pacemaker', and then start ha again");
+        }
+
+        warn("Pacemaker is running on this host. If it manages the same resources as ha, they can run twice. Stop one of the two.");
+    }
+}
