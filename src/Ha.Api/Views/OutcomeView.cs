@@ -81,6 +81,7 @@ internal static class OutcomeView
                let reason = ReasonOf(resource)
                select new FailedResourceReply(
                    resource.Id, resource.Code, $"{resource.Id} {problem}{(reason.Length > 0 ? $" ({reason})" : "")}"),
+            .. InterruptionView.Of(before, after),
         ];
     }
 
