@@ -5,7 +5,7 @@ Release: 1
 Summary: High-availability cluster manager
 License: Apache-2.0
 Requires: glibc >= 2.31, openssl-libs, shadow-utils
-Recommends: resource-agents, fence-agents-all
+Recommends: resource-agents, fence-agents-all, nftables
 Suggests: corosync
 AutoReqProv: no
 %global __os_install_post %{nil}

@@ -17,7 +17,8 @@ internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
     /// <summary>True if the command line is one that can be captured, that is, one that produces exactly one
     /// change.</summary>
     public static bool CanIntercept(string[] words) =>
-        words is ["node", var ofNode, ..] ? s_nodeVerbs.Contains(ofNode) : words is [var verb, ..] && s_verbs.Contains(verb);
+        words is ["node", var ofNode, ..] ? s_nodeVerbs.Contains(ofNode)
+        : words is ["balancer", "drain" or "undrain", ..] || (words is [var verb, ..] && s_verbs.Contains(verb));
 
     /// <summary>Records the command's change and options.</summary>
     public void Intercept(

@@ -3,6 +3,7 @@ using Ha.Postgres;
 using Ha.Redis;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Cluster;
 
 namespace Ha.Node;
@@ -18,6 +19,7 @@ internal static class BuiltInAgents
         MariadbAgent.Registration,
         RedisAgent.Registration,
         VirtualRouterAgent.Registration,
+        BalancerAgent.Registration,
     ];
 
     private static readonly AsyncLocal<BuiltInAgent?> s_testAgent = new();

@@ -15,6 +15,10 @@ internal enum Need
     Spin,
     Chromium,
     Libpcap,
+    Socat,
+
+    /// <summary>Network namespaces and the nft command.</summary>
+    Nftables,
     ResourceAgents,
     PafAgent,
     Nginx,

@@ -52,6 +52,8 @@ internal static class Requirements
         Need.FenceDevices => Package(
             "openipmi ipmitool fence-agents snmpd snmp sbd", "/usr/bin/ipmi_sim", "/usr/bin/ipmitool",
             "/usr/sbin/fence_ipmilan", "/usr/sbin/snmpd", "/usr/bin/snmpget", "/usr/sbin/sbd"),
+        Need.Socat => Package("socat", "/usr/bin/socat"),
+        Need.Nftables => WhyMissing(Need.Namespaces) ?? Package("nftables", "/usr/sbin/nft"),
         Need.Promtool => Package("prometheus", "/usr/bin/promtool"),
 
         Need.Lab => WhyMissing(Need.Namespaces) ?? WhyMissing(Need.Python) ?? WhyMissing(Need.ResourceAgents)

@@ -18,7 +18,7 @@ DEBIAN_PACKAGES = {
     "full/matrix": LAB,
     "full/pacemaker": f"{LAB} {PACEMAKER}",
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd",
-    "full/vrrp": f"{LAB} keepalived frr libpcap0.8",
+    "full/vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
     "full/databases": f"{LAB} {DATABASES}",
     "full/packages": f"{LAB} debootstrap",
     "full/manual": f"{LAB} debootstrap",

@@ -39,6 +39,9 @@ internal sealed record StatusReply
     /// <summary>The servers of the built-in database agents; null if there are none.</summary>
     public IReadOnlyList<DatabaseReply>? Databases { get; init; }
 
+    /// <summary>The running load balancers, as their directors report them; null if there are none.</summary>
+    public IReadOnlyList<Ha.Resources.Agents.BuiltIn.BalancerReport>? Balancers { get; init; }
+
     /// <summary>The number of online nodes, including those that are drained or in maintenance mode. A responding
     /// node without quorum counts itself.</summary>
     public int NodesOnline { get; init; }

@@ -15,7 +15,7 @@ namespace Ha.Api.Views;
 internal static class StatusView
 {
     public static StatusReply Of(ReplicaView view, Plan plan, long now, LocalFacts? local = null) =>
-        MemberStatusView.With(OfPlan(view, plan, now, local), view);
+        BalancerView.With(MemberStatusView.With(OfPlan(view, plan, now, local), view), view.Cib, view.IsActive);
 
     private static StatusReply OfPlan(ReplicaView view, Plan plan, long now, LocalFacts? local)
     {

@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.InformationBase.ConfigFile;
 
 /// <summary>The extra checks and sections that the built-in agents add to the validation of a configuration file. The
@@ -7,11 +9,14 @@ namespace Ha.InformationBase.ConfigFile;
 public sealed record AgentValidation(IReadOnlyList<ConfigurationCheck> Checks, IReadOnlyList<AgentSection> Sections);
 
 /// <summary>A top-level section of the configuration file that belongs to a built-in agent, such as <c>vrrp</c>. The
-/// section is validated, but it does not become part of the CIB.</summary>
+/// section itself does not become part of the CIB.</summary>
 /// <param name="Key">The name of the section. It must also be listed in <see cref="SchemaCatalog.Root"/>.</param>
 /// <param name="Schema">The section's keys, for hocon/reference.conf.</param>
 public sealed record AgentSection(string Key, IReadOnlyList<SchemaSection> Schema)
 {
     /// <summary>Reads the section and reports its errors and warnings.</summary>
     internal Action<FileScope> Validate { get; init; } = static _ => { };
+
+    /// <summary>Given the file's root, adds the resources and constraints that the section stands for.</summary>
+    internal Func<FileScope, Configuration, Configuration> Expand { get; init; } = static (_, same) => same;
 }

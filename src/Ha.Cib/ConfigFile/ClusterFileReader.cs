@@ -105,11 +105,13 @@ public static class ClusterFileReader
         var templates = scope.Objects("templates").Select(item => ResourceReader.TemplateOf(item.Id, item.Body))
             .ToValueList();
         var resources = ResourceReader.Read(scope, context);
+        var present = new List<AgentSection>();
         foreach (var section in sections)
         {
             if (scope.Object(section.Key) is { } body)
             {
                 section.Validate(body);
+                present.Add(section);
             }
         }
 
@@ -130,7 +132,7 @@ public static class ClusterFileReader
             Alerts = scope.Objects("alerts").Select(item => AlertReader.Read(item.Id, item.Body)).ToValueList(),
         };
         RejectUnknownKeys(scope);
-        return configuration;
+        return present.Aggregate(configuration, (expanded, section) => section.Expand(scope, expanded));
     }
 
     private static void RejectUnsupportedSections(FileScope scope)

@@ -38,6 +38,7 @@ public static class SchemaCatalog
         Object("alerts", "Notifications about cluster events, by id"),
         Object("tags", "Named lists of resource ids, for use in constraints"),
         Object("acls", "Pacemaker's ACLs; not supported. Use the cluster options access-admins, access-operators and access-viewers"),
+        Object("balancers", "Load balancers, by id"),
         Object("vrrp", "Standalone virtual routers, for 'ha vrrp run'. The cluster ignores them"),
     ]);
 

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Database;
 
 namespace Ha.Cli.Text;
@@ -47,6 +48,8 @@ internal static class ChangeText
         { Name: "target-role" } => $"Resource {set.ResourceId} is enabled.",
         { Name: "maintenance" } => Maintenance($"Resource {set.ResourceId}", set.Value),
         { Name: RestartRequests.Attribute } => $"Restarting {set.ResourceId}.",
+        _ when set.Name.StartsWith(BalancerReport.DrainedPrefix, StringComparison.Ordinal) =>
+            $"Server {set.Name[BalancerReport.DrainedPrefix.Length..]} of balancer {set.ResourceId} is {(set.Value is null ? "no longer " : "")}drained.",
         _ => $"{(set.Value is null ? "Removed" : "Set")} the meta attribute {set.Name} of {set.ResourceId}.",
     };
 

@@ -28,6 +28,7 @@ internal static class StatusText
         AppendNodes(text, status);
         AppendResources(text, status);
         text.Append(DatabaseText.Of(status.Databases ?? []));
+        text.Append(status.Balancers is null ? "" : $"\n{BalancerText.Of(status.Balancers)}");
         return text.ToString();
     }
 

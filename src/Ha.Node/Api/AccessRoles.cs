@@ -1,5 +1,6 @@
 using Ha.Api;
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Node.Api;
 
@@ -56,6 +57,8 @@ internal static class AccessRoles
     {
         CibChange.RequestMove or CibChange.Cleanup or CibChange.ConfirmOff => AccessRole.Operator,
         CibChange.SetMeta { Name: "target-role" or RestartRequests.Attribute } => AccessRole.Operator,
+        CibChange.SetMeta set when set.Name.StartsWith(BalancerReport.DrainedPrefix, StringComparison.Ordinal) =>
+            AccessRole.Operator,
         CibChange.SetAttribute { Name: "standby", IsPermanent: true } => AccessRole.Operator,
         _ => AccessRole.Admin,
     };

@@ -67,6 +67,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
                 ? WhyView.OfPromotion(view, plan, name)
                 : WhyView.Of(view, plan, name, on, events)
             : null;
+        why = why is null ? null : BalancerView.AppendTo(why, view.Cib, MemberOf(view.Cib, name), on);
         why = why is null ? null : WhyView.WithNextRuleChange(
             AgentNotes.AppendTo(why, view.Cib, MemberOf(view.Cib, name), on), view.Cib, now);
         return why is null

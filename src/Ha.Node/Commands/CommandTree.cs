@@ -42,6 +42,7 @@ internal static class CommandTree
             root, MembershipCommands.Add(), MembershipCommands.Remove(), MembershipCommands.Replace(),
             AddressCommand.Create(), MembershipCommands.Tokens(), MembershipCommands.Revoke());
         DatabaseCommands.AddTo(root);
+        BalancerCommands.AddTo(root);
         FenceCommands.AddTo(root);
         AlertCommands.AddTo(root);
         root.Add(InitCommand.Create());

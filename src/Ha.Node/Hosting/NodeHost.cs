@@ -32,6 +32,7 @@ using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Secrets;
 using Ha.Resources.Watchdog;
+using Ha.Vrrp.Balancing;
 
 namespace Ha.Node.Hosting;
 
@@ -132,16 +133,18 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
         var fenceAgents = new FenceAgents(settings.FenceDirectory, secrets);
         _routerFacts = new RouterFacts(this, Now, TimeProvider.System, _incarnation);
-        _builtIn = BuiltInCalls.Of(BuiltInAgents.Catalog.All, new AgentContext
+        var context = new AgentContext
         {
             Facts = new ClusterFacts(this),
+            Committed = () => View.Cib,
             Time = TimeProvider.System,
             Log = text => _log.Info(text),
             ServerEnded = MonitorNow,
             RingAddresses = () => _link.RingAddresses,
             Routers = _routerFacts,
             RunDirectory = Path.GetDirectoryName(settings.Socket) ?? "/run/ha",
-        });
+        };
+        _builtIn = BuiltInCalls.Of(BuiltInAgents.Catalog.All, context);
         var journal = new OperationJournal(settings.OperationDirectory, _cgroups);
         var agents = new HostAgents(
             new OcfAgents(settings.OcfRoot, settings.ToolDirectory, ToolVariables(settings), journal, Log, _cgroups),
@@ -151,7 +154,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         Subscribe<EverythingStopped>(OnEverythingStopped);
         Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
         Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}."));
-        var ports = PortsOf(config, agents, fenceAgents, watchdog, started);
+        var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, watchdog, started);
         _node = _system.ActorOf(Props.Create(() => new NodeActor(ports)), Uri.EscapeDataString(settings.Name));
         _ = ExitWithActors();
         RegisterShutdownTasks();
@@ -276,7 +279,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     }
 
     private NodePorts PortsOf(
-        ReplicaConfig config, HostAgents agents, FenceAgents fenceAgents, NodeWatchdog? watchdog, StartRecord started)
+        ReplicaConfig config, IResourceAgents agents, FenceAgents fenceAgents, NodeWatchdog? watchdog,
+        StartRecord started)
     {
         var sbd = new SbdGuard(agents, new HostReader(), () => View.Cib.Configuration);
         return new NodePorts(config, _link, _store, sbd, fenceAgents)

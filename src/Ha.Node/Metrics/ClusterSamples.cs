@@ -5,6 +5,7 @@ using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Node.Metrics;
 
@@ -73,6 +74,7 @@ internal static class ClusterSamples
 
         AddPlanned(snapshot, plan, view.Cib.Configuration);
         AddDatabases(snapshot, status.Databases ?? []);
+        AddBalancers(snapshot, status.Balancers ?? []);
         foreach (var node in view.Cib.Status.Nodes)
         {
             foreach (var count in FailCounts(node))
@@ -85,6 +87,19 @@ internal static class ClusterSamples
     /// <summary>Returns a resource's fail count on a node, which is positive infinity for INFINITY.</summary>
     public static double FailCountOf(NodeState node, string resource) =>
         FailCounts(node).FirstOrDefault(count => count.Key == resource)?.Sum() ?? 0;
+
+    private static void AddBalancers(MetricsSnapshot snapshot, IReadOnlyList<BalancerReport> balancers)
+    {
+        foreach (var balancer in balancers)
+        {
+            foreach (var server in balancer.Servers)
+            {
+                snapshot.Add(
+                    ClusterMetrics.BalancerServer, server.State == BalancerServerReport.In, ("balancer", balancer.Id),
+                    ("node", balancer.Node), ("server", server.Name), ("state", server.State));
+            }
+        }
+    }
 
     private static void AddDatabases(MetricsSnapshot snapshot, IReadOnlyList<DatabaseReply> servers)
     {

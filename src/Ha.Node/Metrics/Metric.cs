@@ -43,6 +43,9 @@ internal static class ClusterMetrics
     public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the database server needs a restart");
     public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept after re-cloning a replica");
 
+    public static readonly Metric BalancerServer = new(
+        "ha.balancer.server_in", "1 if a load balancer's server gets new connections, with its state as a label");
+
     public static readonly Metric Operations = new(
         "ha.operations", "Number of resource operations (a monitor counts only when its result changes)", IsCounter: true);
 
@@ -105,7 +108,7 @@ internal static class ClusterMetrics
         ResourceNotRunning, FailCount, Failures, Operations, TimeoutRatio, Moves, Unavailable, Transitions,
         TransitionRunning, SchedulerDuration, FencingEnabled, Fencing, Revision, ConfigurationChanged, Paused,
         RouterState, RouterPriority, RouterTransitions, AdvertsSent, AdvertsReceived, AdvertErrors, Alerts,
-        DatabaseLag, DatabaseRestart, DatabaseKept,
+        DatabaseLag, DatabaseRestart, DatabaseKept, BalancerServer,
         AlertsWaiting, Build, Memory, Processor, Pauses, FencingFailing, PeerProblem,
     ];
 

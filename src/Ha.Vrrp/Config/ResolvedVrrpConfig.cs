@@ -1,4 +1,5 @@
 using Ha.Resources.Agents.Vip;
+using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;
@@ -14,6 +15,9 @@ public sealed record ResolvedVrrpConfig(
     IReadOnlyList<ResolvedRouter> Routers, IReadOnlyList<VrrpCheck> Checks, IReadOnlyList<RouterGroup> Groups,
     VrrpAlerts Alerts)
 {
+    /// <summary>The load balancers.</summary>
+    public IReadOnlyList<Balancer> Balancers { get; init; } = [];
+
     /// <summary>The interfaces that carry advertisements or a virtual IP.</summary>
     public IEnumerable<string> InterfaceNames => Routers.Select(router => router.Settings.Interface)
         .Concat(Routers.SelectMany(router => router.Settings.Addresses).Select(address => address.Interface))

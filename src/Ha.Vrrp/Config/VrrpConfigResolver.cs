@@ -41,7 +41,7 @@ public static class VrrpConfigResolver
             }
         }
 
-        if (routers.Count == 0 && errors.Count == 0)
+        if (routers.Count == 0 && errors.Count == 0 && (section.Balancers.IsEmpty || !section.Routers.IsEmpty))
         {
             var known = section.Routers.SelectMany(router => router.Members).Select(member => member.Node)
                 .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
@@ -56,7 +56,8 @@ public static class VrrpConfigResolver
         }
 
         var (ordered, groups) = GroupsOf(RouteResolver.AssignRulePriorities(routers));
-        return (new ResolvedVrrpConfig(ordered, checks, groups, section.Alerts), errors);
+        var plan = new ResolvedVrrpConfig(ordered, checks, groups, section.Alerts) { Balancers = section.Balancers };
+        return (plan, errors);
     }
 
     /// <summary>Returns true if this host currently has the interfaces, addresses and routing tables that the VRRP

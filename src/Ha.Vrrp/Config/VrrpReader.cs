@@ -1,7 +1,10 @@
+using System.Net;
 using System.Text;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Vrrp.Balancing;
+using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Config;
 
@@ -33,7 +36,7 @@ public static class VrrpReader
         },
     };
 
-    /// <summary>Parses a file and reads its vrrp section.</summary>
+    /// <summary>Parses a file and reads its vrrp and balancers sections.</summary>
     /// <param name="file">The file name, for messages.</param>
     /// <param name="bytes">The file's content.</param>
     /// <param name="isClusterFile">True to allow, and ignore, the other sections of a cluster configuration
@@ -49,13 +52,18 @@ public static class VrrpReader
         {
             var scope = new FileScope(root, "", context);
             section = scope.Object("vrrp") is { } vrrp ? Read(vrrp) : null;
+            if (BalancerReader.ReadStandalone(scope) is { IsEmpty: false } balancers)
+            {
+                section = (section ?? new VrrpSection()) with { Balancers = balancers };
+            }
+
             if (section is null && !context.Diagnostics.HasErrors && !document.HasErrors)
             {
                 context.Diagnostics.Error(
                     "HA2003", scope.Place, "the file has no vrrp section", "add vrrp { routers { ... } }");
             }
 
-            scope.RejectUnknownKeys(isClusterFile ? [.. SchemaCatalog.Root.Keys.Select(key => key.Name)] : ["vrrp"]);
+            scope.RejectUnknownKeys(isClusterFile ? [.. SchemaCatalog.Root.Keys.Select(key => key.Name)] : ["vrrp", BalancerSchema.Key]);
         }
         else if (document.Root is { } other)
         {
@@ -103,6 +111,8 @@ public static class VrrpReader
     {
         var onFail = scope.Keyword("on-fail", "fault", "nothing");
         var weight = scope.Integer("weight");
+        var (tcp, url) = (scope.Text("tcp") ?? "", scope.Text("http") ?? "");
+        var (target, http) = TargetOf(scope, tcp, url);
         var check = new VrrpCheck
         {
             Id = id,
@@ -111,6 +121,8 @@ public static class VrrpReader
             Interface = scope.Text("interface") ?? "",
             Process = scope.Text("process") ?? "",
             File = scope.Text("file") ?? "",
+            Target = target,
+            Http = http,
             IfMissing = scope.Integer("if-missing"),
             Interval = DurationInRange(scope, "interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
             Timeout = DurationInRange(scope, "timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
@@ -121,11 +133,11 @@ public static class VrrpReader
             IsReversed = scope.Boolean("reverse") ?? false,
             Origin = scope.At,
         };
-        string[] kinds = [check.Command.IsEmpty ? "" : "command", check.Interface, check.Process, check.File];
+        string[] kinds = [check.Command.IsEmpty ? "" : "command", check.Interface, check.Process, check.File, tcp, url];
         if (kinds.Count(kind => kind.Length > 0) != 1)
         {
             scope.Diagnostics.Error(
-                "HA2003", scope.Place, $"{scope.Path} must have exactly one of command, interface, process, file",
+                "HA2003", scope.Place, $"{scope.Path} must have exactly one of command, interface, process, file, tcp, http",
                 "for a track script, set command = [/path, argument]");
         }
         else if (!check.Command.IsEmpty && !check.Command[0].StartsWith('/'))
@@ -144,6 +156,22 @@ public static class VrrpReader
 
         scope.RejectUnknownKeys(VrrpSchema.Check);
         return check;
+    }
+
+    private static (IPEndPoint? Target, HttpProbe? Http) TargetOf(FileScope scope, string tcp, string url)
+    {
+        var (target, request) = (EndpointText.Endpoint(tcp), EndpointText.Url(url));
+        if (tcp.Length > 0 && target is null)
+        {
+            ReportError(scope, "tcp", $"{scope.Join("tcp")} is '{NameChecks.ForDisplay(tcp)}'", "write an IP address and a port, such as \"127.0.0.1:3306\"");
+        }
+
+        if (url.Length > 0 && request is null)
+        {
+            ReportError(scope, "http", $"{scope.Join("http")} is not a valid URL for a check", "write a URL with an IP address and without spaces, such as \"http://127.0.0.1/healthz\"");
+        }
+
+        return (target ?? request?.Target, request?.Http);
     }
 
     private static VrrpRouter RouterOf(string id, FileScope scope, IReadOnlyList<string> checks, string user)
@@ -251,7 +279,7 @@ public static class VrrpReader
     }
 
     // Reads USER or USER:GROUP. Whether the account exists is checked later, on the host.
-    private static string AccountOf(FileScope scope, string name)
+    internal static string AccountOf(FileScope scope, string name)
     {
         var text = scope.Text(name) ?? "";
         if (text.Length > 0 && (text.Split(':') is not [{ Length: > 0 }, ..] and not [_, { Length: > 0 }]
@@ -345,7 +373,7 @@ public static class VrrpReader
         return texts;
     }
 
-    private static int? InRange(FileScope scope, string name, int min, int max)
+    internal static int? InRange(FileScope scope, string name, int min, int max)
     {
         if (scope.Integer(name) is not { } number)
         {
@@ -362,7 +390,7 @@ public static class VrrpReader
         return null;
     }
 
-    private static TimeSpan? DurationInRange(FileScope scope, string name, TimeSpan min, TimeSpan max)
+    internal static TimeSpan? DurationInRange(FileScope scope, string name, TimeSpan min, TimeSpan max)
     {
         if (scope.Duration(name) is not { } length)
         {
@@ -388,6 +416,6 @@ public static class VrrpReader
         }
     }
 
-    private static void ReportError(FileScope scope, string name, string what, string fix) =>
+    internal static void ReportError(FileScope scope, string name, string what, string fix) =>
         scope.Diagnostics.Error("HA2011", scope.PlaceOf(name), what, fix);
 }

@@ -9,7 +9,7 @@ public static class VrrpSchema
     /// <summary>The schema of the vrrp section itself.</summary>
     public static SchemaSection Root { get; } = new("vrrp", "Standalone virtual routers (VRRP)",
     [
-        Of("checks", ValueKind.Object, "", "Health checks (track scripts, interfaces, processes and files), by ID"),
+        Of("checks", ValueKind.Object, "", "Health checks (track scripts, interfaces, processes, files, ports and URLs), by ID"),
         Of("routers", ValueKind.Object, "", "Virtual routers, by ID"),
         Of("sync-groups", ValueKind.Object, "", "Groups of routers that fail over together, by ID"),
         Of("alerts", ValueKind.Object, "", "Where to send an alert when a router changes its role"),
@@ -17,16 +17,18 @@ public static class VrrpSchema
     ]);
 
     /// <summary>The schema of a check (track script, interface, process or file).</summary>
-    public static SchemaSection Check { get; } = new("vrrp.checks.ID", "A health check; set exactly one of command, interface, process and file",
+    public static SchemaSection Check { get; } = new("vrrp.checks.ID", "A health check; set exactly one of command, interface, process, file, tcp and http",
     [
         Of("command", ValueKind.List, "", "Track script and its arguments, run without a shell; exit status 0 means success"),
         Of("user", ValueKind.Text, "", "Account that runs the track script; overrides script-user"),
         Of("interface", ValueKind.Text, "", "Interface that must be up"),
         Of("process", ValueKind.Text, "", "Name of a process that must be running"),
         Of("file", ValueKind.Text, "", "File that contains a number, where 0 means success; if the check has a weight, the priority changes by the weight times this number"),
+        Of("tcp", ValueKind.Text, "", "Address and port that must accept a TCP connection, such as \"127.0.0.1:3306\""),
+        Of("http", ValueKind.Text, "", "URL that must return a status from 200 to 299, such as \"http://127.0.0.1/healthz\"; its host must be an IP address, and a certificate is not verified"),
         Of("if-missing", ValueKind.Integer, "", "For a check that reads a file, the number to assume if the file is missing; if unset, a missing file fails the check"),
         Of("interval", ValueKind.Duration, "1s", "Time between runs of the check"),
-        Of("timeout", ValueKind.Duration, "1s", "Timeout of the track script"),
+        Of("timeout", ValueKind.Duration, "1s", "Timeout of the track script, TCP connection or HTTP request"),
         Of("rise", ValueKind.Integer, "1", "Number of consecutive successes after which the check passes"),
         Of("fall", ValueKind.Integer, "1", "Number of consecutive failures after which the check fails"),
         new("on-fail", ValueKind.Word, "fault", "Whether a failed check puts the router in the fault state", ["fault", "nothing"]),

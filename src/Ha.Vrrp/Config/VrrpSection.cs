@@ -1,4 +1,7 @@
+using System.Net;
 using Ha.InformationBase.Model;
+using Ha.Vrrp.Balancing;
+using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Config;
 
@@ -17,10 +20,13 @@ public sealed record VrrpSection
 
     /// <summary>The alert recipients for role changes.</summary>
     public VrrpAlerts Alerts { get; init; } = new();
+
+    /// <summary>The load balancers of the same file. They run on every host that runs the file.</summary>
+    public ValueList<Balancer> Balancers { get; init; } = [];
 }
 
-/// <summary>A health check that virtual routers can track. Exactly one of the command, interface, process and file is
-/// set.</summary>
+/// <summary>A health check that virtual routers can track. Exactly one of the command, interface, process, file and
+/// target is set.</summary>
 public sealed record VrrpCheck
 {
     /// <summary>The check's ID.</summary>
@@ -41,13 +47,19 @@ public sealed record VrrpCheck
     /// <summary>The path of a file that contains a number. The value 0 means success.</summary>
     public string File { get; init; } = "";
 
+    /// <summary>The address and port that must accept a TCP connection; null for none.</summary>
+    public IPEndPoint? Target { get; init; }
+
+    /// <summary>The request that is sent to <see cref="Target"/>; null for none.</summary>
+    public HttpProbe? Http { get; init; }
+
     /// <summary>The number that a missing file counts as; null if the check then fails.</summary>
     public int? IfMissing { get; init; }
 
     /// <summary>The interval at which the check runs.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The timeout for the program.</summary>
+    /// <summary>The timeout for the program or the connection.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The number of consecutive successes after which the check counts as passing.</summary>

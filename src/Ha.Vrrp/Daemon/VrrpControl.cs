@@ -19,16 +19,19 @@ internal sealed class VrrpControl : IDisposable
 
     private readonly string _path;
     private readonly VrrpProcess _process;
-    private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+    private readonly Socket _socket;
     private readonly ConcurrentDictionary<Socket, BlockingCollection<string>> _watchers = new();
     private volatile bool _isEnding;
 
     /// <summary>Binds the socket, replacing a stale one.</summary>
     /// <exception cref="LinkException">Another process is using the socket, or its directory is not
     /// writable.</exception>
-    public VrrpControl(string path, VrrpProcess process)
+    public VrrpControl(string path, VrrpProcess process) => (_path, _process, _socket) = (path, process, Bind(path));
+
+    /// <summary>Returns a socket that only root can connect to, replacing a stale one.</summary>
+    /// <exception cref="LinkException">The socket is in use or cannot be created.</exception>
+    public static Socket Bind(string path)
     {
-        (_path, _process) = (path, process);
         try
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
@@ -38,8 +41,10 @@ internal sealed class VrrpControl : IDisposable
                 File.Delete(path);
             }
 
-            _socket.Bind(new UnixDomainSocketEndPoint(path));
+            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            socket.Bind(new UnixDomainSocketEndPoint(path));
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            return socket;
         }
         catch (Exception e) when (
             e is IOException or SocketException or UnauthorizedAccessException or ArgumentException)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Daemon;
@@ -18,6 +19,13 @@ internal sealed record VrrpReply
 
     /// <summary>The number of IP protocol 112 packets that matched no router, such as CARP packets.</summary>
     public long Foreign { get; init; }
+}
+
+/// <summary>The load balancers of <c>ha vrrp run</c> on one host.</summary>
+internal sealed record BalancersReply(IReadOnlyList<BalancerReport> Balancers)
+{
+    [JsonPropertyOrder(-1)]
+    public string Schema { get; init; } = "ha/balancers/1";
 }
 
 /// <summary>The parameter file that the daemon writes for a resource's VRRP process: the resource ID, the node name and
@@ -119,7 +127,7 @@ internal sealed record VrrpHostReply
 internal sealed record VrrpRequest
 {
     /// <summary>The command: show, watch, yield, take, grant, call-back, released, bound, quorum, rank, track or
-    /// end.</summary>
+    /// end. The balancers' socket takes show, drain and undrain.</summary>
     public string Do { get; init; } = "";
 
     /// <summary>The ID of the router; empty for all routers.</summary>
@@ -145,6 +153,14 @@ internal sealed record VrrpRequest
 
     /// <summary>For "track", the amount added to the priority.</summary>
     public int Weight { get; init; }
+
+    /// <summary>For "drain" and "undrain": the balancer.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Balancer { get; init; }
+
+    /// <summary>For "drain" and "undrain": the server.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Server { get; init; }
 }
 
 /// <summary>The reply to a request that changes state.</summary>
@@ -158,6 +174,7 @@ internal sealed record VrrpEventReply(
 /// <summary>Source-generated JSON serialization for the control protocol and the parameter file.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(VrrpReply))]
+[JsonSerializable(typeof(BalancersReply))]
 [JsonSerializable(typeof(VrrpMemberFile))]
 [JsonSerializable(typeof(VrrpRequest))]
 [JsonSerializable(typeof(VrrpAnswer))]

@@ -65,6 +65,22 @@ internal sealed class KeepalivedFile(
 
     public List<KeepalivedGroup> Groups { get; } = [];
 
+    public List<(string Name, KeepalivedStatement Source, HoconObject Value)> Balancers { get; } = [];
+
+    /// <summary>Returns the virtual_server_group with a name; null if there is none.</summary>
+    public KeepalivedStatement? VirtualServerGroup(string name) =>
+        statements.FirstOrDefault(statement => statement.Name == "virtual_server_group" && statement.Value == name);
+
+    /// <summary>Returns a file whose messages are discarded, for converting a block again.</summary>
+    public KeepalivedFile Scratch() =>
+        new(node, [], [], hasDefaultUser) { ScriptUser = ScriptUser, HasScriptSecurity = HasScriptSecurity };
+
+    public void NoteOnce(KeepalivedStatement statement, string what)
+    {
+        notes.Remove($"{statement.Line}: {statement.Name} {what}");
+        Note(statement, what);
+    }
+
     public void Note(KeepalivedStatement statement, string what) => notes.Add($"{statement.Line}: {statement.Name} {what}");
 
     /// <summary>Reports that the imported routers behave differently, because of something that cannot be
@@ -107,7 +123,7 @@ internal sealed class KeepalivedFile(
         }
         else if (statement.Name.StartsWith("lvs_sync_daemon", StringComparison.Ordinal))
         {
-            Lose(statement, "was skipped, so IPVS connections are no longer synchronized; remove it if you do not use IPVS");
+            Lose(statement, "was skipped, so IPVS connections are no longer synchronized, and NAT connections end at a failover; remove it");
         }
         else if (KeepalivedImport.IsMinor(statement.Name))
         {
@@ -203,6 +219,12 @@ internal sealed class KeepalivedFile(
             vrrp.Add(("alerts", HoconWriter.Object(alerts)));
         }
 
-        return HoconWriter.Object([("vrrp", HoconWriter.Object(vrrp))]);
+        List<(string, HoconValue)> root = Routers.Count > 0 ? [("vrrp", HoconWriter.Object(vrrp))] : [];
+        if (Balancers.Count > 0)
+        {
+            root.Add(("balancers", HoconWriter.Object(Balancers.Select(item => (item.Name, (HoconValue)item.Value)))));
+        }
+
+        return HoconWriter.Object(root);
     }
 }

@@ -4,7 +4,7 @@ using Ha.Hocon;
 namespace Ha.Vrrp.Keepalived;
 
 /// <summary>The result of importing a keepalived.conf.</summary>
-/// <param name="Text">A configuration file for <c>ha vrrp run</c>; empty if the input has no virtual router.</param>
+/// <param name="Text">A configuration file for <c>ha vrrp run</c>; empty if the input has nothing to run.</param>
 /// <param name="Notes">Changes that need no action, each as "LINE: message".</param>
 /// <param name="Problems">Errors, and dropped statements that change the behavior. They must be dealt with before the
 /// result is used.</param>
@@ -15,8 +15,7 @@ public sealed record KeepalivedResult(string Text, IReadOnlyList<string> Notes, 
 }
 
 /// <summary>Converts a keepalived configuration to a virtual router configuration file: instances, sync groups,
-/// scripts, and tracked files and processes. Load balancing and its health checkers are not supported and are reported
-/// as dropped.</summary>
+/// scripts, tracked files and processes, and virtual servers.</summary>
 public static class KeepalivedImport
 {
     // The keepalived keywords that are dropped without a note. Each either enables behavior that is always on in
@@ -68,10 +67,10 @@ public static class KeepalivedImport
             Take(file, statement);
         }
 
-        if (file.Routers.Count == 0)
+        if (file.Routers.Count == 0 && file.Balancers.Count == 0)
         {
             return new KeepalivedResult(
-                "", Sorted(notes), ["1: the file contains no vrrp_instance", .. syntaxNotes]);
+                "", Sorted(notes), ["1: the file contains no vrrp_instance", .. syntaxNotes, .. Sorted(file.Losses).Where(IsOfVirtualServer)]);
         }
 
         file.NoteUntrackedChecks();
@@ -79,7 +78,7 @@ public static class KeepalivedImport
 
         // A problem that is already reported would be found again.
         var problems = file.Problems.Count > 0 ? file.Problems
-            : KeepalivedValidation.Problems(imported, node, statements);
+            : KeepalivedValidation.Problems(imported, file, statements);
         return new KeepalivedResult(imported, Sorted(notes), Sorted(problems.Concat(file.Losses)))
         {
             Losses = Sorted(file.Losses),
@@ -88,6 +87,8 @@ public static class KeepalivedImport
 
     private static List<string> Sorted(IEnumerable<string> lines) =>
         [.. lines.OrderBy(line => int.Parse(line.Split(':')[0], CultureInfo.InvariantCulture))];
+
+    private static bool IsOfVirtualServer(string line) => line.Split(' ')[1] is "virtual_server" or "real_server";
 
     private static int RankOf(KeepalivedStatement statement) => statement.Name switch
     {
@@ -127,8 +128,10 @@ public static class KeepalivedImport
             case "vrrp_instance":
                 file.Routers.Add((statement.Value, KeepalivedInstance.Of(file, statement)));
                 break;
-            case "virtual_server" or "virtual_server_group":
-                file.Lose(statement, "was skipped, because load balancing is not supported; keep running keepalived for load balancing only, with 'keepalived -C'");
+            case "virtual_server":
+                KeepalivedVirtualServer.Take(file, statement);
+                break;
+            case "virtual_server_group":
                 break;
             case "static_ipaddress" or "static_routes" or "static_rules" when statement.Block is [_, ..]:
                 file.Lose(statement, "was skipped, because ha does not manage static addresses, routes or rules; move its entries to the host's network configuration");

@@ -15,17 +15,18 @@ internal static partial class KeepalivedValidation
     /// <summary>Returns a problem for each error in the text, at the line of the keepalived block that caused
     /// it.</summary>
     /// <param name="text">The imported configuration.</param>
-    /// <param name="node">The name of the host.</param>
+    /// <param name="file">The file that the text was written from.</param>
     /// <param name="statements">The top-level statements of keepalived.conf.</param>
-    public static IEnumerable<string> Problems(string text, string node, IReadOnlyList<KeepalivedStatement> statements)
+    public static IEnumerable<string> Problems(
+        string text, KeepalivedFile file, IReadOnlyList<KeepalivedStatement> statements)
     {
         var (section, diagnostics) = VrrpReader.ReadFile(FileName, Encoding.UTF8.GetBytes(text));
         var errors = section is null
             ? diagnostics.Where(item => item.Severity == Severity.Error)
                 .Select(item => (item.At.Line, Text: item.Fix.Length > 0 ? $"{item.Message}; {item.Fix}" : item.Message))
-            : VrrpConfigResolver.Of(section, node, null).Mistakes.Select(WithoutPlace);
+            : VrrpConfigResolver.Of(section, file.Node, null).Mistakes.Select(WithoutPlace);
         var lines = text.Split('\n');
-        return errors.Select(error => SourceOf(lines, error.Line, statements) is { } source
+        return errors.Select(error => SourceOf(lines, error.Line, file, statements) is { } source
             ? $"{source.Line}: {source.Name} {source.Value} gives an invalid configuration ({PlainText.Line(error.Text)})"
             : $"1: the imported configuration is invalid ({PlainText.Line(error.Text)})");
     }
@@ -36,11 +37,16 @@ internal static partial class KeepalivedValidation
 
     // In the imported text, a section such as "routers" is indented by two spaces, and each of its items by four.
     private static KeepalivedStatement? SourceOf(
-        string[] lines, int line, IReadOnlyList<KeepalivedStatement> statements)
+        string[] lines, int line, KeepalivedFile file, IReadOnlyList<KeepalivedStatement> statements)
     {
         var before = lines.Take(line).ToList();
         string Heading(int indent) =>
             before.FindLast(one => one.Length - one.TrimStart().Length == indent)?.TrimStart() ?? "";
+        if (Heading(0).StartsWith("balancers ", StringComparison.Ordinal))
+        {
+            return file.Balancers.Find(one => one.Name == Heading(2).Split(' ')[0]).Source;
+        }
+
         string[] keywords = Heading(2).Split(' ')[0] switch
         {
             "routers" => ["vrrp_instance"],

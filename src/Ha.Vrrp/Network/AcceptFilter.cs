@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Ha.Resources.Linux.Processes;
+using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Protocol;
 
@@ -12,7 +13,6 @@ namespace Ha.Vrrp.Network;
 /// <param name="config">The virtual routers.</param>
 internal sealed class AcceptFilter(ResolvedVrrpConfig config)
 {
-    private static readonly string[] s_places = ["/usr/sbin/nft", "/sbin/nft", "/usr/bin/nft"];
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the nftables script for a router. It replaces any table left by an earlier run.</summary>
@@ -60,7 +60,7 @@ internal sealed class AcceptFilter(ResolvedVrrpConfig config)
             return;
         }
 
-        var program = s_places.FirstOrDefault(File.Exists)
+        var program = Nftables.Program
             ?? throw new LinkException("The setting accept = false requires the nft command. Install nftables.");
         var end = ChildProcess.Run(
             program, [program, "-f", "-"], new Dictionary<string, string>(), rules, s_timeout, CancellationToken.None)

@@ -11,6 +11,9 @@ public static class ScriptChecks
     {
         var calls = config.Checks.Where(check => !check.Command.IsEmpty)
             .Select(check => (Name: $"check '{check.Id}'", User: check.User, Command: check.Command))
+            .Concat(config.Balancers.SelectMany(balancer => balancer.Servers.Select(server => server.Check)
+                .Where(check => check is { Command.IsEmpty: false }).Distinct()
+                .Select(check => (Name: $"check of balancer '{balancer.Id}'", User: check!.User, Command: check.Command))))
             .Concat(config.Routers.Select(router => router.Source).Distinct().SelectMany(router =>
                 router.NotifyOf.Select(role => (Key: $"notify-{role.Key}", role.Value)).Append((Key: "notify", Value: router.Notify))
                     .Where(call => !call.Value.IsEmpty)

@@ -1,17 +1,14 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using System.Text;
 using Ha.Hocon;
-using Ha.Resources.Linux.Processes;
 using Ha.Resources.Linux.Rtnetlink;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Network;
 
 namespace Ha.Vrrp.Track;
 
-/// <summary>Runs the health checks that virtual routers track (scripts, interfaces, processes and files) and reports
-/// the results for each router. The checks run outside the real-time threads, and one that hangs does not delay the
-/// others.</summary>
+/// <summary>Runs the health checks that virtual routers track and reports the results for each router. The checks
+/// run outside the real-time threads, and one that hangs does not delay the others.</summary>
 public sealed class TrackWatch : IAsyncDisposable
 {
     private const uint LinkGroup = 1;
@@ -161,26 +158,16 @@ public sealed class TrackWatch : IAsyncDisposable
         }
         else
         {
-            if (ScriptAccount.Prepare(check.User, check.Command, out var command) is { Length: > 0 } refusal)
-            {
-                RecordResult(index, false, 0, refusal);
-                return;
-            }
-
-            var end = await ChildProcess.Run(
-                command[0], command, NotifyEnvironment.Minimal, "", check.Timeout, _end.Token, 1024);
+            var result = check.Target is { } target
+                ? await NetworkProbe.Run(target, check.Http, check.Timeout, _end.Token)
+                : await ScriptProbe.Run(
+                    check.Command, check.User, NotifyEnvironment.Minimal, check.Timeout, _end.Token);
             if (!_end.IsCancellationRequested)
             {
-                RecordResult(index, end.ExitCode == 0 && !end.TimedOut, 0, ReasonOf(check, end));
+                RecordResult(index, result.IsGood, 0, result.Failure);
             }
         }
     }
-
-    private static string ReasonOf(VrrpCheck check, ChildResult end) =>
-        end.SpawnError != 0 ? $"{check.Command[0]} cannot be started ({Marshal.GetPInvokeErrorMessage(end.SpawnError)})"
-        : end.TimedOut ? $"the script timed out after {check.Timeout.TotalMilliseconds:F0} ms"
-        : end.Signal != 0 ? $"the script was killed by signal {end.Signal}"
-        : end.ExitCode != 0 ? $"the script exited with status {end.ExitCode}" : "";
 
     private void RecordResult(int index, bool isGood, int value, string reason = "")
     {

@@ -104,6 +104,10 @@ public sealed class CommandTests : IAsyncLifetime
         {
             await DatabaseDryRun.Check(_node, path, ArgumentsOf(path));
         }
+        else if (path.StartsWith("balancer ", StringComparison.Ordinal))
+        {
+            await BalancerDryRun.Check(_node, path);
+        }
         else if (path == "init")
         {
             var target = Path.Combine(_node.Folder, "new.conf");
@@ -418,7 +422,7 @@ public sealed class CommandTests : IAsyncLifetime
             {
                 "name" or "resource" => "a",
                 "node" => path == "cluster make" ? "n1=" : "n1", // A bare name would be looked up in DNS.
-                "router" => "a",
+                "router" or "balancer" or "server" => "a",
                 "command" when path == "node patch" => "true",
                 "mark" => "no-reads",
                 // With a valid file, it would wait for the interface.

@@ -6,8 +6,8 @@ using Ha.Vrrp.Keepalived;
 
 namespace Ha.Cli.Commands.Config;
 
-/// <summary>The <c>ha config import keepalived FILE</c> command, which converts the virtual routers of a
-/// keepalived.conf.</summary>
+/// <summary>The <c>ha config import keepalived FILE</c> command, which converts the virtual routers and
+/// virtual servers of a keepalived.conf.</summary>
 internal static class KeepalivedCommand
 {
     public static Command Import()

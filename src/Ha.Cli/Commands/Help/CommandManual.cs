@@ -190,6 +190,12 @@ internal static class CommandManual
             """,
             ("Restart all servers, one at a time", "ha db restart db"),
             ("Rebuild the replica on n2 from the primary", "ha db reclone db n2")),
+        new("balancer", Resources, """
+            Drains a server of a load balancer on all nodes, for example before you update it. 'ha status' lists the
+            servers, and 'ha why' explains why one gets no connections. Without a cluster, use 'ha vrrp drain'.
+            """,
+            ("Send no new connections to server a", "ha balancer drain www a"),
+            ("Use it again", "ha balancer undrain www a")),
         new("check", Configure, """
             Reports the errors and warnings of a configuration file, each with its line and a code that 'ha help CODE'
             explains. It also checks the agents, secrets and services of this host, so run it on every node if their

@@ -9,6 +9,7 @@ internal static class VrrpCommands
     {
         var vrrp = new Command("vrrp", "Run and inspect VRRP virtual routers (floating IPs with fast failover)");
         VrrpRunCommands.AddTo(vrrp);
+        VrrpBalancerCommands.AddTo(vrrp);
         vrrp.Add(Decode());
         vrrp.Add(WatchCommands.Routers());
         root.Add(vrrp);

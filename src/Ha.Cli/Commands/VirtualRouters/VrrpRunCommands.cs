@@ -7,6 +7,7 @@ using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Linux;
+using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Daemon;
 using Ha.Vrrp.Network;
@@ -30,7 +31,7 @@ internal static class VrrpRunCommands
         vrrp.Add(RouterRequest("take", "Make this host the active (master) router now"));
     }
 
-    private static Option<string> Control() => new("--control")
+    public static Option<string> Control() => new("--control")
     {
         Description = $"Control socket of the VRRP process (default: {DefaultControl})",
         DefaultValueFactory = _ => DefaultControl,
@@ -46,7 +47,7 @@ internal static class VrrpRunCommands
         var (file, name, control) = (File(), Name(), Control());
         var debug = new Option<bool>("--debug") { Description = "Enable debug logging" };
         var guarded = new Option<string?>("--guarded") { Hidden = true };
-        var command = new ServiceCommand("run", "Run the virtual routers in a file, without a cluster; SIGHUP reloads the file and SIGTERM stops them")
+        var command = new ServiceCommand("run", "Run the virtual routers and load balancers in a file, without a cluster; SIGHUP reloads the file and SIGTERM stops them")
         {
             file, name, control, debug, guarded,
         };
@@ -110,6 +111,11 @@ internal static class VrrpRunCommands
             var call = CommandRoot.InvocationOf(parsed);
             var (path, host) = (parsed.GetValue(file)!, parsed.GetValue(name) ?? Environment.MachineName);
             var (code, plan, _) = Load(call, path, host, parsed.GetValue(allow) ? null : InterfaceAddresses.Of);
+            if (plan is { Balancers.Count: > 0 } && Nftables.Program is null)
+            {
+                return call.Fail(ExitCode.BadConfiguration, $"{path}: {Nftables.Missing}");
+            }
+
             if (plan is not null)
             {
                 var errors = new List<string>();
@@ -131,7 +137,8 @@ internal static class VrrpRunCommands
                 }
 
                 call.Note($"{path} is valid. Virtual routers that can run on this host ({plan.Routers.Count}): "
-                    + string.Join(", ", plan.Routers.Select(router => router.Settings.Id)));
+                    + string.Join(", ", plan.Routers.Select(router => router.Settings.Id))
+                    + (plan.Balancers.Count == 0 ? "" : $"{(plan.Routers.Count == 0 ? "none" : "")}. Load balancers: {string.Join(", ", plan.Balancers.Select(one => one.Id))}"));
             }
 
             return code;
@@ -239,7 +246,7 @@ internal static class VrrpRunCommands
             ? JsonSerializer.Deserialize(line, VrrpJson.Default.VrrpReply)
             : null;
 
-    private static string? SendRequest(Invocation call, string control, VrrpRequest request, out int code)
+    public static string? SendRequest(Invocation call, string control, VrrpRequest request, out int code)
     {
         code = ExitCode.Ok;
         try

@@ -2,8 +2,10 @@ using System.Runtime.InteropServices;
 using Akka.Event;
 using Ha.Api;
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Rtnetlink;
+using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Daemon;
 using Ha.Vrrp.Guard;
@@ -13,7 +15,8 @@ using Ha.Vrrp.Track;
 namespace Ha.Cli.Commands.VirtualRouters;
 
 /// <summary>The two processes of <c>ha vrrp run</c>. The first is the guard: it reads the file, waits for interfaces
-/// and addresses, and supervises a second copy of this executable, which runs the VRRP protocol.</summary>
+/// and addresses, runs the load balancers, and supervises a second copy of this executable, which runs the VRRP
+/// protocol.</summary>
 /// <param name="call">The command's output streams.</param>
 /// <param name="path">The configuration file.</param>
 /// <param name="host">This host's name in the member lists.</param>
@@ -28,6 +31,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
 
     private readonly SemaphoreSlim _signaled = new(0);
     private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
+    private readonly StandaloneBalancers _balancers = new(host, control, log);
     private volatile GuardedProcess? _guarded;
     private volatile bool _isEnding;
     private bool _isReloadRequested;
@@ -79,18 +83,29 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             return code;
         }
 
-        while (file.Runnable.Routers.Count == 0 && !_isEnding)
-        {
-            file = NextChange(file);
-        }
-
         try
         {
+            // The balancers come first, so that their rules are in place before an address arrives.
+            if (_balancers.Configure(file.All.Balancers).GetAwaiter().GetResult() is [_, ..] errors)
+            {
+                return call.Fail(ExitCode.Failed, string.Join("\nha: ", errors));
+            }
+
+            while (file.Runnable.Routers.Count == 0 && !_isEnding)
+            {
+                file = NextChange(file);
+            }
+
             return _isEnding ? ExitCode.Ok : Supervise(file);
         }
         catch (LinkException e)
         {
             return call.Fail(ExitCode.Failed, e.Message);
+        }
+        finally
+        {
+            var isRestarting = _balancers.IsInUse && OwnUnit.Job().GetAwaiter().GetResult() == OwnUnitJob.Restart;
+            _balancers.Stop(keepsRules: isRestarting).GetAwaiter().GetResult();
         }
     }
 
@@ -199,7 +214,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             _ = _signaled.Wait(s_pollInterval);
             if (Interlocked.Exchange(ref _isReloadRequested, false))
             {
-                if (Read(out _) is { } reloaded)
+                if (Read(out _) is { } reloaded && ReloadBalancers(reloaded))
                 {
                     log.Write(LogLevel.InfoLevel, "guard", $"Reloading {path}");
                     return reloaded;
@@ -237,6 +252,21 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         return file;
     }
 
+    // Returns false if nothing was changed. Rules that nft rejects are logged and retried by their balancer.
+    private bool ReloadBalancers(RouterFile file)
+    {
+        try
+        {
+            ReportOnce(_balancers.Configure(file.All.Balancers).GetAwaiter().GetResult());
+            return true;
+        }
+        catch (LinkException e)
+        {
+            log.Write(LogLevel.ErrorLevel, "guard", e.Message);
+            return false;
+        }
+    }
+
     private void ReportOnce(List<string> errors)
     {
         foreach (var error in errors.Where(_reported.Add))
@@ -253,7 +283,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             return null;
         }
 
-        var errors = new List<string>();
+        List<string> errors = config.Balancers.Count > 0 && Nftables.Program is null ? [$"{path}: {Nftables.Missing}"] : [];
         var waiting = VrrpConfigResolver.Waiting(config, host, InterfaceAddresses.Of, errors);
         if (errors.Count > 0)
         {

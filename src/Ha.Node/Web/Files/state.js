@@ -3,7 +3,7 @@
 import { fill, h, icon, write } from './dom.js';
 import { follow, heardAt } from './node.js';
 import { count, list, ofNode, verdicts } from './words.js';
-import { help, previews } from './command.js';
+import { help, placeOf, previews } from './command.js';
 import { Picture } from './picture.js';
 import { why } from './why.js';
 
@@ -16,6 +16,7 @@ const crowd = 8;
 const verdict = h('section', { class: 'verdict', 'aria-labelledby': 'verdict' });
 const attention = h('section', { 'aria-labelledby': 'attention' });
 const databases = h('section', { 'aria-labelledby': 'databases' });
+const balancers = h('section', { 'aria-labelledby': 'balancers' });
 const nodes = h('ul', { class: 'nodes' });
 const picture = new Picture(name => why(name));
 const search = h('input', { type: 'search', id: 'search', placeholder: 'name, state or node', autocomplete: 'off', spellcheck: 'false' });
@@ -25,7 +26,7 @@ const screen = h('div', { class: 'screen' }, verdict, attention,
   h('section', {},
     h('div', { class: 'bar' }, h('h2', {}, 'Resources'), h('label', { class: 'search' }, h('span', {}, 'Find'), search)),
     picture.element),
-  databases);
+  databases, balancers);
 
 let showsAll = false;
 let last = null;
@@ -54,6 +55,24 @@ function show(status) {
   fill(nodes, status.nodes.map(node => card(node, isCrowd)));
   picture.show(status, 0);
   showDatabases(status.databases ?? []);
+  showBalancers(status.balancers ?? []);
+}
+
+function showBalancers(all) {
+  balancers.hidden = all.length === 0;
+  fill(balancers, h('h2', { id: 'balancers' }, 'Load balancers'), all.flatMap(balancer => [
+    h('p', {}, h('b', {}, `${balancer.id}: `),
+      `${balancer.listen}, ${balancer.forward}; ${balancer.active ? balancer.node : 'no node that runs it'} has the address`),
+    h('ul', {}, balancer.servers.map(server => serverOf(balancer, server)))]));
+}
+
+function serverOf(balancer, server) {
+  const verb = server.state === 'drained' ? 'undrain' : 'drain';
+  const command = `ha balancer ${verb} ${balancer.id} ${server.name}`;
+  return h('li', {}, h('b', {}, `${server.name}: `),
+    [server.state, server.reason, server.address, `weight ${server.weight}`].filter(Boolean).join('; '), ' ',
+    server.name !== 'fallback' && server.weight > 0
+      && h('a', { href: placeOf(command), 'data-key': `try ${command}`, 'aria-label': `Preview ${verb} of ${server.name}` }, `Preview ${verb}`));
 }
 
 function showDatabases(servers) {
@@ -79,7 +98,7 @@ function sentence(status) {
       return `${down.length > 0 || leaves(status.resources).some(resource => resource.stale || resource.cause) ? 'No outage is detected' : 'All enabled resources are running'}, but ${count(status.attention.length, 'problem')} `
         + `${status.attention.length === 1 ? 'needs' : 'need'} attention.`;
     case 'DOWN':
-      return down.length === 0 ? 'A resource that should be running is down.'
+      return down.length === 0 ? 'A service that should be running is down.'
         : `${list(down.map(resource => resource.id))} ${down.length === 1 ? 'is' : 'are'} down.`;
     default:
       return `${status.node} cannot confirm the state of the cluster. The status below may be out of date.`;

@@ -1,4 +1,5 @@
 using System.Net;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
@@ -7,6 +8,9 @@ public sealed record AgentContext
 {
     /// <summary>Access to the cluster state and node attributes.</summary>
     public required IClusterFacts Facts { get; init; }
+
+    /// <summary>Returns the committed CIB.</summary>
+    public Func<Cib> Committed { get; init; } = static () => Cib.Empty;
 
     /// <summary>The time source for timeouts and delays.</summary>
     public required TimeProvider Time { get; init; }

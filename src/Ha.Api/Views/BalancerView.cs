@@ -1,0 +1,97 @@
+using Ha.Api.Replies;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Api.Views;
+
+/// <summary>Adds what the load balancers have published to <c>ha status</c> and <c>ha why</c>.</summary>
+internal static class BalancerView
+{
+    /// <summary>Returns the status with the balancers' servers and problems. A balancer whose director has no server
+    /// is an outage.</summary>
+    public static StatusReply With(StatusReply status, Cib cib, bool isActive)
+    {
+        var all = isActive ? BalancerReport.Configured(cib.Configuration).Select(one => ReportsOf(cib, one.Id))
+            .Where(reports => reports.Count > 0).ToList() : [];
+        if (all.Count == 0)
+        {
+            return status;
+        }
+
+        var shown = all.SelectMany(Shown).ToList();
+        var attention = all.SelectMany(reports => Problems(reports).Select(
+            text => new AttentionReply(text, $"ha why {reports[0].Id}"))).ToList();
+        return status with
+        {
+            Balancers = shown,
+            Attention = [.. status.Attention, .. attention],
+            State = shown.Exists(report => report.Active && HasNoServer(report)) ? "DOWN"
+                : status.State == "HEALTHY" && attention.Count > 0 ? "DEGRADED" : status.State,
+        };
+    }
+
+    /// <summary>If the resource is a balancer, appends which servers are in and why the others are not.</summary>
+    public static WhyReply AppendTo(WhyReply reply, Cib cib, string id, string? on)
+    {
+        var reports = ReportsOf(cib, id).FindAll(report => on is null || report.Node == on);
+        if (Shown(reports).FirstOrDefault() is not { } shown)
+        {
+            return reply;
+        }
+
+        var servers = shown.Servers.ToLookup(server => server.State == BalancerServerReport.In);
+        var names = servers[true].Select(server => server.Name).ToList();
+        var reasons = servers[false].Select(server => $"Server {server.Name} is out: {server.Reason}.").ToList();
+        var problems = reports.Where(report => report.Problem.Length > 0).ToList();
+        var where = shown.Active ? $"{shown.Node} has the address" : on is null ? "No node that runs the balancer has the address" : $"{on} does not have the address";
+        var serving = names.Count == 0 ? "no server is in" : $"new connections {(shown.Active ? "go" : "would go")} to {CauseText.Join(names)}";
+        return reply with
+        {
+            Answer = string.Join(
+                ' ', [reply.Answer, $"{where} of {shown.Listen}, and {serving}.", .. reasons, .. problems.Select(Problem)]),
+            Causes =
+            [
+                .. reply.Causes,
+                .. reasons.Select(text => new CauseReply("server-out", shown.Node, text, "")),
+                .. problems.Select(report => new CauseReply("degraded", report.Node, report.Problem, "")),
+            ],
+            Next =
+            [
+                .. servers[false].Where(server => IsDrained(cib, id, server.Name))
+                    .Select(server => $"ha balancer undrain {id} {server.Name}"),
+                .. reply.Next.Where(next => !next.StartsWith("ha move ", StringComparison.Ordinal)),
+            ],
+        };
+    }
+
+    /// <summary>True if a command has drained the server.</summary>
+    public static bool IsDrained(Cib cib, string balancer, string server) =>
+        MetaAttributes.Of(cib.Configuration, balancer, BalancerReport.DrainedPrefix + server) is not null;
+
+    private static List<BalancerReport> ReportsOf(Cib cib, string id) => [.. BalancerReport.Published(cib, id)];
+
+    // The reports of the directors, or any one if no node has the address.
+    private static IEnumerable<BalancerReport> Shown(List<BalancerReport> reports) =>
+        reports.Exists(report => report.Active) ? reports.Where(report => report.Active) : reports.Take(1);
+
+    private static bool HasNoServer(BalancerReport report) =>
+        report.Servers.All(server => server.State != BalancerServerReport.In);
+
+    private static string Problem(BalancerReport report) => $"Balancer {report.Id} on {report.Node}: {report.Problem}.";
+
+    // A server that only a backup director cannot reach matters too, because it would be out after a failover.
+    private static IEnumerable<string> Problems(List<BalancerReport> reports) =>
+    [
+        .. reports.Where(report => report.Active && HasNoServer(report))
+            .Select(report => $"Balancer {report.Id} has no server, and refuses new connections to {report.Listen}."),
+        .. reports.Where(report => report.Problem.Length > 0).Select(Problem),
+        .. from report in reports
+           from server in report.Servers
+           where server.State is "failing" or "unreachable"
+           orderby report.Active descending
+           group (report.Node, server.Reason) by server.Name into same
+           let nodes = same.Count() == reports.Count ? "" : $" on {CauseText.Join(same.Select(one => one.Node))}"
+           select $"Server {same.Key} is out of balancer {reports[0].Id}{nodes}: {same.First().Reason}.",
+    ];
+}

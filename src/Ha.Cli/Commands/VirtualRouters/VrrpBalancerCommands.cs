@@ -1,0 +1,78 @@
+using System.CommandLine;
+using System.Text.Json;
+using Ha.Api;
+using Ha.Cli.Text;
+using Ha.Vrrp.Balancing;
+using Ha.Vrrp.Daemon;
+
+namespace Ha.Cli.Commands.VirtualRouters;
+
+/// <summary>The <c>ha vrrp</c> commands for the load balancers of <c>ha vrrp run</c> on this host.</summary>
+internal static class VrrpBalancerCommands
+{
+    public static void AddTo(Command vrrp)
+    {
+        vrrp.Add(List());
+        vrrp.Add(Drain("drain", "Send no new connections from this host to a balancer's server", "is drained"));
+        vrrp.Add(Drain("undrain", "Send new connections from this host to a drained server again", "is no longer drained"));
+    }
+
+    private static Command List()
+    {
+        var control = VrrpRunCommands.Control();
+        var command = new Command("balancers", "List the load balancers on this host, with the state of each server") { control };
+        command.SetAction(parsed =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            if (Send(call, parsed.GetValue(control)!, new VrrpRequest { Do = "show" }, out var code) is { } line)
+            {
+                var reply = JsonSerializer.Deserialize(line, VrrpJson.Default.BalancersReply)!;
+                call.Print(reply, VrrpJson.Default.BalancersReply, item => BalancerText.Of(item.Balancers));
+            }
+
+            return code;
+        });
+        return command;
+    }
+
+    private static Command Drain(string verb, string description, string outcome)
+    {
+        var control = VrrpRunCommands.Control();
+        var (balancer, server) = (Arguments.Name("balancer", "The load balancer"), Arguments.Name("server", "The server"));
+        var command = new Command(verb, description) { balancer, server, control };
+        command.SetAction(parsed =>
+        {
+            var call = CommandRoot.InvocationOf(parsed);
+            var request = new VrrpRequest
+            {
+                Do = verb, Balancer = parsed.GetRequiredValue(balancer), Server = parsed.GetRequiredValue(server),
+            };
+            if (Send(call, parsed.GetValue(control)!, request, out var code) is not { } line)
+            {
+                return code;
+            }
+
+            if (JsonSerializer.Deserialize(line, VrrpJson.Default.VrrpAnswer) is { Ok: false } refusal)
+            {
+                return call.Fail(ExitCode.Refused, refusal.Error);
+            }
+
+            call.Note($"Server {request.Server} {outcome} on this host. Run the same command on the other directors.");
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static string? Send(Invocation call, string control, VrrpRequest request, out int code)
+    {
+        var socket = StandaloneBalancers.SocketOf(control);
+        if (File.Exists(socket))
+        {
+            return VrrpRunCommands.SendRequest(call, socket, request, out code);
+        }
+
+        code = call.Fail(
+            ExitCode.Unreachable, $"'ha vrrp run' runs no load balancer on this host ({socket} does not exist). For a cluster's balancers, use 'ha status' and 'ha balancer'.");
+        return null;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Collections.Concurrent;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Agents.Metadata;
+
+namespace Ha.Vrrp.Balancing;
+
+/// <summary>The ha:balancer agent. A balancer is running on a node while its nftables table exists there. A failing
+/// server is no failure of the resource, because restarting or moving the balancer would not help.</summary>
+public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IDisposable
+{
+    /// <summary>The entry that registers this agent as a built-in agent.</summary>
+    public static readonly BuiltInAgent Registration = new()
+    {
+        Metadata = BalancerParameters.Metadata,
+        Create = around => new BalancerAgent(around),
+        CheckFile = BalancerSection.Check,
+        Section = BalancerSection.InClusterFile,
+        InspectHost = static (_, _, _) => Task.FromResult<ValueList<HostFinding>>(Nftables.Program is not null ? []
+            : [new HostFinding("HA2182", "load balancing requires the nft command, which is not installed on this host", "install the package nftables on every node")]),
+    };
+
+    private const string TablePrefix = "ha_lb_";
+    private static readonly TimeSpan s_withdrawTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, ClusterBalancer> _running = new(StringComparer.Ordinal);
+
+    /// <inheritdoc/>
+    public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
+    {
+        var began = context.Time.GetTimestamp();
+        var (code, reason) = await Act(request, InstanceId.ResourceOf(request.ResourceId));
+        return new AgentResult(
+            code == OcfExit.NotInstalled ? OperationStatus.NotInstalled : OperationStatus.Done, code,
+            SafeText.Of(reason), context.Time.GetElapsedTime(began))
+        {
+            RestartParameters = ReloadSupport.LeavesRunning(request, code)
+                ? ReloadSupport.RestartParametersOf(BalancerParameters.Metadata) : null,
+        };
+    }
+
+    /// <summary>Stops the health checks. The rules stay in effect, and the next daemon adopts them.</summary>
+    public void Dispose()
+    {
+        foreach (var balancer in _running.Values)
+        {
+            _ = balancer.DisposeAsync().AsTask();
+        }
+
+        _running.Clear();
+    }
+
+    private async Task<(int Code, string Reason)> Act(AgentRequest request, string id)
+    {
+        var table = TableName.Of(TablePrefix, id);
+        if (request.Action == OperationName.Stop)
+        {
+            return await Stop(id, table);
+        }
+
+        if (request.Action == OperationName.Monitor)
+        {
+            if (_running.TryGetValue(id, out var running))
+            {
+                return Outcome(running.Runner.LastingError);
+            }
+
+            if (!Nftables.Tables(out var unknown).Exists(one => one.Name == table))
+            {
+                return unknown.Length > 0 ? Outcome(unknown) : (OcfExit.NotRunning, "");
+            }
+        }
+
+        var (balancer, error) = BalancerParameters.Read(id, request.Parameters);
+        return request.Action switch
+        {
+            OperationName.Notify => (OcfExit.Ok, ""),
+            _ when balancer is null => (OcfExit.Misconfigured, error),
+            OperationName.Start or "validate-all" when Nftables.Program is null => (OcfExit.NotInstalled, Nftables.Missing),
+            "validate-all" => (OcfExit.Ok, ""),
+
+            // A probe that finds the table of an earlier daemon adopts it.
+            OperationName.Start or OperationName.ReloadAgent or OperationName.Monitor => Outcome(
+                await _running.GetOrAdd(id, _ => new ClusterBalancer(id, table, context)).Runner.Configure(balancer)),
+            _ => (OcfExit.Unimplemented, $"ha:balancer does not support the action {request.Action}"),
+        };
+    }
+
+    private static (int Code, string Reason) Outcome(string error) =>
+        (error.Length == 0 ? OcfExit.Ok : OcfExit.Failed, error);
+
+    private async Task<(int Code, string Reason)> Stop(string id, string table)
+    {
+        if (_running.TryRemove(id, out var running))
+        {
+            await running.DisposeAsync();
+        }
+
+        var error = Nftables.Delete(one => one.Name == table);
+        if (running is not null && context.Facts.IsActive)
+        {
+            // Readers ignore the report of a stopped balancer, so the stop does not depend on this change.
+            Task withdrawn = context.Facts.SetAttribute(BalancerReport.AttributeOf(id), null, CancellationToken.None);
+            await withdrawn.WaitAsync(s_withdrawTimeout, context.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return Outcome(error);
+    }
+}

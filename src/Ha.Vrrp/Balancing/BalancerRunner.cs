@@ -1,0 +1,245 @@
+using System.Net;
+using System.Runtime.InteropServices;
+using System.Threading.Channels;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Vrrp.Balancing;
+
+/// <summary>Runs one balancer on this host: checks its servers, and keeps its nftables table equal to the ruleset for
+/// their states. Disposing it leaves the table in place, so traffic keeps flowing while no process runs.</summary>
+/// <param name="table">The name of the table.</param>
+/// <param name="host">This host's name.</param>
+/// <param name="serversOf">Returns the servers, with the states that do not depend on health checks.</param>
+/// <param name="time">The clock.</param>
+/// <param name="log">Logs a message; the flag is true for a warning.</param>
+internal sealed class BalancerRunner(
+    string table, string host, Func<Balancer, IEnumerable<ServerStatus>> serversOf, TimeProvider time,
+    Action<bool, string> log) : IAsyncDisposable
+{
+    // How often the table and the routes are compared with what they should be.
+    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(500);
+
+    // Lets a burst of changes be handled together.
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(2);
+
+    // How long a new configuration waits for the first results of its checks. Servers without one are left out.
+    private static readonly TimeSpan s_firstChecks = TimeSpan.FromSeconds(5);
+
+    private readonly SemaphoreSlim _gate = new(1, 1);
+    private readonly CancellationTokenSource _end = new();
+    private readonly Channel<bool> _wakes = Channel.CreateBounded<bool>(1);
+    private readonly Dictionary<IPEndPoint, ServerWatch> _watches = [];
+    private Balancer? _balancer;
+    private Task? _loop;
+    private Installed? _installed;
+    private long _failedAt;
+    private int _failures;
+    private string _error = "";
+    private volatile BalancerReport? _report;
+
+    /// <summary>The state after the last update; null before the first.</summary>
+    public BalancerReport? Report => _report;
+
+    /// <summary>The settings that were last passed to <see cref="Configure"/>.</summary>
+    public Balancer Configured => _balancer!;
+
+    /// <summary>Why the rules could not be installed in several consecutive attempts; otherwise empty.</summary>
+    public string LastingError => _loop?.Exception?.InnerException is { } fault
+        ? $"the balancer stopped after an internal error ({fault.Message})"
+        : Volatile.Read(ref _failures) > 2 ? _error : "";
+
+    /// <summary>Called after each update of <see cref="Report"/>.</summary>
+    public Action Updated { get; init; } = static () => { };
+
+    /// <summary>Requests an update soon, because the result of <c>serversOf</c> may have changed.</summary>
+    public void Wake() => _wakes.Writer.TryWrite(true);
+
+    /// <summary>Starts the balancer or changes its settings, and returns when the rules are installed.</summary>
+    /// <returns>An error message, or empty on success. After an error, the runner keeps trying.</returns>
+    public async Task<string> Configure(Balancer balancer)
+    {
+        await _gate.WaitAsync();
+        try
+        {
+            (_balancer, _failures) = (balancer, 0);
+            await UpdateWatches(balancer, [.. serversOf(balancer)]);
+            await Task.WhenAll(_watches.Values.Select(watch => watch.Known)).WaitAsync(s_firstChecks, time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Update(balancer);
+            _loop ??= Task.Run(Repeat);
+            return _error;
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    /// <summary>Updates the rules now.</summary>
+    /// <returns>An error message, or empty if the rules are current.</returns>
+    public async Task<string> Refresh()
+    {
+        await _gate.WaitAsync();
+        try
+        {
+            if (!_end.IsCancellationRequested)
+            {
+                await Update(_balancer!);
+            }
+
+            return _error;
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await (_loop ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _gate.WaitAsync();
+        await UpdateWatches(_balancer, []);
+        _gate.Release();
+    }
+
+    private async Task Repeat()
+    {
+        await using var timer = time.CreateTimer(_ => Wake(), null, s_tick, s_tick);
+        while (true)
+        {
+            await Task.Delay(s_pause, time, _end.Token);
+            await _wakes.Reader.ReadAsync(_end.Token);
+            await Refresh();
+        }
+    }
+
+    private async Task Update(Balancer balancer)
+    {
+        var candidates = serversOf(balancer).ToList();
+        await UpdateWatches(balancer, candidates);
+        var servers = ServerRules.Decide(
+            balancer, candidates, server => _watches[server.Target!].Health,
+            server => DirectorHost.RouteTo(server.Target!.Address) ?? LastRouteOf(server));
+        if (_failures == 0 || time.GetElapsedTime(_failedAt) >= s_retryPause)
+        {
+            _error = await Install(balancer, servers);
+            (_failures, _failedAt) = _error.Length == 0 ? (0, 0) : (_failures + 1, time.GetTimestamp());
+        }
+
+        // After an error, the report shows the servers of the rules that are still in effect.
+        var shown = _error.Length > 0 && _installed is not null ? _installed.Servers : servers;
+        var (isActive, problem) = DirectorHost.Inspect(balancer, shown);
+        var report = new BalancerReport(
+            balancer.Id, host, balancer.ListenText, balancer.ForwardText, isActive,
+            _error.Length > 0 ? _error : problem,
+            [
+                .. shown.Select(one => new BalancerServerReport(
+                    one.Server.Name, one.Server.Target?.ToString() ?? "", one.Server.Weight,
+                    one.State.ToString().ToLowerInvariant(), one.Reason)),
+            ]);
+        LogChanges(report);
+        _report = report;
+        Updated();
+    }
+
+    private ServerRoute LastRouteOf(Server server) =>
+        _installed?.Servers.Exists(one => one.IsLocal && one.Server == server) == true
+            ? ServerRoute.Local : ServerRoute.OnLink;
+
+    // Checks exactly the servers that would otherwise be in. One that returns must pass a new check first.
+    private async Task UpdateWatches(Balancer? balancer, List<ServerStatus> servers)
+    {
+        var wanted = servers.Where(one => one is { State: ServerState.In, Server.Check: not null })
+            .ToDictionary(one => one.Server.Target!, one => one.Server);
+        foreach (var (target, watch) in _watches.ToList())
+        {
+            if (wanted.GetValueOrDefault(target) is var server && server != watch.Server)
+            {
+                _watches.Remove(target);
+                await watch.DisposeAsync();
+                if (server is not null)
+                {
+                    _watches[target] = new ServerWatch(balancer!.Id, server, watch.Health, time, Wake);
+                }
+            }
+        }
+
+        foreach (var (target, server) in wanted.Where(pair => !_watches.ContainsKey(pair.Key)))
+        {
+            _watches[target] = new ServerWatch(balancer!.Id, server, null, time, Wake);
+        }
+    }
+
+    private async Task<string> Install(Balancer balancer, List<ServerStatus> servers)
+    {
+        var (name, before) = (new TableName(balancer.IsIpv6, table), _installed);
+        var isIntact = before is not null && (Nftables.Fingerprint(before.Table) is not { } found
+            || (found.Length > 0 && found == before.Fingerprint));
+        if (isIntact && before!.Balancer == balancer && before.Servers.SequenceEqual(servers))
+        {
+            return "";
+        }
+
+        var ruleset = new Ruleset(name, balancer, servers);
+        if (isIntact && before!.Script == ruleset.Script)
+        {
+            _installed = before with { Balancer = balancer, Servers = servers };
+        }
+        else if (await Nftables.Install(name, ruleset) is [_, ..] error)
+        {
+            return error;
+        }
+        else
+        {
+            _installed = new Installed(name, balancer, servers, ruleset.Script, Nftables.Fingerprint(name));
+            if (before is { Fingerprint: not null } && !isIntact)
+            {
+                log(true, $"Restored the nftables table {name}, which another program had changed or removed.");
+            }
+        }
+
+        EndFlows(balancer, servers, before?.Servers ?? []);
+        return before?.Table == name ? "" : Nftables.Delete(other => other.Name == table && other != name);
+    }
+
+    private void EndFlows(Balancer balancer, List<ServerStatus> servers, List<ServerStatus> before)
+    {
+        HashSet<IPEndPoint?> Targets(List<ServerStatus> all, bool keeps) =>
+            [.. all.Where(one => ServerRules.KeepsFlows(balancer, one.State) == keeps)
+                .Select(one => one.Server.Target)];
+        var (kept, ended) = (Targets(servers, true), Targets(servers, false));
+        if (balancer.Forward == Forwarding.Direct || (!balancer.IsUdp && ended.IsSubsetOf(Targets(before, false))))
+        {
+            return;
+        }
+
+        // For UDP, this includes the flows of removed servers, and those that began while there were no rules.
+        if (NatConnections.Delete(balancer, server => balancer.IsUdp ? !kept.Contains(server) : ended.Contains(server))
+            is not 0 and var code)
+        {
+            log(true, $"Cannot delete connection tracking entries ({Marshal.GetPInvokeErrorMessage(code)}). Existing flows may keep going to a server that is out.");
+        }
+    }
+
+    private void LogChanges(BalancerReport report)
+    {
+        if (report.Problem.Length > 0 && report.Problem != _report?.Problem)
+        {
+            log(true, $"Cannot forward traffic as configured: {report.Problem}.");
+        }
+
+        foreach (var server in report.Servers.Where(server => server.State != "checking"
+            && _report?.Servers.Any(old => (old.Name, old.State) == (server.Name, server.State)) != true))
+        {
+            log(
+                server.State is "failing" or "unreachable",
+                server.State == BalancerServerReport.In ? $"Server {server.Name} is in." : $"Server {server.Name} is out: {server.Reason}.");
+        }
+    }
+
+    private sealed record Installed(
+        TableName Table, Balancer Balancer, List<ServerStatus> Servers, string Script, string? Fingerprint);
+}

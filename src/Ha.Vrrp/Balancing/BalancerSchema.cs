@@ -1,0 +1,52 @@
+using Ha.InformationBase.ConfigFile;
+
+namespace Ha.Vrrp.Balancing;
+
+/// <summary>Defines the keys of the balancers section, for the reader and for reference.conf.</summary>
+internal static class BalancerSchema
+{
+    public const string Key = "balancers";
+
+    public static SchemaSection Balancer { get; } = new("balancers.ID", "A load balancer. In a cluster it becomes the resource ID, in the clone ID-clone",
+    [
+        Of("listen", ValueKind.Text, "", "Address, port and protocol of the service, such as \"192.0.2.100:80/tcp\" or \"[2001:db8::100]:53/udp\"; required"),
+        new("forward", ValueKind.Word, "full-nat", "How packets reach the servers", ["direct", "nat", "full-nat"]),
+        Of("servers", ValueKind.Object, "", "The servers, by name; at most 64"),
+        Of("servers-of", ValueKind.Text, "", "In a cluster, instead of servers: a resource, usually a clone, whose nodes are the servers"),
+        Of("port", ValueKind.Integer, "", "Port of the servers, if it differs from the service's"),
+        Of("check", ValueKind.Object, "", "Health check of the servers; by default a TCP connection for a TCP service, and none for a UDP service"),
+        Of("persistence", ValueKind.Duration, "0", "Time after a client's last new connection during which it gets the same server, up to 1d; 0 for none"),
+        Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every director selects the same one"),
+        Of("fallback", ValueKind.Text, "", "Server to use while no other is in, as ADDRESS or ADDRESS:PORT; it is not checked"),
+        Of("stop-delay", ValueKind.Duration, "2s", "With servers-of, the time between taking a server out and stopping it, in which open requests can finish; up to 30s"),
+    ]);
+
+    public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A server of a load balancer",
+    [
+        Of("address", ValueKind.Text, "", "The server's address, as ADDRESS or ADDRESS:PORT; required"),
+        Of("weight", ValueKind.Integer, "1", "The server's share of new connections, 0 to 65535; with 0 it gets none"),
+        Of("check", ValueKind.Object, "", "Health check of this server, which replaces the balancer's; it has the same keys"),
+    ]);
+
+    public static SchemaSection Check { get; } = new("balancers.ID.check", "A server's health check. Without http or command, it opens a TCP connection",
+    [
+        Of("enabled", ValueKind.Boolean, "true", "Run the check; with false, the server is assumed to be healthy"),
+        Of("http", ValueKind.Text, "", "Path to request with HTTP GET, such as \"/healthz\""),
+        Of("tls", ValueKind.Boolean, "false", "With http, use HTTPS; the certificate is not verified"),
+        Of("host", ValueKind.Text, "", "With http, the Host header and TLS server name; by default the server's address"),
+        Of("status", ValueKind.List, "", "With http, the status codes that mean success, such as [200, 300-399]; by default 200-299"),
+        Of("command", ValueKind.List, "", "Script and its arguments, run without a shell; it gets HA_BALANCER, HA_SERVER, HA_SERVER_ADDRESS and HA_SERVER_PORT, and exit status 0 means success"),
+        Of("user", ValueKind.Text, "", "Account that runs the script, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
+        Of("address", ValueKind.Text, "", "Address to check, if it differs from the server's"),
+        Of("port", ValueKind.Integer, "", "Port to check, if it differs from the server's"),
+        Of("interval", ValueKind.Duration, "300ms", "Pause between runs of the check, at least 100ms; for a script the default is 1s"),
+        Of("timeout", ValueKind.Duration, "1s", "Timeout of one run"),
+        Of("rise", ValueKind.Integer, "2", "Number of consecutive successes after which a failing server is in again"),
+        Of("fall", ValueKind.Integer, "2", "Number of consecutive failures after which a server is out"),
+    ]);
+
+    public static IReadOnlyList<SchemaSection> All { get; } = [Balancer, Server, Check];
+
+    private static PropertyDefinition Of(string name, ValueKind kind, string value, string meaning) =>
+        new(name, kind, value, meaning);
+}

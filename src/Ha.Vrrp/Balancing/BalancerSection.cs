@@ -1,0 +1,126 @@
+using System.Net;
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Config;
+
+namespace Ha.Vrrp.Balancing;
+
+/// <summary>Turns the balancers section of a cluster's file into ordinary resources and constraints, and validates
+/// them.</summary>
+internal static class BalancerSection
+{
+    // Finite, so that stopping a balancer does not stop its address and whatever depends on that.
+    private const string AddressScore = "1000";
+
+    public static AgentSection InClusterFile => new(BalancerSchema.Key, BalancerSchema.All) { Expand = Expand };
+
+    /// <summary>Checks all ha:balancer resources, including those that were written as such.</summary>
+    public static void Check(Configuration configuration, DiagnosticList diagnostics)
+    {
+        // An error in the balancers section has been reported already, with a better position.
+        var isQuiet = diagnostics.HasErrors;
+        var ids = configuration.Resources.SelectMany(ResourceTree.Of).Select(resource => resource.Id).ToList();
+        var balancers = new List<Balancer>();
+        foreach (var primitive in BalancerReport.Configured(configuration))
+        {
+            var (balancer, error) = BalancerParameters.Read(primitive);
+            var at = BalancerReader.PlaceOf(primitive.Origin);
+            if (balancer is null)
+            {
+                if (!isQuiet && primitive.Parameters.All(set => set.Rule is null))
+                {
+                    diagnostics.Error("HA2180", at, error);
+                }
+
+                continue;
+            }
+
+            balancers.Add(balancer with { Origin = primitive.Origin });
+            if (balancer.ServersOf.Length > 0 && !ids.Contains(balancer.ServersOf))
+            {
+                diagnostics.Error(
+                    "HA2022", at, $"'{primitive.Id}': servers-of refers to '{NameChecks.ForDisplay(balancer.ServersOf)}', but there is no such resource",
+                    Suggestion.For(balancer.ServersOf, ids));
+            }
+
+            if (primitive.Id.Contains(':', StringComparison.Ordinal))
+            {
+                diagnostics.Error("HA2180", at, $"the balancer '{primitive.Id}' has a colon in its name, which marks the instances of a clone", "rename it");
+            }
+        }
+
+        BalancerReader.CheckTogether(balancers, diagnostics);
+    }
+
+    // Each balancer runs on all nodes, so that its rules are in place before its address arrives.
+    private static Configuration Expand(FileScope root, Configuration configuration)
+    {
+        var (clones, constraints) = (new List<Resource>(), new List<Constraint>());
+        foreach (var (id, body, _) in root.Objects(BalancerSchema.Key))
+        {
+            var parameters = AttributeSet.Of($"{id}-params", BalancerParameters.Of(body)) with { Origin = body.At };
+            var clone = new Clone
+            {
+                Id = $"{id}-clone",
+                Child = new Primitive
+                {
+                    Id = id, Agent = BalancerReport.Agent, Parameters = [parameters], Origin = body.At,
+                },
+                Origin = body.At,
+            };
+            clones.Add(clone);
+            if (BalancerReader.Read(id, body) is { } balancer)
+            {
+                constraints.AddRange(ConstraintsOf(configuration, clone, balancer.Listen.Address));
+            }
+        }
+
+        // Fence devices stay last.
+        var devices = configuration.Resources.ToLookup(resource => resource is Primitive { IsFencingDevice: true });
+        return clones.Count == 0 ? configuration : configuration with
+        {
+            Resources = [.. devices[false], .. clones, .. devices[true]],
+            Constraints = configuration.Constraints.AddRange(constraints),
+        };
+    }
+
+    private static IEnumerable<Constraint> ConstraintsOf(Configuration configuration, Clone clone, IPAddress address)
+    {
+        foreach (var top in configuration.Resources)
+        {
+            if (ResourceTree.PrimitivesOutsideBundles(top).FirstOrDefault(one => Holds(one, address)) is not { } holder)
+            {
+                continue;
+            }
+
+            var id = top is Clone ? top.Id : holder.Id;
+            yield return new OrderConstraint
+            {
+                Id = $"{clone.Id}-before-{id}", First = clone.Id, Then = id, Kind = "Optional", Origin = clone.Origin,
+            };
+            if (top is not Clone)
+            {
+                yield return new ColocationConstraint
+                {
+                    Id = $"{id}-with-{clone.Id}", Resource = id, WithResource = clone.Id, Score = AddressScore,
+                    Origin = clone.Origin,
+                };
+            }
+        }
+    }
+
+    private static bool Holds(Primitive primitive, IPAddress address)
+    {
+        var parameter = primitive.Agent?.ToString() switch
+        {
+            "ha:vip" or "ocf:heartbeat:IPaddr" or "ocf:heartbeat:IPaddr2" => "ip",
+            "ocf:heartbeat:IPv6addr" => "ipv6addr",
+            "ha:virtual-router" => "addresses",
+            _ => "",
+        };
+        return (primitive.Parameters.EffectiveValue(parameter) ?? "").Split(',')
+            .Any(text => address.Equals(EndpointText.Address(text.Trim().Split('/', ' ')[0])));
+    }
+}

@@ -1,0 +1,113 @@
+using System.Net;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Config;
+
+namespace Ha.Vrrp.Balancing;
+
+/// <summary>Derives the states of a balancer's servers from the committed CIB.</summary>
+internal static class ClusterServerRules
+{
+    /// <summary>The node attribute with the addresses at which a node serves, separated by commas. Without it, the
+    /// node's cluster addresses are used.</summary>
+    public const string AddressAttribute = "balancer-address";
+
+    /// <summary>Returns the servers, with the states that do not depend on health checks.</summary>
+    /// <param name="previous">The previous result. A node keeps its state from there while its resource is being
+    /// probed, so that a restart of its daemon moves no traffic.</param>
+    public static List<ServerStatus> Of(Cib cib, Balancer balancer, IReadOnlyList<ServerStatus> previous)
+    {
+        if (balancer.ServersOf.Length == 0)
+        {
+            return [.. balancer.Servers.Select(server => new ServerStatus(server))];
+        }
+
+        var (parts, targets) = (PartsOf(cib.Configuration, balancer.ServersOf), new HashSet<IPEndPoint>());
+        var servers = new List<ServerStatus>();
+        foreach (var node in Witnesses.OtherNodes(cib.Configuration).OrderBy(node => node.Name, StringComparer.Ordinal))
+        {
+            var target = TargetOf(node, balancer) is { } own && targets.Add(own) ? own : null;
+            var known = previous.FirstOrDefault(one => one.Server.Name == node.Name && one.Server.Target is not null);
+            var (state, reason) = StateOn(cib.Status.Find(node.Name), parts, balancer.ServersOf)
+                ?? (known?.State ?? ServerState.In, known?.Reason ?? "");
+            var status = new ServerStatus(new Server(node.Name, target, 1, balancer.Check), state, reason);
+            servers.Add(target is null && state == ServerState.In
+                ? status.Out(
+                    ServerState.Unreachable,
+                    $"its node has no {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address of its own; set the node attribute {AddressAttribute}")
+                : status);
+        }
+
+        return servers;
+    }
+
+    /// <summary>True if an administrator has drained the server.</summary>
+    public static bool IsDrained(Configuration configuration, string balancer, string server) =>
+        BooleanText.IsTrue(MetaAttributes.Of(configuration, balancer, BalancerReport.DrainedPrefix + server));
+
+    /// <summary>Returns the balancers that may send requests to a node until a primitive is stopped there. A resource
+    /// that has failed or is partly stopped serves none.</summary>
+    public static List<Balancer> ServedBy(Cib cib, string node, string primitive) =>
+    [
+        .. from resource in BalancerReport.Configured(cib.Configuration)
+           let balancer = BalancerParameters.Read(resource).Balancer
+           where balancer is { ServersOf.Length: > 0 }
+           let parts = PartsOf(cib.Configuration, balancer.ServersOf)
+           where parts.Contains(primitive) && StateOn(cib.Status.Find(node), parts, balancer.ServersOf)
+               is (ServerState.In or ServerState.Stopping, _)
+           select balancer,
+    ];
+
+    private static List<string> PartsOf(Configuration configuration, string id) =>
+    [
+        .. configuration.Resources.SelectMany(ResourceTree.Of).Where(resource => resource.Id == id)
+            .SelectMany(ResourceTree.PrimitivesOutsideBundles).Select(primitive => primitive.Id),
+    ];
+
+    private static IPEndPoint? TargetOf(Node node, Balancer balancer) =>
+        (node.Attributes.EffectiveValue(AddressAttribute)?.Split(',', StringSplitOptions.TrimEntries)
+            ?? [.. node.Addresses])
+        .Select(EndpointText.Address).FirstOrDefault(one => one?.AddressFamily == balancer.Listen.AddressFamily)
+        is { } address ? new IPEndPoint(address, balancer.Port) : null;
+
+    // Returns null if the node has not been probed yet.
+    private static (ServerState State, string Reason)? StateOn(NodeState? node, List<string> parts, string resource)
+    {
+        if (node is not { IsMember: true } or { Expected: "down", IsProcessUp: not true })
+        {
+            return (ServerState.Offline, "its node is offline");
+        }
+
+        var (isKnown, isStopping) = (true, false);
+        foreach (var part in parts)
+        {
+            var entries = node.History.Where(history => InstanceId.ResourceOf(history.ResourceId) == part)
+                .SelectMany(history => history.Entries).ToList();
+            bool IsPending(string operation) =>
+                entries.Exists(entry => entry.Status == OperationStatus.Pending && entry.Operation == operation);
+            var last = entries
+                .Where(entry => entry.Status is not (OperationStatus.Pending or OperationStatus.Cancelled))
+                .MaxBy(entry => entry.CallId);
+            if (IsPending(OperationName.Start))
+            {
+                return (ServerState.Stopped, $"{part} is starting");
+            }
+
+            if (last is not null && !IsServing(last))
+            {
+                var isClean = last.Interval == TimeSpan.Zero && ActivityChecks.After(last) == Activity.Stopped;
+                return (ServerState.Stopped, $"{part} {(isClean ? "is not running" : "has failed")} on this node");
+            }
+
+            (isKnown, isStopping) = (isKnown && last is not null, isStopping || IsPending(OperationName.Stop));
+        }
+
+        return parts.Count == 0 ? (ServerState.Stopped, $"there is no resource {resource}")
+            : isStopping ? (ServerState.Stopping, $"the cluster is stopping {resource} on this node")
+            : isKnown ? (ServerState.In, "") : null;
+    }
+
+    private static bool IsServing(HistoryEntry last) =>
+        last is { Status: OperationStatus.Done, Operation: not OperationName.MigrateTo }
+        && ActivityChecks.After(last) is Activity.Started or Activity.Promoted;
+}

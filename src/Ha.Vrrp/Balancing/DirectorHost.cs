@@ -1,0 +1,76 @@
+using System.Net;
+using Ha.Resources.Linux.Rtnetlink;
+
+namespace Ha.Vrrp.Balancing;
+
+/// <summary>Reads the routes, addresses and settings of this host that a balancer depends on. It changes none of
+/// them.</summary>
+internal static class DirectorHost
+{
+    private const int LoopbackIndex = 1;
+    private const int GetRoute = 26;
+    private const int RouteBytes = NetlinkMessage.HeaderBytes + 12;
+    private const int DestinationAttribute = 1;
+    private const int GatewayAttribute = 5;
+    private const int ViaAttribute = 18;
+    private const byte LocalType = 2;
+
+    /// <summary>Looks up the route to an address, as <c>ip route get</c> does. Source: rtnetlink(7).</summary>
+    /// <returns>Null if the kernel could not be queried.</returns>
+    public static ServerRoute? RouteTo(IPAddress address)
+    {
+        var octets = address.GetAddressBytes();
+        byte[] body =
+        [
+            NetlinkMessage.FamilyOf(octets.Length == 16), (byte)(octets.Length * 8), .. new byte[10],
+            .. NetlinkMessage.Attribute(DestinationAttribute, octets),
+        ];
+        var route = ServerRoute.None;
+        using var socket = new NetlinkSocket();
+
+        // The acknowledgment ends the reply.
+        _ = socket.Dump(NetlinkMessage.Of(GetRoute, NetlinkMessage.RequestWithAck, body), (message, _) =>
+            route = message[NetlinkMessage.HeaderBytes + 7] == LocalType ? ServerRoute.Local
+                : NetlinkMessage.Find(message[RouteBytes..], GatewayAttribute).IsEmpty
+                    && NetlinkMessage.Find(message[RouteBytes..], ViaAttribute).IsEmpty ? ServerRoute.OnLink
+                : ServerRoute.Gateway);
+        return socket.OpenError == 0 ? route : null;
+    }
+
+    /// <summary>Returns whether this host is the balancer's director, and what keeps it from forwarding.</summary>
+    public static (bool IsActive, string Problem) Inspect(Balancer balancer, IReadOnlyList<ServerStatus> servers)
+    {
+        var devices = Netlink.List(out var error).Where(one => one.Address.Equals(balancer.Listen.Address))
+            .Select(one => one.Device).ToList();
+        var used = servers.Where(status => status.State == ServerState.In).ToList();
+        var problem = "";
+        if (balancer.Forward != Forwarding.Direct && used.Exists(status => !status.IsLocal)
+            && !Forwards(balancer.IsIpv6))
+        {
+            problem = $"IP forwarding is off; set the sysctl {(balancer.IsIpv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward")} to 1";
+        }
+        else if (balancer.Forward == Forwarding.Direct && error == 0 && devices.Count == 0
+            && used.Exists(status => status.IsLocal && !IPAddress.IsLoopback(status.Server.Target!.Address)))
+        {
+            problem = $"this host is a server with direct routing, but would drop the clients' packets; add {balancer.Listen.Address} to its interface lo";
+        }
+
+        return (devices.Exists(device => device != LoopbackIndex), problem);
+    }
+
+    // IPv4 forwarding can be enabled for single interfaces, so any one counts.
+    private static bool Forwards(bool isIpv6)
+    {
+        static bool IsOn(string directory) => File.ReadAllText($"{directory}/forwarding").Trim() != "0";
+        try
+        {
+            return isIpv6 ? IsOn("/proc/sys/net/ipv6/conf/all") : IsOn("/proc/sys/net/ipv4/conf/all")
+                || Directory.EnumerateDirectories("/proc/sys/net/ipv4/conf").Any(IsOn);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // An interface was removed meanwhile, or the settings are hidden. Neither shows that forwarding is off.
+            return true;
+        }
+    }
+}

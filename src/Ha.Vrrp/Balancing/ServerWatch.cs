@@ -1,0 +1,76 @@
+using System.Globalization;
+using System.Net;
+using Ha.Vrrp.Track;
+
+namespace Ha.Vrrp.Balancing;
+
+/// <summary>Repeats the health check of one server until it is disposed.</summary>
+internal sealed class ServerWatch : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _end = new();
+    private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task _loop;
+    private volatile ServerHealth? _health;
+
+    /// <summary>Starts checking.</summary>
+    /// <param name="balancer">The balancer's name.</param>
+    /// <param name="server">A server with an address and a check.</param>
+    /// <param name="health">The outcome of the server's previous check, if that was replaced; otherwise null.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="changed">Called when <see cref="Health"/> has changed.</param>
+    public ServerWatch(string balancer, Server server, ServerHealth? health, TimeProvider time, Action changed)
+    {
+        (Server, _health) = (server, health);
+        _loop = Task.Run(() => Repeat(balancer, server.Check!, time, changed));
+    }
+
+    public Server Server { get; }
+
+    /// <summary>Null before the first result.</summary>
+    public ServerHealth? Health => _health;
+
+    /// <summary>Completes when <see cref="Health"/> is known.</summary>
+    public Task Known => _health is null ? _checked.Task : Task.CompletedTask;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await _loop;
+        _end.Dispose();
+    }
+
+    private async Task Repeat(string balancer, ServerCheck check, TimeProvider time, Action changed)
+    {
+        var target = new IPEndPoint(check.Address ?? Server.Target!.Address, check.Port ?? Server.Target!.Port);
+        var environment = new Dictionary<string, string>(NotifyEnvironment.Minimal, StringComparer.Ordinal)
+        {
+            ["HA_BALANCER"] = balancer,
+            ["HA_SERVER"] = Server.Name,
+            ["HA_SERVER_ADDRESS"] = target.Address.ToString(),
+            ["HA_SERVER_PORT"] = target.Port.ToString(CultureInfo.InvariantCulture),
+        };
+        try
+        {
+            while (true)
+            {
+                var result = check.Command.IsEmpty
+                    ? await NetworkProbe.Run(target, check.Http, check.Timeout, _end.Token)
+                    : await ScriptProbe.Run(check.Command, check.User, environment, check.Timeout, _end.Token);
+                _end.Token.ThrowIfCancellationRequested();
+                var before = _health;
+                _health = ServerRules.Update(check, before, result);
+                _checked.TrySetResult();
+                if (_health != before)
+                {
+                    changed();
+                }
+
+                await Task.Delay(check.Interval, time, _end.Token);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // Disposed.
+        }
+    }
+}

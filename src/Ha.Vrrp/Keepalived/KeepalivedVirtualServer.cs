@@ -1,0 +1,246 @@
+using System.Net;
+using Ha.Hocon;
+using Ha.Vrrp.Config;
+
+namespace Ha.Vrrp.Keepalived;
+
+/// <summary>Converts a virtual_server block to balancers. Source: keepalived.conf(5).</summary>
+internal static class KeepalivedVirtualServer
+{
+    // These have no effect here: they tune logging, SNMP or the start of checks, or ask for what always happens.
+    private static readonly string[] s_harmless =
+    [
+        "alpha", "omega", "warmup", "ha_suspend", "inhibit_on_failure", "sorry_server_inhibit", "snmp_name", "ip_family",
+        "sh-fallback", "mh-fallback", "log_all_failures",
+    ];
+
+    /// <summary>Adds the block's balancer to the file, or one for each member of a virtual_server_group.</summary>
+    public static void Take(KeepalivedFile file, KeepalivedStatement block)
+    {
+        var forward = Last(block, "lb_kind", "lvs_method");
+        var protocol = Last(block, "protocol");
+        var (method, transport) = (forward?.Value.ToUpperInvariant() ?? "NAT", protocol?.Value.ToLowerInvariant() ?? "tcp");
+        if (method is not ("DR" or "NAT") || transport is not ("tcp" or "udp"))
+        {
+            var cause = method is "DR" or "NAT" ? protocol! : forward!;
+            Skip(file, block, $"{cause.Name} {cause.Value} is not supported");
+            return;
+        }
+
+        var services = ServicesOf(file, block);
+        var settings = services.Count == 0 ? [] : SettingsOf(file, block, method);
+        foreach (var (index, listen) in services.Index())
+        {
+            var name = $"{transport}-{NameOf(listen)}";
+            var servers = ServersOf(index == 0 ? file : file.Scratch(), block, listen, method);
+            if (servers.Count == 0 || file.Balancers.Exists(other => other.Name == name))
+            {
+                file.Lose(block, $"{listen} was skipped, because it {(servers.Count == 0 ? "has no usable real_server" : "is defined twice")}");
+                continue;
+            }
+
+            file.Balancers.Add((name, block, HoconWriter.Object(
+            [
+                ("listen", HoconWriter.Text($"{listen}/{transport}")),
+                ("forward", HoconWriter.Text(method == "DR" ? "direct" : "nat")),
+                .. settings,
+                .. FallbackOf(index == 0 ? file : file.Scratch(), block, listen, method),
+                .. WithSharedCheck(servers),
+            ])));
+        }
+    }
+
+    /// <summary>Returns the last statement of a block that has one of the names; null if there is none.</summary>
+    public static KeepalivedStatement? Last(KeepalivedStatement block, params string[] names) =>
+        block.Block?.LastOrDefault(statement => names.Contains(statement.Name));
+
+    /// <summary>Reports a statement that has no counterpart, unless it has no effect.</summary>
+    public static void Drop(KeepalivedFile file, KeepalivedStatement statement)
+    {
+        if (statement.Name is "nat_mask" or "net_mask")
+        {
+            file.Note(statement, "was skipped; keepalived ignores it too");
+        }
+        else if (!s_harmless.Contains(statement.Name))
+        {
+            file.Lose(statement, "is not supported for load balancing and was skipped; remove it if you do not need it");
+        }
+    }
+
+    private static void Skip(KeepalivedFile file, KeepalivedStatement block, string why) => file.Lose(
+        block, $"{block.Value} was skipped, because {why}; change it, or keep running keepalived for it with 'keepalived -C'");
+
+    private static string NameOf(IPEndPoint target) =>
+        $"{target.Address.ToString().Replace('.', '-').Replace(':', '-')}-{target.Port}";
+
+    // Parses ADDRESS [PORT]. A missing port, or port 0, is replaced by the default.
+    private static IPEndPoint? EndpointOf(IEnumerable<string> words, int defaultPort) => words.ToList() switch
+    {
+        [var address] => EndpointText.Address(address) is null ? null : EndpointText.Endpoint(address, defaultPort),
+        [var address, "0"] => EndpointOf([address], defaultPort),
+        [var address, var port] => EndpointText.Endpoint($"[{address}]:{port}"),
+        _ => null,
+    };
+
+    private static List<IPEndPoint> ServicesOf(KeepalivedFile file, KeepalivedStatement block)
+    {
+        List<IEnumerable<string>> lines = [block.Words.Skip(1)];
+        if (block.Words is [_, "group", var name])
+        {
+            if (file.VirtualServerGroup(name)?.Block is not [_, ..] members)
+            {
+                Skip(file, block, $"there is no virtual_server_group {name} with members");
+                return [];
+            }
+
+            lines = [.. members.Select(member => member.Words)];
+        }
+
+        var services = new List<IPEndPoint>();
+        foreach (var words in lines)
+        {
+            if (EndpointOf(words, 0) is { } listen)
+            {
+                services.Add(listen);
+            }
+            else
+            {
+                Skip(file, block, words.FirstOrDefault() == "fwmark" ? "fwmark is not supported"
+                    : EndpointOf(words, 1) is not null ? "a service for all ports is not supported"
+                    : $"'{string.Join(' ', words)}' is not one IP address and one port");
+            }
+        }
+
+        return services;
+    }
+
+    private static List<(string, HoconValue)> SettingsOf(KeepalivedFile file, KeepalivedStatement block, string method)
+    {
+        List<(string, HoconValue)> settings = [];
+        foreach (var statement in block.Block ?? [])
+        {
+            switch (statement.Name)
+            {
+                case "persistence_timeout" when statement.Value != "0":
+                    if (file.Seconds(statement, statement.Value.Length > 0 ? statement.Value : "360") is { } timeout)
+                    {
+                        settings.Insert(0, ("persistence", timeout));
+                    }
+
+                    break;
+                case "persistence_granularity" when statement.Value is "255.255.255.255" or "128":
+                case "quorum" when statement.Value == "1":
+                case "hysteresis" when statement.Value == "0":
+                case "sorry_server_lvs_method" when statement.Value.ToUpperInvariant() == method:
+                case "lb_kind" or "lvs_method" or "lb_algo" or "lvs_sched" or "protocol" or "persistence_timeout"
+                    or "real_server" or "sorry_server" or "sh-port" or "mh-port":
+                case var name when KeepalivedServerCheck.IsInherited(name):
+                    break;
+                default:
+                    Drop(file, statement);
+                    break;
+            }
+        }
+
+        var scheduler = Last(block, "lb_algo", "lvs_sched");
+        var spreading = method == "DR" ? "a weighted hash of the client's address and port" : "weighted round robin";
+        switch (scheduler?.Value)
+        {
+            case "sh" or "mh" when Last(block, "sh-port", "mh-port") is null:
+                settings.Add(("source-hash", HoconWriter.Text("true")));
+                break;
+            case "fo" or "ovf" or "dh" or "lblc" or "lblcr":
+                file.Lose(scheduler, $"{scheduler.Value} is not supported and was replaced by {spreading}, which uses all servers at once; for a standby server, use sorry_server");
+                break;
+            case "rr" or "wrr" when method == "NAT":
+                break;
+            case { } other:
+                file.Note(scheduler, $"{other} was replaced by {spreading}");
+                break;
+            default:
+                file.Note(block, $"{block.Value} names no scheduler, and was imported with {spreading}");
+                break;
+        }
+
+        return settings;
+    }
+
+    private static IEnumerable<(string, HoconValue)> FallbackOf(
+        KeepalivedFile file, KeepalivedStatement block, IPEndPoint listen, string method) =>
+        Last(block, "sorry_server") is { } sorry && TargetOf(file, sorry, listen, method) is { } target
+            ? [("fallback", HoconWriter.Text(target.ToString()))] : [];
+
+    private static IPEndPoint? TargetOf(
+        KeepalivedFile file, KeepalivedStatement server, IPEndPoint listen, string method)
+    {
+        var target = EndpointOf(server.Words.Skip(1), listen.Port);
+        var problem = target is null ? "it is not an IP address with a port"
+            : target.AddressFamily != listen.AddressFamily ? "it is not in the address family of the virtual_server"
+            : method == "NAT" && IPAddress.IsLoopback(target.Address) ? "NAT to a loopback address is not supported"
+            : Last(server, "lb_kind", "lvs_method") is { } own && own.Value.ToUpperInvariant() != method
+                ? $"{own.Name} {own.Value} differs from that of the virtual_server"
+            : "";
+        if (problem.Length > 0)
+        {
+            file.Lose(server, $"{server.Value} was skipped, because {problem}");
+            return null;
+        }
+
+        if (method == "DR" && target!.Port != listen.Port)
+        {
+            file.Note(server, $"{server.Value} gets its traffic on port {listen.Port}, because direct routing does not change the port; keepalived does the same");
+            return new IPEndPoint(target.Address, listen.Port);
+        }
+
+        return target;
+    }
+
+    private static List<ImportedServer> ServersOf(
+        KeepalivedFile file, KeepalivedStatement block, IPEndPoint listen, string method)
+    {
+        // These schedulers treat all weights above 0 as equal.
+        var isUnweighted = Last(block, "lb_algo", "lvs_sched")?.Value is "rr" or "lc";
+        var servers = new List<ImportedServer>();
+        foreach (var server in (block.Block ?? []).Where(statement => statement.Name == "real_server"))
+        {
+            if (TargetOf(file, server, listen, method) is not { } target)
+            {
+                continue;
+            }
+
+            if (servers.Exists(other => other.Name == NameOf(target)))
+            {
+                file.Note(server, $"{server.Value} was skipped, because it is listed twice; keepalived ignores it too");
+                continue;
+            }
+
+            List<(string, HoconValue)> entries = [("address", HoconWriter.Text(target.ToString()))];
+            if (Last(server, "weight") is { } weight && file.Number(weight, weight.Value, 0, ushort.MaxValue)
+                is HoconScalar { Text: not "1" } number && (!isUnweighted || number.Text == "0"))
+            {
+                entries.Add(("weight", number));
+            }
+
+            var checkPort = EndpointOf(server.Words.Skip(1), listen.Port)!.Port;
+            servers.Add(new ImportedServer(
+                NameOf(target), entries, KeepalivedServerCheck.Of(file, block, server, target, checkPort)));
+        }
+
+        return servers;
+    }
+
+    // A check that all servers have in common is written once, for the balancer.
+    private static IEnumerable<(string, HoconValue)> WithSharedCheck(List<ImportedServer> servers)
+    {
+        var isShared = servers.DistinctBy(server => HoconWriter.Line(server.Check)).Count() == 1;
+        if (isShared)
+        {
+            yield return ("check", servers[0].Check);
+        }
+
+        yield return ("servers", HoconWriter.Object(servers.Select(server => (server.Name, (HoconValue)HoconWriter.Object(
+            isShared ? server.Entries : server.Entries.Append(("check", server.Check)))))));
+    }
+
+    private sealed record ImportedServer(string Name, List<(string, HoconValue)> Entries, HoconValue Check);
+}

@@ -1,0 +1,154 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.Vrrp.Track;
+
+/// <summary>The request of an HTTP health check, and the statuses that count as success.</summary>
+/// <param name="Path">The request target, in printable ASCII without spaces.</param>
+/// <param name="Host">The Host header and TLS server name, in the same characters; empty for the address.</param>
+/// <param name="IsTls">True for HTTPS.</param>
+/// <param name="Statuses">Inclusive ranges of status codes.</param>
+public sealed record HttpProbe(string Path, string Host, bool IsTls, ValueList<(int First, int Last)> Statuses)
+{
+    /// <summary>The maximum length of <see cref="Path"/> and of <see cref="Host"/>.</summary>
+    public const int MaxLength = 1024;
+
+    /// <summary>The statuses that count as success by default.</summary>
+    public static ValueList<(int First, int Last)> Successful => [(200, 299)];
+
+    /// <summary>True if the text cannot end a field of the request or add another.</summary>
+    public static bool IsSafe(string text) =>
+        text.Length <= MaxLength && text.All(letter => letter is > ' ' and <= '~');
+}
+
+/// <summary>The result of one run of a health check.</summary>
+/// <param name="Failure">Why the check failed; empty if it passed.</param>
+/// <param name="IsUnreachable">True if the host did not answer at all, not even by refusing the connection.</param>
+internal readonly record struct ProbeResult(string Failure, bool IsUnreachable = false)
+{
+    public static ProbeResult Passed => new("");
+
+    public bool IsGood => Failure.Length == 0;
+}
+
+/// <summary>Runs TCP and HTTP health checks. It does not use HttpClient, because a check must open exactly one
+/// connection, ignore proxies and redirects, and distinguish a silent host from a slow server.</summary>
+internal static class NetworkProbe
+{
+    /// <summary>The most bytes of a response that are read.</summary>
+    public const int MaxResponseBytes = 64 * 1024;
+
+    // The length of "HTTP/1.1 200".
+    private const int StatusBytes = 12;
+
+    /// <summary>Connects to the target and, if <paramref name="http"/> is set, sends a GET request.</summary>
+    /// <exception cref="OperationCanceledException"><paramref name="cancel"/> was canceled.</exception>
+    public static async Task<ProbeResult> Run(
+        IPEndPoint target, HttpProbe? http, TimeSpan timeout, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(timeout);
+        var isConnected = false;
+        try
+        {
+            using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(target, limit.Token);
+            isConnected = true;
+            return http is null ? ProbeResult.Passed : await Get(socket, target, http, limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            return isConnected
+                ? new($"{target} sent no HTTP response within {HoconUnits.Show(timeout)}")
+                : new($"the connection to {target} timed out after {HoconUnits.Show(timeout)}", IsUnreachable: true);
+        }
+        catch (SocketException e) when (!isConnected)
+        {
+            return new(
+                $"cannot connect to {target} ({new SocketException((int)e.SocketErrorCode).Message})",
+                e.SocketErrorCode is SocketError.HostUnreachable or SocketError.NetworkUnreachable
+                    or SocketError.TimedOut);
+        }
+        catch (Exception e) when (e is AuthenticationException or ArgumentException)
+        {
+            return new($"the TLS handshake with {target} failed");
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            return new($"{target} closed the connection without an HTTP response");
+        }
+    }
+
+    private static async Task<ProbeResult> Get(
+        Socket socket, IPEndPoint target, HttpProbe http, CancellationToken cancel)
+    {
+        await using var plain = new NetworkStream(socket);
+        await using var stream = http.IsTls ? await StartTls(plain, http.Host, cancel) : plain;
+        var host = http.Host.Length > 0 ? http.Host : target.ToString();
+        await stream.WriteAsync(
+            Encoding.ASCII.GetBytes($"GET {http.Path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: ha-check\r\nConnection: close\r\n\r\n"),
+            cancel);
+        var buffer = new byte[2048];
+        var length = await stream.ReadAtLeastAsync(buffer, StatusBytes, throwOnEndOfStream: true, cancel);
+        if (!buffer.AsSpan().StartsWith("HTTP/1."u8) || buffer[8] != ' '
+            || !int.TryParse(buffer.AsSpan(9, 3), NumberStyles.None, CultureInfo.InvariantCulture, out var status))
+        {
+            return new($"the response from {target} is not HTTP");
+        }
+
+        await Discard(stream, buffer, MaxResponseBytes - length, cancel);
+        return http.Statuses.Any(range => status >= range.First && status <= range.Last)
+            ? ProbeResult.Passed : new($"GET {http.Path} returned status {status}");
+    }
+
+    private static async Task<Stream> StartTls(Stream plain, string host, CancellationToken cancel)
+    {
+        var stream = new SslStream(plain);
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = host.StartsWith('[') ? "" : host.Split(':')[0],
+#pragma warning disable CA5359 // A check sends no secret, and a certificate rarely names the server's own address.
+            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+#pragma warning restore CA5359
+
+            // Otherwise a server's certificate could make this host download from any URL.
+            CertificateChainPolicy = new()
+            {
+                DisableCertificateDownloads = true,
+                RevocationMode = System.Security.Cryptography.X509Certificates.X509RevocationMode.NoCheck,
+            },
+        };
+        try
+        {
+            await stream.AuthenticateAsClientAsync(options, cancel);
+            return stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
+    }
+
+    // Closing a socket with unread data resets the connection, which many servers log as an error.
+    private static async Task Discard(Stream stream, byte[] buffer, int most, CancellationToken cancel)
+    {
+        try
+        {
+            while (most > 0 && await stream.ReadAsync(buffer, cancel) is > 0 and var length)
+            {
+                most -= length;
+            }
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            // The status alone decides the result.
+        }
+    }
+}

@@ -1,0 +1,202 @@
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli.Text;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Node;
+using Ha.Node.Api;
+using Ha.Policy;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Tests.Database;
+using Ha.Tests.Policy;
+using Ha.Vrrp.Balancing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Ha.Tests.Vrrp.Balancing;
+
+/// <summary>A balancer whose servers follow a clone, under the real scheduler.</summary>
+public sealed class ClusterServerTests : IResourceAgents
+{
+    private const string File = """
+        cluster { name = t }
+        nodes { n1 { id = 1, addresses = [10.0.0.1] }, n2 { id = 2, addresses = [10.0.0.2] } }
+        nodes.n3 { id = 3, addresses = [n3] }
+        nodes.n3.attributes.balancer-address = "2001:db8::3, 10.1.0.3"
+        fencing { power { agent = fence_lab, targets = [n1, n2, n3] } }
+        resources.vip { agent = "ha:vip", params.ip = 10.0.0.100 }
+        resources.site { agent = "ocf:lab:site", op.monitor.interval = 10s }
+        clones.sites.of = site
+        constraints.location.there { rsc = vip, node = n1, score = 50 }
+        balancers.web { listen = "10.0.0.100:80", servers-of = sites }
+        """;
+
+    private readonly PolicyWorld _world = new(0);
+    private readonly List<string> _ran = [];
+    private List<ServerStatus> _servers = [];
+
+    public ClusterServerTests()
+    {
+        var file = ClusterFileReader.ReadText(File, agents: BuiltInAgents.Catalog.Validation);
+        Assert.True(file.Configuration is not null, string.Join('\n', file.Diagnostics));
+        _world.Apply(new CibChange.SetConfiguration(file.Configuration, File, null, ""));
+        Do("join n1 n2 n3");
+    }
+
+    public Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
+    {
+        _ran.Add(request.Action);
+        return Task.FromResult(new AgentResult(OperationStatus.Done, 0, "", TimeSpan.Zero));
+    }
+
+    [Fact]
+    public void A_server_is_out_from_the_intent_to_stop_until_the_result_of_its_start()
+    {
+        Do("settle");
+        Assert.Equal("In In In", States());
+        Assert.Equal(["10.0.0.1:80", "10.0.0.2:80", "10.1.0.3:80"], _servers.Select(one => $"{one.Server.Target}"));
+        Do("attribute n3 standby on", "begin");
+        Assert.Equal("In In Stopping", States());
+        Do("settle");
+        Assert.Equal("In In Stopped", States());
+        Do("attribute n3 standby off", "begin");
+        Assert.Equal(("In In Stopped", "site is starting"), (States(), _servers[2].Reason));
+        Do("settle", "answer monitor site on n2 rc 7", "monitor site on n2");
+        Assert.Equal(("In Stopped In", "site has failed on this node"), (States(), _servers[1].Reason));
+        Do("lose n3");
+        Assert.Equal("In Stopped Offline", States());
+    }
+
+    [Fact]
+    public void A_node_keeps_its_state_while_it_is_probed_again()
+    {
+        Do("attribute n3 standby on", "settle");
+        Assert.Equal("In In Stopped", States());
+        Do("cleanup site");
+        Assert.Equal("In In Stopped", States());
+    }
+
+    [Fact]
+    public void The_address_starts_after_the_rules_stops_before_them_and_does_not_depend_on_them()
+    {
+        AssertOrder(Do("settle"), "start web", "start vip");
+        AssertOrder(Do("attribute n1 standby on", "settle"), "stop vip", "stop web");
+        Assert.DoesNotContain("vip", Do("meta web target-role Stopped", "settle"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_stop_waits_for_every_director_and_then_for_open_requests()
+    {
+        Do("settle", "attribute n3 standby on");
+        var (time, cluster) = (new FakeTimeProvider(), new MemoryCluster("n3"));
+        Publish("n1", "in", "in");
+        Publish("n2", "in", "in");
+        var stop = Stop(time, cluster);
+        time.Advance(TimeSpan.FromSeconds(2.5));
+        Assert.False(stop.IsCompleted);
+        Publish("n1", "in", "stopping");
+        Publish("n2", "in", "stopping");
+        cluster.SetOption("changed", "1");
+        Assert.InRange(await Elapse(time, stop), TimeSpan.FromSeconds(2), TimeSpan.MaxValue);
+        Assert.Equal(["stop"], _ran);
+    }
+
+    [Fact]
+    public async Task Neither_a_silent_director_nor_a_lost_quorum_prevents_a_stop_and_a_failure_is_not_delayed()
+    {
+        Do("settle");
+        var (time, cluster) = (new FakeTimeProvider(), new MemoryCluster("n3"));
+        Publish("n1", "in", "in");
+        Assert.InRange(await Elapse(time, Stop(time, cluster)), TimeSpan.FromSeconds(5), TimeSpan.MaxValue);
+
+        var stop = Stop(time, cluster);
+        cluster.Leave("n3");
+        await stop.WaitAsync(Eventually.Limit);
+
+        cluster.Return("n3");
+        Do("answer monitor site on n3 rc 1", "monitor site on n3");
+        Assert.True(Stop(time, cluster).IsCompleted);
+    }
+
+    [Theory]
+    [InlineData("in", "in", "HEALTHY", "")]
+    [InlineData("in", "drained", "HEALTHY", "")]
+    [InlineData("in", "failing", "DEGRADED", "Server n3 is out of balancer web on n1: it is failing.")]
+    [InlineData("drained", "stopped", "DOWN", "Balancer web has no server, and refuses new connections to 10.0.0.100:80/tcp.")]
+    public void Status_shows_the_director_s_servers(string first, string second, string state, string attention)
+    {
+        Do("settle");
+        Assert.Null(Status().Balancers);
+        Publish("n1", first, second);
+        Publish("n2", "in", "in");
+        _world.Apply(new CibChange.SetAttribute("n3", BalancerReport.AttributeOf("web"), "{\"servers\":[null]}", false, ""));
+        var status = Status();
+        Assert.Equal((state, attention), (status.State, string.Concat(status.Attention.Select(one => one.Text))));
+        Assert.Equal("n1", Assert.Single(status.Balancers!).Node);
+        Assert.Matches($"\n  n3 +10.0.0.3:80 +{second} +1", StatusText.Of(status));
+    }
+
+    [Fact]
+    public void Why_names_the_servers_and_an_operator_can_undo_a_drain()
+    {
+        var drain = new CibChange.SetMeta("web", "drained-n3", "true", "");
+        Do("settle");
+        _world.Apply(drain);
+        Publish("n1", "in", "drained");
+        var why = BalancerView.AppendTo(WhyView.Of(View(), PolicyEngine.Plan(_world.Cib, _world.Now), "web", null, [])!, _world.Cib, "web", null);
+        Assert.EndsWith(
+            "n1 has the address of 10.0.0.100:80/tcp, and new connections go to n2. Server n3 is out: it is drained.", why.Answer,
+            StringComparison.Ordinal);
+        Assert.Equal("ha balancer undrain web n3", why.Next[0]);
+        Assert.Equal(AccessRole.Operator, AccessRoles.RequiredFor(drain));
+        Assert.True(ClusterServerRules.IsDrained(_world.Cib.Configuration, "web", "n3"));
+    }
+
+    private static void AssertOrder(string log, string first, string then) => Assert.True(
+        log.LastIndexOf(first, StringComparison.Ordinal) is >= 0 and var at
+        && at < log.IndexOf(then, StringComparison.Ordinal), log);
+
+    private static async Task<TimeSpan> Elapse(FakeTimeProvider time, Task work)
+    {
+        var start = time.GetTimestamp();
+        await Eventually.TrueAsync(() =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(work.IsCompleted ? 0 : 250));
+            return Task.FromResult(work.IsCompleted);
+        });
+        return time.GetElapsedTime(start);
+    }
+
+    private BalancerStopDelay Delay(TimeProvider time, MemoryCluster cluster) => new(this, new AgentContext
+    {
+        Facts = cluster.Of("n3"), Committed = () => _world.Cib, Time = time, Log = _ => { }, ServerEnded = _ => { },
+        RingAddresses = () => [], Routers = null!, RunDirectory = "",
+    });
+
+    private Task<AgentResult> Stop(TimeProvider time, MemoryCluster cluster) => Delay(time, cluster).Run(
+        new AgentRequest { Agent = new("ocf", "lab", "site"), ResourceId = "site", Action = "stop", Node = "n3", Timeout = TimeSpan.FromSeconds(20) },
+        CancellationToken.None);
+
+    // Publishes the states of the servers n2 and n3. The director is n1.
+    private void Publish(string node, string n2, string n3) => _world.Apply(new CibChange.SetAttribute(
+        node, BalancerReport.AttributeOf("web"),
+        new BalancerReport(
+            "web", node, "10.0.0.100:80/tcp", "direct", node == "n1", "",
+            [new("n2", "10.0.0.2:80", 1, n2, $"it is {n2}"), new("n3", "10.0.0.3:80", 1, n3, $"it is {n3}")]).ToText(),
+        IsPermanent: false, ""));
+
+    private string Do(params string[] commands) => string.Join('\n', commands.Select(command => _world.Do(command, "")));
+
+    private string States()
+    {
+        var balancer = BalancerParameters.Read(BalancerReport.Configured(_world.Cib.Configuration).Single()).Balancer!;
+        _servers = ClusterServerRules.Of(_world.Cib, balancer, _servers);
+        return string.Join(' ', _servers.Select(one => one.State));
+    }
+
+    private ReplicaView View() =>
+        new("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2", "n3"], "n1"), 9, ["n1", "n2", "n3"]);
+
+    private StatusReply Status() => StatusView.Of(View(), PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now);
+}

@@ -1,0 +1,114 @@
+using Ha.Vrrp.Keepalived;
+
+namespace Ha.Tests.Vrrp.Keepalived;
+
+/// <summary>The import of virtual_server blocks.</summary>
+public sealed class VirtualServerImportTests
+{
+    [Fact]
+    public void Servers_weights_and_checks_are_imported_with_keepalived_s_defaults()
+    {
+        var result = Import("""
+            global_defs { ; script_user nobody ; }
+            virtual_server 192.0.2.100 443 { ; delay_loop 6 ; lb_algo wlc ; lb_kind DR
+            persistence_timeout ; virtualhost www.test
+            sorry_server 192.0.2.30 443
+            real_server 192.0.2.21 8443 { ; weight 3
+            SSL_GET { ; url { ; path /up ; status_code 200 300-399 ; } ; nb_get_retry 3 ; } ; }
+            real_server 192.0.2.22 443 { ; MISC_CHECK { ; misc_path "/bin/check 'a b'" ; } ; } ; }
+            virtual_server_group dns { ; 2001:db8::53 53 ; 2001:db8::54 53 ; }
+            virtual_server group dns { ; protocol UDP ; lvs_sched sh ; real_server 2001:db8::21 { ; } ; }
+            """);
+        Assert.Empty(result.Problems);
+        Assert.Equal(
+            """
+            balancers {
+              tcp-192-0-2-100-443 {
+                listen = "192.0.2.100:443/tcp"
+                forward = direct
+                persistence = 6m
+                fallback = "192.0.2.30:443"
+                servers {
+                  192-0-2-21-443 {
+                    address = "192.0.2.21:443"
+                    weight = 3
+                    check {
+                      http = /up
+                      tls = true
+                      host = www.test
+                      status = [200, 300-399]
+                      port = 8443
+                      interval = 6s
+                      timeout = 5s
+                      rise = 1
+                      fall = 4
+                    }
+                  }
+                  192-0-2-22-443 {
+                    address = "192.0.2.22:443"
+                    check {
+                      command = [/bin/check, "a b"]
+                      user = nobody
+                      interval = 6s
+                      timeout = 6s
+                      rise = 1
+                      fall = 1
+                    }
+                  }
+                }
+              }
+
+            """ + Dns("53") + Dns("54") + "}\n",
+            result.Text);
+        Assert.Contains(result.Notes, note => note.Contains("lb_algo wlc was replaced by a weighted hash", StringComparison.Ordinal));
+
+        static string Dns(string host) => $$"""
+              udp-2001-db8--{{host}}-53 {
+                listen = "[2001:db8::{{host}}]:53/udp"
+                forward = nat
+                source-hash = true
+                check { enabled = false }
+                servers {
+                  2001-db8--21-53 { address = "[2001:db8::21]:53" }
+                }
+              }
+
+            """;
+    }
+
+    [Theory]
+    [InlineData("192.0.2.100 80", "lb_kind TUN", "", "lb_kind TUN is not supported")]
+    [InlineData("192.0.2.100 80", "protocol SCTP", "", "protocol SCTP is not supported")]
+    [InlineData("fwmark 1", "", "", "fwmark is not supported")]
+    [InlineData("192.0.2.100 0", "", "", "all ports is not supported")]
+    [InlineData("group none", "", "", "there is no virtual_server_group none")]
+    [InlineData("192.0.2.100 80", "lb_algo fo", "", "lb_algo fo is not supported")]
+    [InlineData("192.0.2.100 80", "quorum 2", "", "quorum is not supported")]
+    [InlineData("192.0.2.100 80", "ops", "", "ops is not supported")]
+    [InlineData("192.0.2.100 80", "persistence_granularity 255.255.255.0", "", "persistence_granularity is not supported")]
+    [InlineData("192.0.2.100 80", "sorry_server 127.0.0.1 80", "", "NAT to a loopback address")]
+    [InlineData("192.0.2.100 80", "", "uthreshold 5", "uthreshold is not supported")]
+    [InlineData("192.0.2.100 80", "", "notify_down /bin/true", "notify_down is not supported")]
+    [InlineData("192.0.2.100 80", "", "SMTP_CHECK { ; }", "SMTP_CHECK is not supported")]
+    [InlineData("192.0.2.100 80", "", "TCP_CHECK { ; } ; HTTP_GET { ; }", "TCP_CHECK was skipped, because a server has only one check")]
+    [InlineData("192.0.2.100 80", "", "HTTP_GET { ; url { ; digest 00 ; } ; }", "digest was skipped")]
+    [InlineData("192.0.2.100 80", "", "MISC_CHECK { ; misc_path /a ; misc_dynamic ; }", "misc_dynamic is not supported")]
+    [InlineData("192.0.2.100 80", "", "HTTP_GET { ; url { ; path \"/a b\" ; } ; }", "virtual_server 192.0.2.100 gives an invalid configuration")]
+    public void What_cannot_be_done_is_a_problem_that_names_it(
+        string service, string setting, string ofServer, string expected)
+    {
+        var result = Import($"virtual_server {service} {{ ; {setting} ; real_server 192.0.2.21 80 {{ ; {ofServer} ; }} ; }}");
+        Assert.Single(result.Problems, problem => problem.Contains(expected, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Plain_round_robin_ignores_weights_other_than_0()
+    {
+        var text = Import("virtual_server 192.0.2.100 80 { ; lb_algo rr ; real_server 192.0.2.21 { ; weight 5 ; } ; real_server 192.0.2.22 { ; weight 0 ; } ; }").Text;
+        Assert.Contains("weight = 0", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("weight = 5", text, StringComparison.Ordinal);
+    }
+
+    // A semicolon stands for a line break.
+    private static KeepalivedResult Import(string text) => KeepalivedImport.Of(text.Replace(';', '\n'), "lb1");
+}
