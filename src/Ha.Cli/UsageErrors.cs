@@ -34,7 +34,7 @@ internal static class UsageErrors
         {
             lines.AddRange(parsed.Errors.Select(error => error.SymbolResult is { Tokens.Count: > 0 } or OptionResult
                 ? Text(error.Message)
-                : Missing(command, error.Message)));
+                : Missing(command, error)));
         }
 
         return [.. lines.Take(Limit), $"usage: {Usage(command)}    (see '{NameOf(command)} --help')"];
@@ -76,10 +76,11 @@ internal static class UsageErrors
         return $"Unexpected argument '{Text(first)}'. '{NameOf(command)}' takes {taken}.";
     }
 
-    private static string Missing(Command command, string message) =>
-        command.Arguments.FirstOrDefault(argument => argument.Arity.MinimumNumberOfValues > 0) is { } argument
+    private static string Missing(Command command, ParseError error) =>
+        ((error.SymbolResult as ArgumentResult)?.Argument
+            ?? command.Arguments.FirstOrDefault(one => one.Arity.MinimumNumberOfValues > 0)) is { } argument
             ? $"'{NameOf(command)}' requires the argument {argument.Name.ToUpperInvariant()}. {argument.Description}."
-            : Text(message);
+            : Text(error.Message);
 
     private static string DidYouMean(string written, IEnumerable<string> known) =>
         Suggestion.For(written, known) is { Length: > 0 } meant ? $" {char.ToUpperInvariant(meant[0])}{meant[1..]}" : "";
