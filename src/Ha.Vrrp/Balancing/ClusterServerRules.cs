@@ -23,10 +23,10 @@ internal static class ClusterServerRules
         }
 
         var (parts, targets) = (PartsOf(cib.Configuration, balancer.ServersOf), new HashSet<IPEndPoint>());
-        var servers = new List<ServerStatus>();
+        var (servers, members) = (new List<ServerStatus>(), MemberList.Of(cib.Configuration));
         foreach (var node in Witnesses.OtherNodes(cib.Configuration).OrderBy(node => node.Name, StringComparer.Ordinal))
         {
-            var target = TargetOf(node, balancer) is { } own && targets.Add(own) ? own : null;
+            var target = TargetOf(node, members, balancer) is { } own && targets.Add(own) ? own : null;
             var known = previous.FirstOrDefault(one => one.Server.Name == node.Name && one.Server.Target is not null);
             var (state, reason) = StateOn(cib.Status.Find(node.Name), parts, balancer.ServersOf)
                 ?? (known?.State ?? ServerState.In, known?.Reason ?? "");
@@ -64,9 +64,10 @@ internal static class ClusterServerRules
             .SelectMany(ResourceTree.PrimitivesOutsideBundles).Select(primitive => primitive.Id),
     ];
 
-    private static IPEndPoint? TargetOf(Node node, Balancer balancer) =>
+    // With the embedded engine, the nodes of the configuration may lack the addresses that the member list has.
+    private static IPEndPoint? TargetOf(Node node, MemberList? members, Balancer balancer) =>
         (node.Attributes.EffectiveValue(AddressAttribute)?.Split(',', StringSplitOptions.TrimEntries)
-            ?? [.. node.Addresses])
+            ?? [.. members?.Find(node.Name)?.Addresses ?? [], .. node.Addresses])
         .Select(EndpointText.Address).FirstOrDefault(one => one?.AddressFamily == balancer.Listen.AddressFamily)
         is { } address ? new IPEndPoint(address, balancer.Port) : null;
 

@@ -69,6 +69,15 @@ public sealed class ClusterServerTests : IResourceAgents
     }
 
     [Fact]
+    public void A_node_serves_at_its_address_in_the_member_list()
+    {
+        var members = new MemberList(1, 1, [new ClusterMember(1, "n1", 1, ["10.2.0.1"])]);
+        _world.Apply(new CibChange.SetProperty(MemberList.Option, members.ToString(), ""));
+        States();
+        Assert.Equal("10.2.0.1:80", $"{_servers[0].Server.Target}");
+    }
+
+    [Fact]
     public void A_node_keeps_its_state_while_it_is_probed_again()
     {
         Do("attribute n3 standby on", "settle");
