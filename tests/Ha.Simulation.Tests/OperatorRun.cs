@@ -8,11 +8,12 @@ using Ha.Simulation.Invariants;
 
 namespace Ha.Simulation.Tests;
 
-/// <summary>A cluster without faults, on which an administrator changes running resources, uses maintenance mode and
-/// restarts daemons. A resource may stop only if a step has given a reason, no instance may be forgotten, and the idle
+/// <summary>A cluster on which an administrator changes running resources, uses maintenance mode, and restarts daemons
+/// and hosts. A resource may stop only if a step has given a reason, no instance may be forgotten, and the idle
 /// cluster must run exactly what is configured.</summary>
 /// <remarks>The resources are a guest that migrates and reloads (vm), a group (g, of fs and app), a promotable clone
-/// (ms, of db), and a service whose parameter follows a time rule (web).</remarks>
+/// (ms, of db), and a service whose parameter follows a time rule (web). In some seeds, g depends on the promoted
+/// instance.</remarks>
 internal sealed class OperatorRun : IDisposable
 {
     private readonly SortedDictionary<string, Wanted> _wanted = new(StringComparer.Ordinal)
@@ -26,6 +27,9 @@ internal sealed class OperatorRun : IDisposable
     private readonly SortedSet<string> _paused = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _stopped = new(StringComparer.Ordinal);
     private readonly bool _notifies;
+    private readonly bool _hasDependency;
+    private bool _isWebCloned;
+    private bool _mayFence;
     private string? _drained;
     private long? _ruleAt;
     private int _serial;
@@ -33,7 +37,7 @@ internal sealed class OperatorRun : IDisposable
     public OperatorRun(int seed = 1)
     {
         Scene = new Scene(3, isEmbedded: seed % 2 == 0, seed: seed);
-        _notifies = seed % 3 == 0;
+        (_notifies, _hasDependency) = (seed % 3 == 0, seed % 5 > 2);
         Cluster.AddWitness(new StopWitness(this));
         Apply();
         Settle();
@@ -87,11 +91,23 @@ internal sealed class OperatorRun : IDisposable
             case ["wait", var milliseconds]:
                 Cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(int.Parse(milliseconds, null)));
                 break;
-            case ["pause" or "resume", var name] when name == "all" || Exists(name):
-                var value = words[0] == "pause" ? "true" : null;
-                _ = value is null ? _paused.Remove(name) : _paused.Add(name);
-                Commit(name == "all" ? new CibChange.SetProperty("maintenance-mode", value, "")
-                    : new CibChange.SetMeta(name, "maintenance", value, ""));
+            case ["pause" or "resume", var name] when Exists(name):
+                Pause(name, words[0] == "pause");
+                break;
+            case ["bounce", var name] when Exists(name):
+                _excused.UnionWith(PartsOf(name));
+                Commit(new CibChange.SetMeta(name, RestartRequests.Attribute, "true", ""));
+                break;
+            case ["shutdown" or "reset", var node]:
+                Reboot(NodeOf(node), isClean: words[0] == "shutdown");
+                break;
+            case ["carry"] when _paused.Count == 0:
+                CarryGuest();
+                break;
+            case ["clone"]:
+                _isWebCloned = !_isWebCloned;
+                _excused.Add("web");
+                Apply();
                 break;
             case ["stop" or "start", var name] when Exists(name):
                 _ = words[0] == "stop" ? _stopped.Add(name) : _stopped.Remove(name);
@@ -122,12 +138,67 @@ internal sealed class OperatorRun : IDisposable
                 Apply();
                 break;
             default:
-                Assert.True(words[0] is "pause" or "resume" or "stop" or "start" or "move" or "cleanup" or "switchover");
+                Assert.Matches("^(pause|resume|stop|start|bounce|move|cleanup|switchover|carry)$", words[0]);
                 break;
         }
     }
 
-    private bool Exists(string top) => PartsOf(top).Any(id => !_wanted[id].IsRemoved);
+    private bool Exists(string name) => PartsOf(name.TrimEnd('?')).Any(id => _wanted.GetValueOrDefault(id)?.IsRemoved != true);
+
+    private bool IsExcused(string id) =>
+        _excused.Contains(id) || (_hasDependency && TopOf(id) == "g" && _excused.Contains("db"));
+
+    // The name is "all", a node or a resource. A question mark after a resource means is-managed = false.
+    private void Pause(string name, bool isPaused)
+    {
+        var value = isPaused ? "true" : null;
+        _ = isPaused ? _paused.Add(name) : _paused.Remove(name);
+        Commit(name switch
+        {
+            "all" => new CibChange.SetProperty("maintenance-mode", value, ""),
+            ['n', _] => new CibChange.SetAttribute(name, "maintenance", value, IsPermanent: true, ""),
+            [.. var top, '?'] => new CibChange.SetMeta(top, "is-managed", isPaused ? "false" : null, ""),
+            _ => new CibChange.SetMeta(name, "maintenance", value, ""),
+        });
+    }
+
+    private void Reboot(string node, bool isClean)
+    {
+        Scene.Until(() => Cluster.Hosts.All(host => host.View is { IsActive: true }));
+        _excused.UnionWith(_wanted.Keys.Where(id => id != "vm" || !isClean || !CanGuestEscape()));
+        var incarnation = Cluster[node].Incarnation;
+        if (isClean)
+        {
+            Cluster.Leave(node, keepsResources: false, TimeSpan.FromSeconds(2));
+        }
+        else
+        {
+            _mayFence = true;
+            Cluster.PowerOff(node);
+            Cluster.Scheduler.RunFor(TimeSpan.FromSeconds(5));
+            Cluster.Boot(node);
+        }
+
+        Scene.Until(() => Cluster[node].Incarnation > incarnation && Cluster[node].View is { IsActive: true });
+    }
+
+    // Other nodes may be excluded by a move, by maintenance mode, or because they have not joined yet.
+    private bool CanGuestEscape() => IsIdle() && Scene.Cib.Status.Moves.IsEmpty && _paused.Count == 0;
+
+    // Migrates the guest by hand in maintenance mode.
+    private void CarryGuest()
+    {
+        Do("settle, pause all, settle");
+        if (Cluster.World.WhereIs("vm") is [var from])
+        {
+            var to = Cluster.World.Hosts.First(host => host.Name != from && host.Name != _drained);
+            Cluster.World[from].Stop("vm");
+            to.StartedBy["vm"] = Cluster.World[from].StartedBy["vm"];
+            to.Start("vm");
+        }
+
+        Do("resume all, settle");
+    }
 
     private string NodeOf(string name) =>
         _wanted.ContainsKey(name) ? Cluster.World.WhereIs(name).DefaultIfEmpty("n1").First() : name;
@@ -143,13 +214,14 @@ internal sealed class OperatorRun : IDisposable
             "remove" or "add" => old with { IsRemoved = kind == "remove" },
             _ => old,
         };
+        _excused.UnionWith(kind == "add" && _hasDependency && TopOf(id) == "g" ? ["db"] : []);
         _ruleAt = kind == "rule" ? _ruleAt ?? Scene.Now + 10 : _ruleAt;
         if (kind != "level" || old.Agent != "reloading")
         {
             _excused.UnionWith(id == "fs" ? ["fs", "app"] : [id]);
         }
 
-        _paused.RemoveWhere(name => name != "all" && !Exists(name));
+        _paused.RemoveWhere(name => !Exists(name));
         _stopped.RemoveWhere(name => !Exists(name));
     }
 
@@ -160,14 +232,14 @@ internal sealed class OperatorRun : IDisposable
         if (FeasibilityView.WhyUnachievable(Scene.Cib, move, Scene.Now) is null)
         {
             _excused.UnionWith(PartsOf(name).Except(["vm"]));
+            _excused.UnionWith(name == "g" && _hasDependency ? ["db"] : []);
             Commit(move);
         }
     }
 
     private void Drain(string node)
     {
-        // A move that was requested during a migration excludes two nodes, and this may be the third.
-        _excused.UnionWith(_wanted.Keys.Where(id => id != "vm" || Scene.Cib.Status.Moves.Any(move => move.FromNodes.Count > 1)));
+        _excused.UnionWith(_wanted.Keys.Where(id => id != "vm" || !CanGuestEscape()));
         Commit(new CibChange.SetAttribute(_drained ?? node, "standby", _drained is null ? "on" : null, true, ""));
         _drained = _drained is null ? node : null;
     }
@@ -205,6 +277,7 @@ internal sealed class OperatorRun : IDisposable
         {
             old.Promote("db", isPromoted: false);
             next.Promote("db", isPromoted: true);
+            _excused.UnionWith(_hasDependency ? ["fs", "app", "db"] : []);
         }
     }
 
@@ -218,6 +291,11 @@ internal sealed class OperatorRun : IDisposable
             .Append(Exists("vm") ? "resources.vm.meta.allow-migrate = true" : "")
             .Append(Exists("g") ? $"groups.g.members = [{string.Join(", ", Present("g"))}]" : "")
             .Append(Exists("ms") ? $"clones.ms {{ of = db, meta {{ promotable = true, notify = {(_notifies ? "true" : "false")} }} }}" : "");
+        lines = lines.Append(Exists("web") && _isWebCloned ? "clones.webs.of = web" : "")
+            .Append(!_hasDependency || !Exists("g") || !Exists("ms") ? "" : """
+                constraints.colocation.with { rsc = g, with-rsc = ms, with-rsc-role = Promoted, score = INFINITY }
+                constraints.order.after { first = ms, first-action = promote, then = g, then-action = start }
+                """);
         if (Exists("web") && _ruleAt is { } at)
         {
             var start = DateTimeOffset.FromUnixTimeSeconds(at).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
@@ -270,6 +348,7 @@ internal sealed class OperatorRun : IDisposable
         if (_paused.Count == 0 && !(Scene.Now <= _ruleAt + 3 && Scene.Now >= _ruleAt - 1))
         {
             _excused.RemoveWhere(id => id != "web" || !(Scene.Now <= _ruleAt));
+            _mayFence = false;
             foreach (var (id, wanted) in _wanted)
             {
                 CheckIdle(id, wanted);
@@ -281,7 +360,9 @@ internal sealed class OperatorRun : IDisposable
 
     private void CheckIdle(string id, Wanted wanted)
     {
-        var count = wanted.IsRemoved || _stopped.Contains(TopOf(id)) ? 0 : id != "db" ? 1 : _drained is null ? 3 : 2;
+        var isStopped = _stopped.Contains(TopOf(id)) || (_hasDependency && TopOf(id) == "g" && _stopped.Contains("ms"));
+        var isCloned = id == "db" || (id == "web" && _isWebCloned);
+        var count = wanted.IsRemoved || isStopped ? 0 : !isCloned ? 1 : _drained is null ? 3 : 2;
         var instance = id == "web" && Scene.Now > _ruleAt ? "late" : $"{wanted.Instance}";
         var expected = string.Join(", ", Enumerable.Repeat($"{wanted.Agent} {instance} {wanted.Level}", count));
         var actual = string.Join(", ", Cluster.World.WhereIs(id).Select(name => Cluster.World[name].StartedBy[id])
@@ -309,14 +390,19 @@ internal sealed class OperatorRun : IDisposable
             {
                 Cluster.Violate($"{action} of {id} on {host.Name} misses the instance that runs there");
             }
-            else if (action is OperationName.Stop or OperationName.Demote && !run._excused.Contains(id)
+            else if (action is OperationName.Stop or OperationName.Demote && !run.IsExcused(id)
                 && (action == OperationName.Stop ? host.Truth.Running : host.Truth.Promoted).Contains(id))
             {
                 Cluster.Violate($"needless {action} of {id} on {host.Name}");
             }
         }
 
-        public override void FencingBegins(SimulatedHost by, FenceRequest request) =>
-            Cluster.Violate($"needless fencing of {request.Target}");
+        public override void FencingBegins(SimulatedHost by, FenceRequest request)
+        {
+            if (!run._mayFence)
+            {
+                Cluster.Violate($"needless fencing of {request.Target}");
+            }
+        }
     }
 }

@@ -12,7 +12,8 @@ public sealed class OperatorSeedTests
         "identity ID", "identity ID", "level ID", "level vm", "agent ID", "remove ID", "add ID", "add vm fs app db web",
         "rule web", "pause all", "pause all", "resume all", "resume all", "pause TOP", "resume TOP", "stop TOP", "start TOP",
         "move TOP", "move vm", "move vm", "cleanup TOP", "drain NODE", "restart NODE", "restart ID", "kill NODE",
-        "switchover",
+        "switchover", "pause NODE", "resume NODE", "pause TOP?", "resume TOP?", "bounce TOP", "shutdown NODE", "reset NODE",
+        "carry", "clone",
     ];
 
     [Theory]
@@ -104,6 +105,7 @@ public sealed class OperatorSeedTests
                 {
                     "ID" => Any("vm", "vm", "fs", "app", "db", "web"),
                     "TOP" => Any("vm", "g", "ms", "web"),
+                    "TOP?" => Any("vm?", "g?", "ms?", "web?"),
                     "NODE" => Any("n1", "n2", "n3"),
                     _ => word,
                 })));
