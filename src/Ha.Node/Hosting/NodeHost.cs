@@ -194,29 +194,6 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             ? null : new WebUiServer(_settings, routes, access, TimeProvider.System, LogInfoOrWarning);
     }
 
-    /// <summary>Begins a clean shutdown. If systemd is restarting the daemon, as in an upgrade, resources keep running;
-    /// otherwise they are moved or stopped first.</summary>
-    public async Task Leave()
-    {
-        // A second signal exits without waiting for resources to move.
-        var keepsResources = Interlocked.Exchange(ref _isLeaveRequested, true);
-        if (!keepsResources
-            && await OwnUnit.Job(_settings.RunDirectory, _engine is null ? null : EngineUnit) == OwnUnitJob.Restart)
-        {
-            var obstacle = RestartCheck.Obstacle(NodeFilePath);
-            keepsResources = obstacle is null;
-            if (!keepsResources)
-            {
-                Warn($"The ha daemon could not start again, because {obstacle}. It shuts down cleanly instead, so that this host is not fenced.");
-            }
-        }
-
-        _log.Info(keepsResources
-            ? "The ha daemon is restarting. Resources keep running."
-            : "The ha daemon is shutting down. Moving resources off this node first.");
-        _node.Tell(new ExecutorMessage.Leave(keepsResources, _settings.LeaveTimeout));
-    }
-
     /// <inheritdoc/>
     public Task NextChange(CancellationToken cancel) => _stateChanged.Task.WaitAsync(cancel);
 
@@ -310,34 +287,6 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         };
     }
 
-    // Registers the shutdown steps whose order matters with Akka's coordinated shutdown, which applies a timeout to
-    // each. The actors stop after these steps. The resources that they use, such as the log store, are disposed last.
-    private void RegisterShutdownTasks()
-    {
-        var end = CoordinatedShutdown.Get(_system);
-        end.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "interface", async () =>
-        {
-            if (_api is not null)
-            {
-                await _api.DisposeAsync();
-            }
-
-            return Done.Instance;
-        });
-        end.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "watchdog", () =>
-        {
-            // Disarm the watchdog only if no managed resource can still be running. Otherwise it stays armed, and
-            // resets the host unless the next daemon feeds it in time.
-            if (_mayDisarm || !_mayRunResources(View.Cib))
-            {
-                _watchdog?.DisarmOnExit();
-            }
-
-            _watchdog?.Dispose();
-            return Task.FromResult(Done.Instance);
-        });
-    }
-
     private void Subscribe<T>(Action<T> callback) =>
         _system.EventStream.Subscribe(new CallbackRef(_system, happened => callback((T)happened)), typeof(T));
 
@@ -362,13 +311,6 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     // rejoin until corosync is restarted.
     private bool IsWithoutEngine() => Volatile.Read(ref _inactiveAt) is not 0 and var at
         && !Volatile.Read(ref _isLeaveRequested) && TimeProvider.System.GetElapsedTime(at) >= s_engineInterval;
-
-    private static async Task WaitForCancellation(CancellationToken cancel)
-    {
-        var never = new TaskCompletionSource();
-        await using var registration = cancel.Register(() => never.TrySetResult());
-        await never.Task;
-    }
 
     // Agents do not inherit the daemon's environment, so pass on what they and the agent tools need.
     private static ValueMap<string> ToolVariables(NodeSettings settings) => ValueMap<string>.Of(
@@ -462,41 +404,4 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private Task SaveAlertCursor(string text) => !View.IsActive ? Task.CompletedTask : Propose(
         new CibChange.SetAttribute(_settings.Name, DeliveryCursor.Attribute, text, IsPermanent: false, ""), _settings.Name,
         s_statusTimeout, CancellationToken.None);
-
-    private void OnEverythingStopped(EverythingStopped stopped)
-    {
-        _isAllStopped = stopped.Remaining.IsEmpty;
-        _ = EndUnlessFenced();
-    }
-
-    private async Task OnEnding(NodeEnding ending)
-    {
-        _mayDisarm = ending.MayDisarm;
-        if (ending.Text.Length > 0)
-        {
-            _log.Write(ending.IsClean ? LogLevel.InfoLevel : LogLevel.ErrorLevel, ending.Text);
-        }
-
-        if (ending.IsClean)
-        {
-            KeepUnmanagedAddresses();
-            await Task.WhenAll(_alerts.Leave(), HostService.Shutdown.WaitForOthers());
-        }
-
-        _end.TrySetResult(ending.IsClean ? 0 : 1);
-    }
-
-    // Delays the exit while fencing of this node is pending. A restarted daemon would join as a new incarnation, which
-    // would cancel the fencing request.
-    private async Task EndUnlessFenced()
-    {
-        using var limit = new CancellationTokenSource(s_fencingWaitTimeout);
-        while (!limit.IsCancellationRequested && View.Cib.Status.Fencing.Any(record =>
-            record.Target == _settings.Name && record is { State: FencingState.Pending, Action: not "on" }))
-        {
-            await Task.WhenAny(NextChange(limit.Token), WaitForCancellation(limit.Token));
-        }
-
-        _end.TrySetResult(1);
-    }
 }

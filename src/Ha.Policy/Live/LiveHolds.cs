@@ -26,6 +26,7 @@ internal sealed class LiveHolds
     private readonly List<FailureStreak> _streaks;
     private readonly PolicyNode? _uncleanNode;
     private readonly PolicyRun _run;
+    private RelatedProbes? _related;
 
     /// <param name="run">The finished scheduler run.</param>
     /// <param name="status">The status as recorded, before <see cref="LiveInput"/> has adapted it.</param>
@@ -99,18 +100,9 @@ internal sealed class LiveHolds
 
         AddMigrationHolds(action, resource, node, holds);
         AddBackOff(action, resource, node, holds);
-        if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote)) && resource.ActiveOn.Count == 1
-            && _firstProbes.TryGetValue(node, out var probes))
+        if (action.Is(Tasks.Stop) || action.Is(Tasks.Demote))
         {
-            // A newly started daemon probes resources one after another. A resource that has not been probed yet may be
-            // one that this resource depends on.
-            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), probes));
-        }
-
-        if ((action.Is(Tasks.Stop) || action.Is(Tasks.Demote)) && _probingRemoved.Contains(node.Name))
-        {
-            // A removed resource that is still running there may depend on this one.
-            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), null));
+            AddStopHolds(resource, node, holds);
         }
 
         if (action.Is(Tasks.Promote))
@@ -130,6 +122,31 @@ internal sealed class LiveHolds
         }
 
         return holds;
+    }
+
+    private void AddStopHolds(PolicyResource resource, PolicyNode node, List<Hold> holds)
+    {
+        if (resource.ActiveOn.Count == 1 && _firstProbes.TryGetValue(node, out var probes))
+        {
+            // A newly started daemon probes resources one after another. A resource that has not been probed yet may be
+            // one that this resource depends on.
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), probes));
+        }
+
+        if (_probingRemoved.Contains(node.Name))
+        {
+            // A removed resource that is still running there may depend on this one.
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), null));
+        }
+
+        // A node without quorum runs no probes, and must stop its resources all the same.
+        if (_probes.Count > 0 && _run.HasQuorum && resource is { HasFailed: false, IsRemoved: false }
+            && (_related ??= new RelatedProbes(_run, _probes.Values.SelectMany(list => list))).Of(resource)
+                is [var first, ..] related)
+        {
+            var text = $"the state of {first.Resource!.HistoryId} on {first.Node!.Name} is not known yet";
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, text), related));
+        }
     }
 
     private void AddMigrationHolds(PolicyAction action, PolicyResource resource, PolicyNode node, List<Hold> holds)

@@ -244,6 +244,12 @@ internal static class ChangeStages
     private static void ForceRestart(
         PolicyRun run, PolicyResource resource, PolicyNode node, string task, int interval)
     {
+        // The start would never run, so every plan would schedule the monitors that follow it again.
+        if (run.IsLive && !resource.IsManaged && interval == 0)
+        {
+            return;
+        }
+
         var action = ActionTable.Get(
             run, resource, ActionTable.Key(resource.Id, task, interval), task, null, isOptional: false);
         action.Reason = PacemakerReasons.DefinitionChange;
@@ -261,7 +267,8 @@ internal static class ChangeStages
 
     private static void Reload(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
-        if (!resource.IsManaged || resource.HasFailed)
+        // A reload replaces the record of migrate_from, so it waits for the plan after the migration.
+        if (!resource.IsManaged || resource.HasFailed || (run.IsLive && resource.DanglingMigrations.Count > 0))
         {
             return;
         }

@@ -1,0 +1,63 @@
+using Ha.Policy.Scheduling.Graph;
+using Ha.Policy.Scheduling.Model;
+
+namespace Ha.Policy.Live;
+
+/// <summary>Finds the probes whose results can make the stop of a healthy resource unnecessary: those of the resources
+/// that constraints connect it to, directly or through others.</summary>
+/// <remarks>After a cleanup, the scheduler sees a resource as stopped wherever its probe has not finished. If the
+/// replica's probe ends before the primary's, the plan promotes the replica and moves the virtual IP to it.</remarks>
+internal sealed class RelatedProbes
+{
+    // A union-find forest of top-level resources. A root has no entry.
+    private readonly Dictionary<PolicyResource, PolicyResource> _parents = [];
+    private readonly ILookup<PolicyResource, PolicyAction> _probes;
+
+    /// <param name="run">The finished scheduler run.</param>
+    /// <param name="probes">The probes that are planned or running.</param>
+    public RelatedProbes(PolicyRun run, IEnumerable<PolicyAction> probes)
+    {
+        run.Colocations.ForEach(colocation => Connect(colocation.Dependent, colocation.Primary));
+        foreach (var order in run.Orders)
+        {
+            if (order is { Source: not null, FirstResource: { } first, ThenResource: { } then })
+            {
+                Connect(first, then);
+            }
+        }
+
+        // A probe that waits for another action might wait for this stop; see also RenameOrders.
+        var renaming = run.Resources.Where(resource => resource.IsRemoved)
+            .SelectMany(resource => resource.ActiveOn.Select(node => (node, resource.Agent?.Type))).ToHashSet();
+        _probes = probes
+            .Where(probe => !renaming.Contains((probe.Node!, probe.Resource!.Agent?.Type))
+                && GraphSelection.InputsOf(probe).Count == 0)
+            .ToLookup(probe => RootOf(probe.Resource!));
+    }
+
+    /// <summary>Returns the probes of other resources that are connected to this one.</summary>
+    public List<PolicyAction> Of(PolicyResource resource) =>
+        [.. _probes[RootOf(resource)].Where(probe => probe.Resource!.HistoryId != resource.HistoryId)];
+
+    private void Connect(PolicyResource one, PolicyResource other)
+    {
+        var (first, second) = (RootOf(one), RootOf(other));
+        if (first != second)
+        {
+            _parents[first] = second;
+        }
+    }
+
+    private PolicyResource RootOf(PolicyResource resource)
+    {
+        var root = resource.Top();
+        while (_parents.TryGetValue(root, out var parent))
+        {
+            var next = _parents.GetValueOrDefault(parent, parent);
+            _parents[root] = next;
+            root = next;
+        }
+
+        return root;
+    }
+}
