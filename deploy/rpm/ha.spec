@@ -54,6 +54,8 @@ fi
 %posttrans
 # What runs on this host goes on while the program is exchanged.
 if [ -d /run/systemd/system ]; then
+  # ha.service starts after this target. The other nodes would fence a host that waits for it without a daemon.
+  if systemctl is-active -q ha; then systemctl start network-online.target || true; fi
   for unit in ha ha-vrrp; do
     if systemctl is-active -q $unit; then systemctl restart $unit; fi
   done

@@ -55,6 +55,15 @@ internal static class ChangeGuard
             return new GuardVerdict.DryRun(PreviewView.OfConfirmationWithoutQuorum(cib, off, now), [], null);
         }
 
+        // The scheduler would move the instances, not the promoted role.
+        if (change is CibChange.RequestMove { ResourceId: var moved }
+            && cib.Configuration.Resources.FirstOrDefault(top => top is Clone { IsPromotable: true } && top.Id != moved
+                && ResourceTree.Of(top).Any(part => part.Id == InstanceId.ResourceOf(moved))) is { } clone)
+        {
+            return new GuardVerdict.Invalid(
+                $"{moved} is part of the promotable clone {clone.Id}. To switch over, run 'ha move {clone.Id}'.");
+        }
+
         // A preview runs the scheduler twice, so it is skipped when nothing would use it.
         var preview = request.IsDryRun || request is { IsForced: false, Allowed: not null }
             ? PreviewView.Of(cib, change, now) : null;

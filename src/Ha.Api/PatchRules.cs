@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api;
@@ -19,6 +20,13 @@ internal static class PatchRules
         : status.Transition != "settled" ? "resources are being started or stopped"
         : status.Databases?.FirstOrDefault(server => server is { Role: "replica", LagSeconds: null or > MaxLagSeconds })
             is { } behind ? $"the replica of {behind.Resource} on {behind.Node} is behind its primary" : null;
+
+    /// <summary>Returns why draining or rebooting the node would cause an outage, or null.</summary>
+    public static string? WhyNeeded(Cib cib, string node, bool reboots, long now) =>
+        PreviewView.StoppedByDrain(cib, Drain(node, isOn: true), now) is [_, ..] stopped
+            ? $"no other node can run {string.Join(", ", stopped)}"
+        : reboots && cib.Configuration.Nodes.Count > 1 && PreviewView.LosesQuorumWithout(cib, node)
+            ? "the other nodes would lose quorum during the reboot" : null;
 
     /// <summary>Returns the change that drains or undrains a node.</summary>
     public static CibChange Drain(string node, bool isOn) =>

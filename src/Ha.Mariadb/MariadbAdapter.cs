@@ -29,6 +29,9 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     private readonly DatabaseList _databases;
     private readonly RelayLogRecovery _relayLog;
 
+    // The serial of the record under which writes without a binlog were found.
+    private long? _unloggedAt;
+
     public MariadbAdapter(MariadbServer server)
     {
         (_server, _follower, _primaryLoop) = (server, new MariadbFollower(server), new MariadbPrimaryLoop(server));
@@ -47,6 +50,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public DatabasePolicy Policy => new()
     {
         Rejoin = _server.Settings.AutoClone ? RejoinPolicy.Clone : RejoinPolicy.None,
+        MayWriteAlone = _server.Settings.ContinuesWithoutReplicas,
         SilenceTimeout = _server.Settings.SilenceTimeout,
         MaxLag = _server.Settings.MaxLag,
         ClientGracePeriod = s_clientGracePeriod,
@@ -115,9 +119,22 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     /// <inheritdoc/>
     public async Task ObserveForeign(CancellationToken cancel)
     {
-        if (_server.Facts.Record?.Primary == _server.Facts.Cluster.Self)
+        if (_server.Facts.Record is not { } record || record.Primary != _server.Facts.Cluster.Self)
         {
-            await UnloggedWrites.Check(_server, await _server.QueryStatus(cancel), cancel);
+            return;
+        }
+
+        // The administrator may have replaced the files since the stop.
+        _server.DataDirectory.Forget();
+        if (await UnloggedWrites.Check(_server, await _server.QueryStatus(cancel), cancel))
+        {
+            _unloggedAt = record.Serial;
+        }
+
+        // No replica has those writes. A new serial would cancel a pending 'ha db adopt'.
+        if (_unloggedAt == record.Serial && record.Needed > 0 && _server.Facts.AcceptedLoss is null)
+        {
+            await _server.Facts.CommitRecord(record, record with { Serial = record.Serial + 1, Needed = 0 }, cancel);
         }
     }
 

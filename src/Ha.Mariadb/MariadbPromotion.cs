@@ -22,7 +22,8 @@ internal sealed class MariadbPromotion(MariadbServer server)
             error = await server.WaitUntilApplied(limit, cancel);
         }
 
-        if (error.Length == 0 && (previous is null || server.DataDirectory.Marker is null))
+        if (error.Length == 0 && (previous is null || server.DataDirectory.Marker is null
+            || server.Facts.AcceptedLoss?.Node == server.Facts.Cluster.Self))
         {
             error = await CreateReplicationUser(cancel);
         }

@@ -13,7 +13,8 @@ internal static class UnloggedWrites
 
     /// <summary>Gives such data an identity of its own. The cluster then neither replaces it nor treats it as equal to
     /// the replicas' data, until the administrator has chosen one of them.</summary>
-    public static async Task Check(MariadbServer server, MariadbStatus? status, CancellationToken cancel)
+    /// <returns>True if such changes were found now.</returns>
+    public static async Task<bool> Check(MariadbServer server, MariadbStatus? status, CancellationToken cancel)
     {
         if (status is not { IsOurs: false, Sets: null } || server.Facts.Record is not { } record
             || record.Primary != server.Facts.Cluster.Self
@@ -21,7 +22,7 @@ internal static class UnloggedWrites
             || await server.QueryColumn("select 1 from dual where not @@global.log_bin", cancel) is not [_]
             || await server.QueryColumn(ChangesSql, cancel) is not [_])
         {
-            return;
+            return false;
         }
 
         var identity = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
@@ -30,5 +31,6 @@ internal static class UnloggedWrites
             + $"To keep them, stop it and run 'ha db adopt {server.Facts.Resource} {record.Primary}'";
         server.Log(text);
         _ = server.Facts.PublishEvent(text, CancellationToken.None);
+        return true;
     }
 }

@@ -26,7 +26,8 @@ public static class Reloads
             };
         }
 
-        return restartParameters is not { } names ? entry : entry with
+        // A monitor may run with earlier parameters. With their digest, every plan would schedule it again.
+        return restartParameters is not { } names || entry.Interval > TimeSpan.Zero ? entry : entry with
         {
             ForceRestart = $" {string.Join(' ', names)} ",
             RestartDigest = ParameterDigests.Of(intent.Parameters.Where(pair => names.Contains(pair.Key))),

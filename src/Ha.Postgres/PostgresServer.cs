@@ -275,6 +275,7 @@ internal sealed class PostgresServer : DatabaseServer
             {
                 Log($"the server did not shut down within {grace.TotalSeconds:0} s. It is being killed, and will need crash recovery");
                 outcome = StopOutcome.TimedOut;
+                ReportSlowArchiver();
                 Process.Signal(quit);
                 await WaitForShutdown((limit - grace) / 10);
             }
@@ -287,6 +288,16 @@ internal sealed class PostgresServer : DatabaseServer
     /// bug.</summary>
     public static bool IsExpected(Exception e) => e is NpgsqlException or IOException or TimeoutException
         or InvalidOperationException or ObjectDisposedException or System.Net.Sockets.SocketException;
+
+    private void ReportSlowArchiver()
+    {
+        if (DataDirectory.Control().Control is { State: DataState.PrimaryAtRest } && Process.HasChild("archiver"))
+        {
+            const string text = "the shutdown waited for archive_command, which is slow or hangs. The WAL archive may have a gap. Repair archiving, and take a new base backup";
+            Log(text);
+            _ = Facts.PublishEvent(text, CancellationToken.None);
+        }
+    }
 
     private void CloseSession()
     {

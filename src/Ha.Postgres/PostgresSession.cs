@@ -56,10 +56,12 @@ internal sealed class PostgresSession : IDisposable
     private const string NewerTimeoutsSql = "select set_config(name, '0', false) from unnest(array['idle_session_timeout', "
         + "'transaction_timeout']) as name where current_setting(name, true) is not null";
 
+    private readonly NpgsqlDataSource _source;
     private readonly NpgsqlConnection _connection;
     private readonly SemaphoreSlim _mutex = new(1, 1);
 
-    private PostgresSession(NpgsqlConnection connection) => _connection = connection;
+    private PostgresSession(NpgsqlDataSource source, NpgsqlConnection connection) =>
+        (_source, _connection) = (source, connection);
 
     /// <summary>Connects through the Unix socket as the server's own account.</summary>
     /// <exception cref="NpgsqlException">The server rejects the login or is not ready.</exception>
@@ -81,10 +83,19 @@ internal sealed class PostgresSession : IDisposable
         }.ConnectionString).ConfigureTypeLoading(types => types.EnableTypeLoading(false)).Build();
         return account.ImpersonateAsync(() =>
         {
-            var connection = source.OpenConnection();
-            using var command = new NpgsqlCommand(NewerTimeoutsSql, connection);
-            command.ExecuteNonQuery();
-            return new PostgresSession(connection);
+            var session = new PostgresSession(source, source.CreateConnection());
+            try
+            {
+                session._connection.Open();
+                using var command = new NpgsqlCommand(NewerTimeoutsSql, session._connection);
+                command.ExecuteNonQuery();
+                return session;
+            }
+            catch
+            {
+                session.Close();
+                throw;
+            }
         });
     }
 
@@ -154,7 +165,14 @@ internal sealed class PostgresSession : IDisposable
     public void Dispose() =>
         // Closing can block on an unresponsive server, so it runs on a dedicated thread.
         _ = Task.Factory.StartNew(
-            _connection.Dispose, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            Close, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    // Npgsql keeps a data source in a static list until it is disposed.
+    private void Close()
+    {
+        using var source = _source;
+        _connection.Dispose();
+    }
 
     private async Task<IDisposable> Acquire(CancellationToken cancel)
     {

@@ -58,6 +58,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     {
         IsVolatile = true,
         HasLog = server.LastStatus is not { IsAofEnabled: false } || server.Config.IsAppendOnly,
+        MayWriteAlone = server.Settings.ContinuesWithoutReplicas,
         SilenceTimeout = server.Settings.SilenceTimeout,
         MaxLag = server.Settings.MaxLag,
     };
@@ -153,7 +154,13 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         _isLoading = false;
         var own = server.Describe(status);
         var isReplicating = _follower.IsReplicating(status);
-        SaveProgress(role, own, isReplicating);
+
+        // After appendonly was turned off, the next start would load the old file until there is a snapshot.
+        if (status.IsAofEnabled || server.Files.Latest != RedisFile.Aof)
+        {
+            SaveProgress(role, own, isReplicating);
+        }
+
         TrackLatestFile(status);
         var config = _config.Poll(() => Task.FromResult<RedisConfig?>(server.ReadConfig())) ?? server.Config;
         return new ServerView(ServerPhase.Up)

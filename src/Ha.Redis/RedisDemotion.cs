@@ -40,7 +40,9 @@ internal sealed class RedisDemotion(RedisServer server)
             await server.QueryStatus(CancellationToken.None);
         }
 
-        return await server.Kill(StopOutcome.Aborted, limit / 4);
+        return server.Process.IsAlive() && server.RefusesLogin
+            ? await server.Terminate(limit - server.Time.GetElapsedTime(began))
+            : await server.Kill(StopOutcome.Aborted, limit / 4);
     }
 
     /// <summary>Stops the server.</summary>

@@ -259,6 +259,9 @@ internal sealed class RedisServer : DatabaseServer
         }
 
         var saved = Files.Progress is var progress && progress.Timeline == marker.Era ? progress.Lsn : 0;
+
+        // Without an append-only file, the data reaches only as far as the snapshot, which has its own offset.
+        saved = status is { IsAofEnabled: false, Offset: > 0 } ? Math.Min(saved, status.Offset) : saved;
         var offset = status.HasKeys ? Math.Max(Math.Max(saved, marker.Offset ?? 0), 1) : 0;
         return new DataReport(self, marker.Identity, new WalPosition(marker.Era, offset), !status.IsPrimary)
         {
@@ -319,6 +322,10 @@ internal sealed class RedisServer : DatabaseServer
         return (await Execute(cancel, BlockWritesCommand, DetachCommand)).Length == 0;
     }
 
+    /// <summary>True if the last command failed because the server did not accept the agent's password.</summary>
+    public bool RefusesLogin => LastError.Contains(RedisSession.LoginRefused, StringComparison.Ordinal)
+        || LastError.Contains("NOAUTH", StringComparison.Ordinal);
+
     /// <summary>Shuts the server down so that its files have all of its data. Kills it if it does not respond, or when
     /// the time runs out.</summary>
     public async Task<StopOutcome> Terminate(TimeSpan limit)
@@ -326,7 +333,7 @@ internal sealed class RedisServer : DatabaseServer
         var began = Time.GetTimestamp();
         if (!Process.Find() || await QueryStatus(CancellationToken.None) is not { IsLoading: false } last)
         {
-            if (Process.IsAlive() && LastError.Contains(RedisSession.LoginRefused, StringComparison.Ordinal))
+            if (Process.IsAlive() && RefusesLogin)
             {
                 // The server is healthy, and saves its data on SIGTERM. Its final position is unknown.
                 Process.Signal(NativeProcess.Terminate);

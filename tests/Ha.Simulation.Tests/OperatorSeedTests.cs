@@ -32,7 +32,7 @@ public sealed class OperatorSeedTests
     [InlineData("pause all, identity vm, move vm", "stop vm, start vm")]
     [InlineData("move vm, wait 20, identity vm", "migrate_to vm, migrate_from vm, stop vm, stop vm, start vm")]
     [InlineData("move vm, wait 20, level vm", "migrate_to vm, migrate_from vm, stop vm, reload-agent vm")]
-    [InlineData("pause ms?, identity db, wait 70000, stop ms", "demote db, stop db, stop db, stop db")]
+    [InlineData("pause vm?, identity vm, wait 70000", "stop vm, start vm")]
     [InlineData("move vm, wait 20, agent vm", "migrate_to vm, migrate_from vm, stop vm, stop vm, start vm")]
     [InlineData("pause all, switchover", "")]
     [InlineData("pause all, switchover, level db", "reload-agent db, reload-agent db, reload-agent db")]
@@ -68,6 +68,12 @@ public sealed class OperatorSeedTests
         run.Finish();
         Assert.Equal("demote db, stop db, stop db, start db, start db, promote db", string.Join(", ", run.Calls));
     }
+
+    // 183: a cleanup of the promotable clone. 317: a reloadable change during a migration.
+    [Theory]
+    [InlineData(183)]
+    [InlineData(317)]
+    public void A_seed_with_a_rare_order_of_results_stops_nothing_needlessly(int seed) => Assert.Null(ProblemOf(seed, 50));
 
     [Fact]
     public void Random_changes_stop_nothing_needlessly_and_forget_nothing() => Assert.Empty(Problems(1, 30, 50));
@@ -118,7 +124,9 @@ public sealed class OperatorSeedTests
         }
         catch (Xunit.Sdk.XunitException e)
         {
-            return $"seed {seed}: {string.Join(", ", run.Steps)}\n{e.Message}";
+            var planned = Policy.PolicyEngine.Plan(run.Scene.Cib, run.Scene.Now).Graph.Actions
+                .Select(action => $"{action.Key} {action.Node} {action.Reason} {action.Hold}".TrimEnd());
+            return $"seed {seed}: {string.Join(", ", run.Steps)}\n{e.Message}\nThe plan: {string.Join("; ", planned)}";
         }
     }
 }

@@ -18,6 +18,8 @@ public sealed partial class ExecutorActor
     /// <summary>True if a resource may be running here that has no history and that the scheduler does not
     /// probe.</summary>
     private bool _mayNeedOwnProbes;
+    /// <summary>The started resources that were cleaned up and have not been probed since.</summary>
+    private readonly HashSet<string> _cleaned = new(StringComparer.Ordinal);
     private TimeSpan _nextOwnProbesAt;
 
     // Returns the operation to run for a requested one.
@@ -45,6 +47,14 @@ public sealed partial class ExecutorActor
     // Returns the requested probe if the one with an earlier definition found nothing, and null if the result counts.
     private OperationIntent? EndWithDefinition(OperationIntent intent, AgentResult result)
     {
+        // A cleanup is how an administrator states that an agent was uninstalled on purpose.
+        if (intent.Entry.Interval == TimeSpan.Zero && _cleaned.Remove(intent.ResourceId) && !result.WasRun
+            && _postponed.Remove(intent.Id, out var current))
+        {
+            _ports.Started.Set(intent.ResourceId, null);
+            return current;
+        }
+
         _ports.Started.Set(
             intent.ResourceId, DefinitionRules.AfterEnd(intent, result, _ports.Started.Find(intent.ResourceId)));
         return _postponed.Remove(intent.Id, out var requested) && DefinitionRules.FindsNothing(result)
@@ -55,7 +65,8 @@ public sealed partial class ExecutorActor
     private void InheritDefinitions(Cib cib)
     {
         var state = cib.Status.Find(_self);
-        foreach (var history in state is null || state.Incarnation == Incarnation ? [] : state.History)
+        foreach (var history in state is null || state.Incarnation == Incarnation || _ports.Started.WasKept
+            ? [] : state.History)
         {
             if (!history.Agent.IsFencing && _ports.Started.Find(history.ResourceId) is null && _ports.InheritsResources
                 && FormerDefinitions.Of(history, cib) is var (parameters, digest))
@@ -71,11 +82,17 @@ public sealed partial class ExecutorActor
             or CibChange.ForgetHistory { OperationKey: null };
 
         // If the agent fails with a definition, an administrator must be able to correct it and clean up.
-        foreach (var (resource, _) in change is not CibChange.Cleanup ? []
-            : DefinitionRules.WithoutHistory(_ports.Started, _view!.Cib.Status.Find(_self))
-                .Where(pair => !pair.Value.IsConfirmed && _running.Values.All(one => one.ResourceId != pair.Key)))
+        foreach (var (resource, known) in change is not CibChange.Cleanup ? []
+            : DefinitionRules.WithoutHistory(_ports.Started, _view!.Cib.Status.Find(_self)))
         {
-            _ports.Started.Set(resource, null);
+            if (known.IsConfirmed || _running.Values.Any(one => one.ResourceId == resource))
+            {
+                _cleaned.Add(resource);
+            }
+            else
+            {
+                _ports.Started.Set(resource, null);
+            }
         }
     }
 

@@ -23,6 +23,9 @@ public static class OutageMachine
     /// after both.</summary>
     private static readonly TimeSpan s_settleTime = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long a daemon that has just started waits for the other hosts to boot.</summary>
+    private static readonly TimeSpan s_bootTime = TimeSpan.FromMinutes(2);
+
     /// <summary>Returns the new state and the events to report.</summary>
     /// <param name="state">What has been reported so far.</param>
     /// <param name="view">The replica's current view.</param>
@@ -40,8 +43,9 @@ public static class OutageMachine
         // A node without an engine has no list of reachable hosts, so it cannot say that any of them is lost.
         var inactive = (EpochState.Inactive)view.Epoch;
         var lost = state.Members.Where(node => !view.Hosts.IsEmpty && !view.Hosts.Contains(node)).ToList();
-        var grace = !inactive.IsQuorate ? s_settleTime : lost.Count > 0 ? s_failoverTime : restartTime;
-        if (state.Members.IsEmpty || (!state.IsReported && now - inactive.Since < grace))
+        var grace = state.Members.IsEmpty ? s_bootTime
+            : !inactive.IsQuorate ? s_settleTime : lost.Count > 0 ? s_failoverTime : restartTime;
+        if ((state.Members.IsEmpty && view.Cib.Revision == 0) || (!state.IsReported && now - inactive.Since < grace))
         {
             return (state, []);
         }

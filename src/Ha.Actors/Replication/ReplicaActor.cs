@@ -154,7 +154,8 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             Step(new ReplicaInput.TimePassed());
         }
 
-        if (_outage.Members.Count > 0 && _state is { Phase: not ReplicaPhase.Working { Start: not null } })
+        if (_state is { Phase: not ReplicaPhase.Working { Start: not null } }
+            && (_outage.Members.Count > 0 || _state.Log.Cib.Revision > 0))
         {
             ReportOutage(ViewOf(_state));
         }

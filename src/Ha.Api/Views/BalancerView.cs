@@ -22,6 +22,10 @@ internal static class BalancerView
         var shown = all.SelectMany(Shown).ToList();
         var attention = all.SelectMany(reports => Problems(reports).Select(
             text => new AttentionReply(text, $"ha why {reports[0].Id}"))).ToList();
+        attention.AddRange(all.Where(reports => status.Transition == "settled" && !reports.Exists(one => one.Active))
+            .Select(reports => new AttentionReply(
+                $"Balancer {reports[0].Id} gets no traffic, because no node that runs it has the address of {reports[0].Listen}.",
+                $"ha why {reports[0].Id}")));
         return status with
         {
             Balancers = shown,

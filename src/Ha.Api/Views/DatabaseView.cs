@@ -63,6 +63,14 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
             : $"the server on {node} is not ready to be promoted";
     }
 
+    /// <summary>Returns why no replica can take over without blocking writes for long, or null. A database without a
+    /// replica that could catch up gives null.</summary>
+    public string? WhyLagging() =>
+        Servers().Where(server => server.Role == "replica").ToList() is var replicas
+        && replicas.Exists(server => server.LagSeconds >= MaxSwitchoverLagSeconds)
+        && replicas.TrueForAll(server => WhyNotPromotable(server.Node) is not null)
+            ? string.Join("; ", replicas.Select(server => WhyNotPromotable(server.Node))) : null;
+
     private DatabaseReply ServerOn(string node)
     {
         var role = ActivityOn(node) switch

@@ -10,22 +10,39 @@ namespace Ha.Api.Views;
 internal static class FeasibilityView
 {
     /// <summary>Returns why the requested state cannot be reached at present, or would not last. Returns null if it
-    /// can, or if the change is not a move, a start, an undrain or a resume.</summary>
+    /// can, or if the change is not a move, a start, a restart, a drain, an undrain or a resume.</summary>
     public static string? WhyUnachievable(Cib cib, CibChange change, long now) =>
-        WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? change switch
+        WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? WhyInterrupted(cib, change, now) ?? change switch
         {
             CibChange.SetMeta => ResumeView.WhyStillUnmanaged(cib, change),
             CibChange.RequestMove move => WhyNotPromoted(cib, move) ?? WhyMovedBack(cib, move, now),
             CibChange.SetAttribute { Name: "standby" } undrain when !BooleanText.IsTrue(undrain.Value) =>
                 WhyStillStandby(cib, undrain.Node, now),
+            CibChange.SetAttribute { Name: "standby" } drain => DatabaseView.All(cib)
+                .Select(database => database.Primary == drain.Node && database.WhyLagging() is { } why
+                    ? $"Draining {drain.Node} needs a switchover of {database.Id}, but {why}" : null)
+                .FirstOrDefault(why => why is not null),
             _ => null,
         };
+
+    /// <summary>Returns a warning if the change stops resources while all starts wait for fencing, or null.</summary>
+    public static string? WhyNotStartedAgain(Cib cib, CibChange change, long now) =>
+        cib.Configuration.IsFencingEnabled
+        && PolicyEngine.Plan(cib, now).Nodes.FirstOrDefault(node => node.IsUnclean) is { } lost
+        && PreviewView.Of(cib, change, now).Stops
+            ? $"Resources that stop now cannot start again until {lost.Name} is fenced. For details, run 'ha why {lost.Name}'"
+            : null;
 
     /// <summary>Returns the command that ends a node's standby after a failure with on-fail=standby.</summary>
     public static string CleanupCommand(Cib cib, string node) => (cib.Status.Find(node)?.History ?? [])
         .Where(history => history.Entries.Any(entry => entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal)))
         .Select(history => InstanceId.ResourceOf(history.ResourceId)).Distinct().ToList() is [var only]
             ? $"ha cleanup {only} --node {node}" : $"ha cleanup --node {node}";
+
+    private static string? WhyInterrupted(Cib cib, CibChange change, long now) =>
+        change is CibChange.RequestMove or CibChange.SetMeta { Name: RestartRequests.Attribute, Value: not null }
+            or CibChange.SetAttribute { Name: "standby", Value: not null }
+            ? WhyNotStartedAgain(cib, change, now) : null;
 
     // Undraining and resuming only remove a runtime override. An imported file often has the setting itself.
     private static string? WhySetByFile(Cib cib, CibChange change)

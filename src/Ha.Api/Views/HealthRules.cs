@@ -131,7 +131,8 @@ internal static class HealthRules
         if (view.IsActive)
         {
             return resource.IsWanted && (LacksPromotion(resource) || serving.All(name => IsLost(plan, name)
-                    || resource.FailedOn.Contains(name) || view.Cib.Status.Find(name) is { IsMember: false })
+                    || resource.FailedOn.Contains(name) || view.Cib.Status.Find(name) is { IsMember: false }
+                    || IsChangingRole(resource, name))
                 || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
         }
 
@@ -144,7 +145,15 @@ internal static class HealthRules
     /// <summary>True if the resource should have a promoted instance and has none. In maintenance mode, an
     /// administrator may have promoted one by hand.</summary>
     public static bool LacksPromotion(ResourcePlan resource) =>
-        resource is { IsWanted: true, IsManaged: true, NeedsPromotion: true, PromotedOn.IsEmpty: true };
+        resource is { IsWanted: true, NeedsPromotion: true, PromotedOn.IsEmpty: true } && IsPartlyManaged(resource);
+
+    /// <summary>True if the resource is managed, or is a clone with a managed instance.</summary>
+    public static bool IsPartlyManaged(ResourcePlan resource) =>
+        resource.IsManaged || resource.Instances.Any(instance => instance is { IsManaged: true, IsWanted: true });
+
+    // The scheduler counts an instance as started or promoted from the beginning of the operation.
+    private static bool IsChangingRole(ResourcePlan resource, string node) => resource.Instances.Any(instance =>
+        instance.InFlight.Split(' ') is ["start" or "promote" or "demote", "on", var name] && name == node);
 
     private static bool IsLost(Plan plan, string name) =>
         plan.Nodes.Any(node => node.Name == name && node is { IsUnclean: true });

@@ -15,9 +15,9 @@ internal static class OutcomeView
     /// <param name="now">The current time in Unix seconds.</param>
     public static IReadOnlyList<FailedResourceReply> Failures(CibChange change, Cib before, Cib after, long now)
     {
-        if (change is CibChange.RequestFencing fencing)
+        if (change is CibChange.RequestFencing fencing && FailuresOfFencing(fencing.Record, after) is [_, ..] unfenced)
         {
-            return FailuresOfFencing(fencing.Record, after);
+            return unfenced;
         }
 
         var named = change switch
@@ -45,11 +45,14 @@ internal static class OutcomeView
             CibChange.SetMeta { Name: "target-role", Value: "Stopped" } =>
                 resource.ActiveOn.IsEmpty ? null : "did not stop",
             CibChange.SetMeta { Name: RestartRequests.Attribute }
-                when !resource.IsManaged || (!resource.ActiveOn.IsEmpty && IsUntouched(resource.Id, before, after)) =>
+                when !resource.IsManaged || (!resource.IsWanted && resource.Id == named)
+                    || (!resource.ActiveOn.IsEmpty && IsUntouched(resource.Id, before, after)) =>
                 "was not restarted",
             CibChange.SetMeta { Name: "target-role" or RestartRequests.Attribute } or CibChange.Cleanup =>
                 ProblemOfRunning(resource),
-            CibChange.SetConfiguration => resource.IsManaged ? ProblemOfRunning(resource) : null,
+            CibChange.SetConfiguration => !resource.IsManaged ? null : ProblemOfRunning(resource)
+                ?? (resource.Code is Cause.NoPromotionScore or Cause.PromotionScoreNegative
+                    ? null : ProblemOfPromoted(resource)),
             CibChange.RequestMove when !resource.IsWanted => null,
             CibChange.RequestMove { ToNode: { } to } => PlacesOf(resource).Contains(to) ? null : $"did not move to {to}",
             CibChange.RequestMove => ProblemOfRunning(resource) ?? ProblemOfPromoted(resource)
@@ -69,13 +72,16 @@ internal static class OutcomeView
 
         // A change can also stop a resource that it does not name, which then fails to start again. After a drain, an
         // earlier failure on the remaining nodes has the same effect.
-        var known = change is CibChange.SetAttribute { Name: "standby" } ? [] : FailCounts.Of(before);
+        var known = change is CibChange.SetAttribute { Name: "standby", Value: not null } ? [] : FailCounts.Of(before);
+        var allowsStarts = change is CibChange.SetProperty { Name: "maintenance-mode", Value: null }
+            or CibChange.SetMeta { Name: "maintenance", Value: null }
+            or CibChange.SetAttribute { Name: "standby" or "maintenance", Value: null };
         var failed = FailCounts.Of(after).Except(known).Select(one => one.Resource).ToHashSet();
         return
         [
             .. from resource in PolicyEngine.Plan(after, now).Resources
                let problem = (named is null || ids.Contains(resource.Id) ? ProblemOf(resource) : null)
-                   ?? (failed.Contains(resource.Id) && !EarlierPlacesOf(resource).IsEmpty
+                   ?? (failed.Contains(resource.Id) && (allowsStarts || !EarlierPlacesOf(resource).IsEmpty)
                        ? ProblemOfRunning(resource) : null)
                where problem is not null
                let reason = ReasonOf(resource)

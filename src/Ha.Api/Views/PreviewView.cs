@@ -13,6 +13,9 @@ namespace Ha.Api.Views;
 /// <param name="Touched">The resources that would be stopped, demoted or moved.</param>
 internal sealed record Preview(PlanReply Reply, string Refusal, IReadOnlyList<string> Touched)
 {
+    /// <summary>True if any resource would be stopped or demoted, including one that the change names.</summary>
+    public bool Stops { get; init; }
+
     /// <summary>Returns the affected resources that are not in the allowed set, sorted.</summary>
     public IReadOnlyList<string> Disturbed(HashSet<string> allowed) =>
         [.. Touched.Where(id => !allowed.Contains(id)).Distinct().Order(StringComparer.Ordinal)];
@@ -64,7 +67,7 @@ internal static class PreviewView
                 Revision = applied.Cib.Revision,
             },
             applied.Refusal,
-            WithoutNamedParent(touched, change, cib));
+            WithoutNamedParent(touched, change, cib)) { Stops = touched.Count > 0 };
     }
 
     /// <summary>Appends warnings to a plan's summary, for clients that show only the plan.</summary>
@@ -81,31 +84,34 @@ internal static class PreviewView
 
     /// <summary>Returns the nodes that would be fenced because the change ends maintenance mode. This includes a node
     /// whose daemon stopped just now, which the scheduler still gives time to restart.</summary>
-    public static List<string> FencedOnResume(Cib cib, CibChange change, long now)
+    public static List<string> FencedOnResume(Cib cib, CibChange change, long now, bool includesFiles = false)
     {
         IEnumerable<string> Fenced(Cib state) =>
             PolicyEngine.Plan(state, now + PolicyEngine.DaemonGraceSeconds, withReasons: false).Graph.Actions
                 .Where(action => action.Kind == ActionKind.Fence).Select(action => action.Node);
 
         return change is CibChange.SetProperty { Name: "maintenance-mode" } or CibChange.SetMeta { Name: "maintenance" }
-            or CibChange.SetAttribute { Name: "maintenance" }
+            or CibChange.SetAttribute { Name: "maintenance" } || (includesFiles && change is CibChange.SetConfiguration)
             ? [.. Fenced(CibChanges.Apply(cib, change).Cib).Except(Fenced(cib))] : [];
     }
 
     /// <summary>Returns a warning if manual fencing would leave less than half of the votes online, or null.</summary>
     public static string? QuorumLoss(Cib cib, CibChange change) =>
-        change is CibChange.RequestFencing { Record.Target: var target }
-        && cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Sum(node =>
-            node.Name != target && cib.Status.Find(node.Name) is { IsProcessUp: true } ? node.Votes : -node.Votes) < 0
+        change is CibChange.RequestFencing { Record.Target: var target } && LosesQuorumWithout(cib, target)
             ? $"Without {target}, the remaining nodes lose quorum. They start nothing and, by default, stop all resources until another node returns."
             : null;
+
+    /// <summary>Returns true if less than half of the votes would be online without the node.</summary>
+    public static bool LosesQuorumWithout(Cib cib, string name) =>
+        cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Sum(node =>
+            node.Name != name && cib.Status.Find(node.Name) is { IsProcessUp: true } ? node.Votes : -node.Votes) < 0;
 
     /// <summary>Returns the resources that a drain would stop because no other node can run them.</summary>
     public static List<string> StoppedByDrain(Cib cib, CibChange change, long now) =>
         change is not CibChange.SetAttribute { Name: "standby", Value: not null } drain ? [] :
         [
             .. PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now).Resources
-                .Where(one => one is { IsWanted: true, IsManaged: true } && one.ActiveOn.Contains(drain.Node)
+                .Where(one => one.IsWanted && HealthRules.IsPartlyManaged(one) && one.ActiveOn.Contains(drain.Node)
                     && (one.Targets.IsEmpty || (one.NeedsPromotion && one.PromotedOn.Contains(drain.Node)
                         && one.Instances.All(instance => instance.NextRole != "Promoted"))))
                 .Select(one => one.Id)

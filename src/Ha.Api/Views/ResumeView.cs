@@ -25,6 +25,9 @@ internal static class ResumeView
             return null;
         }
 
+        // If a clone and its primitive are both paused, one of them must be resumed first.
+        var hasOwnPause = NameLookup.AllResources(cib.Configuration).Where(one => one.Id == set.ResourceId)
+            .SelectMany(one => one.Meta).Any(block => block.Values.Any(pair => IsPause(block, pair)));
         var settings =
             from owner in all.Where(one => ResourceTree.Of(one).Any(parts.Contains)).Reverse()
             from block in (owner is Primitive primitive ? after.WithTemplate(primitive) : owner).Meta
@@ -34,9 +37,13 @@ internal static class ResumeView
             from pair in setting.Block.Values
             where setting.Block.Rule is null && (pair.Name == "maintenance" ? BooleanText.IsTrue(pair.Value)
                 : pair.Name == "is-managed" && BooleanText.IsFalse(pair.Value))
+            where !(hasOwnPause && IsPause(setting.Block, pair))
             select Describe(set.ResourceId, setting.Owner, setting.Block, pair);
         return causes.FirstOrDefault();
     }
+
+    private static bool IsPause(AttributeSet block, NameValue pair) =>
+        pair.Name == "maintenance" && block.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal);
 
     private static string Describe(string named, string owner, AttributeSet block, NameValue pair) =>
         !block.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)

@@ -375,7 +375,8 @@ internal static class StatusView
         };
     }
 
-    private static string StateOf(ResourcePlan? resource) => resource switch
+    /// <summary>Returns the state word of a resource or a clone instance.</summary>
+    public static string StateOf(ResourcePlan? resource) => resource switch
     {
         null => "unknown",
         { IsBlocked: true } => "blocked",

@@ -316,6 +316,11 @@ internal static class ClusterCommands
         }
 
         var (directory, error) = StoredLog.SaveCopy(settings, "before-join", isMoved: true);
+        if (error.Length == 0)
+        {
+            Hosts.ClusterState.ForgetResources(settings);
+        }
+
         call.Note(error.Length > 0 ? "This host has cluster state (CIB) from an earlier membership. It cannot join, because moving that state to a backup directory failed."
             : $"This host had cluster state (CIB) from an earlier membership, which is now in {directory}. If ha is running here, restart it.");
         return error;

@@ -45,7 +45,7 @@ internal static class RunCommand
                 Debug = parsed.GetValue(debug) || file.Debug,
                 Socket = call.IsSocketGiven ? call.Socket : file.Socket,
             };
-            return await Run(call, settings, parsed.GetValue(config) ?? NodeFile.DefaultPath);
+            return await Run(call, settings, parsed.GetValue(config) ?? NodeFile.DefaultPath, parsed.GetValue(name));
         });
         root.Add(command);
     }
@@ -72,11 +72,11 @@ internal static class RunCommand
         return (settings is null ? ExitCode.BadConfiguration : ExitCode.Ok, settings);
     }
 
-    private static async Task<int> Run(Invocation call, NodeSettings settings, string nodeFile)
+    private static async Task<int> Run(Invocation call, NodeSettings settings, string nodeFile, string? givenName)
     {
         try
         {
-            await using var host = new NodeHost(settings) { NodeFilePath = nodeFile };
+            await using var host = new NodeHost(settings) { NodeFilePath = nodeFile, GivenName = givenName };
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Leave(context, host));
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Leave(context, host));
             await host.Start(CancellationToken.None);

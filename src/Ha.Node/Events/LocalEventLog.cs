@@ -102,6 +102,7 @@ internal sealed class LocalEventLog : IDisposable
             if (observed is LocalEvent.QuorumLost && !view.IsActive)
             {
                 Facts = Facts with { HasLostQuorum = true };
+                _hasInheritedOutage = false;
             }
 
             if (_pending.Count >= Limit)

@@ -17,6 +17,7 @@ internal sealed partial class NodeHost
             // Creating cgroups in advance comes first, because a resource cannot start until its cgroup exists.
             batch => prefetch.OnCommitted(batch.Changes),
             batch => attributes.OnCommitted(batch.Before, _settings.Name, batch.Changes).ForEach(Restore),
+            _ => MarkOutdatedRecords(),
             _history.OnCommitted,
             batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
             batch => _metrics?.OnCommitted(batch.View, batch.Changes),

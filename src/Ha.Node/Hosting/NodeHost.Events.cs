@@ -20,6 +20,9 @@ internal sealed partial class NodeHost
     /// <summary>The path of the node.conf that the next daemon will read.</summary>
     public required string NodeFilePath { get; init; }
 
+    /// <summary>The node name from the command line, which the next daemon will get too, or null.</summary>
+    public string? GivenName { get; init; }
+
     /// <inheritdoc/>
     public LocalFacts Local =>
         _localEvents.Facts with { ChangedAt = _stateTimes.ChangedAt, Events = () => EventsAfter(0) };

@@ -1,38 +1,10 @@
-using System.Globalization;
-using System.Security.Cryptography;
 using Akka;
 using Akka.Actor;
 using Akka.Event;
-using Ha.Actors;
-using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
-using Ha.Actors.Fencing;
-using Ha.Actors.Messaging;
-using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
-using Ha.Api;
-using Ha.Engine;
-using Ha.History;
 using Ha.InformationBase.Model;
-using Ha.Node.Alerts;
-using Ha.Node.Api;
-using Ha.Node.Events;
-using Ha.Node.Health;
-using Ha.Node.Metrics;
-using Ha.Node.Settings;
-using Ha.Node.Web;
-using Ha.Resources.Agents;
-using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Agents.Lsb;
-using Ha.Resources.Agents.Ocf;
 using Ha.Resources.Agents.Systemd;
-using Ha.Resources.Agents.Vip;
-using Ha.Resources.Fencing;
-using Ha.Resources.Linux;
-using Ha.Resources.Linux.Cgroups;
-using Ha.Resources.Secrets;
-using Ha.Resources.Watchdog;
-using Ha.Vrrp.Balancing;
 
 namespace Ha.Node.Hosting;
 
@@ -48,7 +20,7 @@ internal sealed partial class NodeHost
         if (!keepsResources
             && await OwnUnit.Job(_settings.RunDirectory, _engine is null ? null : EngineUnit) == OwnUnitJob.Restart)
         {
-            var obstacle = RestartCheck.Obstacle(NodeFilePath);
+            var obstacle = RestartCheck.Obstacle(NodeFilePath, Local.WasActive ? _settings : null, GivenName);
             keepsResources = obstacle is null;
             if (!keepsResources)
             {

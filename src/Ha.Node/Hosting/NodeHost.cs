@@ -201,11 +201,9 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     public async Task<ChangeOutcome> Propose(
         CibChange change, string principal, TimeSpan deadline, CancellationToken cancel)
     {
-        // Without an active epoch, the confirmation that a node is off cannot be committed yet. Pass it directly to the
-        // replica actor, which counts that node as fenced and may then be able to form an epoch.
         if (change is CibChange.ConfirmOff confirm && !View.IsActive)
         {
-            _node.Tell(new ReplicaMessage.FenceBasisConfirmed(confirm.Node));
+            ConfirmWithoutQuorum(confirm.Node);
         }
 
         if (CoordinatorRules.LeadsToOperations(change))
@@ -219,7 +217,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             var answer = await _node.Ask<ChangeAnswer>(
                 new ReplicaMessage.Propose(id, principal, change, deadline), deadline + TimeSpan.FromSeconds(1),
                 cancel);
-            return answer.Outcome;
+            return Explained(change, answer.Outcome);
         }
         catch (AskTimeoutException)
         {

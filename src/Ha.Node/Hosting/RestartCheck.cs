@@ -1,5 +1,6 @@
 using Ha.Cli;
 using Ha.Node.Settings;
+using Ha.Resources.Linux;
 
 namespace Ha.Node.Hosting;
 
@@ -9,7 +10,9 @@ internal static class RestartCheck
 {
     /// <summary>Returns why a new daemon could not join the cluster, or null if no reason is found.</summary>
     /// <param name="nodeFile">The path of node.conf, which need not exist.</param>
-    public static string? Obstacle(string nodeFile)
+    /// <param name="running">The settings of the running daemon; null if it has never had quorum.</param>
+    /// <param name="givenName">The node name from the command line, if there is one.</param>
+    public static string? Obstacle(string nodeFile, NodeSettings? running, string? givenName = null)
     {
         var (bytes, unreadable) = ClusterFileInput.ReadBytes(nodeFile);
         var (settings, diagnostics) = bytes is null
@@ -17,7 +20,12 @@ internal static class RestartCheck
         return bytes is null && File.Exists(nodeFile) ? unreadable
             : settings is null ? $"{nodeFile} has an error ({diagnostics.First(one => one.Severity == Hocon.Severity.Error)})"
             : settings.Watchdog is { } device && !File.Exists(device) ? $"the watchdog device {device} does not exist"
-            : settings.IsEmbedded && File.Exists(settings.NodesFile) ? ObstacleOfEngine(settings)
+            : running is { Watchdog: null } && settings.Watchdog is { } added && IsInUse(added)
+                ? $"another program is using the watchdog device {added}"
+            : running is not null && (givenName ?? settings.Name) != running.Name
+                ? $"the node name would change from {running.Name} to {settings.Name} (to keep it, set 'name = {running.Name}' in {nodeFile})"
+            : settings.IsEmbedded && (running is { IsEmbedded: true } || File.Exists(settings.NodesFile))
+                ? ObstacleOfEngine(settings)
             : null;
     }
 
@@ -26,5 +34,12 @@ internal static class RestartCheck
         var files = EngineFiles.Of(settings);
         using var key = files.ReadKey(out var keyError);
         return files.ReadNodes(out var error) is null ? error : key is null ? keyError : null;
+    }
+
+    // Opening the device would arm it.
+    private static bool IsInUse(string device)
+    {
+        var name = Path.GetFileName(device) is var own and not "watchdog" ? own : "watchdog0";
+        return KernelFile.Read($"/sys/class/watchdog/{name}/state").Trim() == "active";
     }
 }

@@ -9,6 +9,15 @@ internal static class ClusterState
     private static readonly string[] s_prefixes =
         ["log.db", "history.", "invitations", "local-events.json", "state-times.json", SharedSecretFile.FileName];
 
+    /// <summary>Deletes the record of what runs on this host, so that another cluster does not stop it.</summary>
+    public static void ForgetResources(NodeSettings settings)
+    {
+        if (Directory.Exists(settings.DefinitionDirectory))
+        {
+            Directory.Delete(settings.DefinitionDirectory, recursive: true);
+        }
+    }
+
     /// <summary>Moves the files to a new directory in the state directory. The daemon must not be using them.</summary>
     /// <returns>The directory, and an error message that is empty on success.</returns>
     public static (string Directory, string Error) MoveAside(NodeSettings settings, string prefix)
@@ -38,6 +47,7 @@ internal static class ClusterState
                 move(path, Path.Combine(directory, Path.GetFileName(path)));
             }
 
+            ForgetResources(settings);
             return (directory, "");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or System.Text.Json.JsonException)

@@ -69,7 +69,7 @@ internal static class ClusterSamples
 
         foreach (var resource in status.Resources)
         {
-            AddStates(snapshot, resource, resource.Members.Count > 0 ? resource.Id : "");
+            AddStates(snapshot, plan, resource, resource.Members.Count > 0 ? resource.Id : "");
         }
 
         AddPlanned(snapshot, plan, view.Cib.Configuration);
@@ -130,11 +130,11 @@ internal static class ClusterSamples
         }
     }
 
-    private static void AddStates(MetricsSnapshot snapshot, ResourceReply resource, string group)
+    private static void AddStates(MetricsSnapshot snapshot, Plan plan, ResourceReply resource, string group)
     {
         foreach (var member in resource.Members)
         {
-            AddStates(snapshot, member, group);
+            AddStates(snapshot, plan, member, group);
         }
 
         if (resource.Members.Count > 0)
@@ -142,9 +142,14 @@ internal static class ClusterSamples
             return;
         }
 
+        var instances = resource.On.Count < 2 ? []
+            : plan.Resources.FirstOrDefault(one => one.Id == resource.Id)?.Instances ?? [];
         foreach (var node in resource.On.DefaultIfEmpty(""))
         {
-            var state = resource.State == "promoted" && !resource.PromotedOn.Contains(node) ? "unpromoted" : resource.State;
+            var state = instances.FirstOrDefault(one => one.ActiveOn.Contains(node)) is not { } instance ? resource.State
+                : plan.Nodes.Any(one => one.Name == node && one.IsUnclean) ? "unknown" : StatusView.StateOf(instance);
+            state = state is not ("started" or "promoted") || resource.PromotedOn.Count == 0 ? state
+                : resource.PromotedOn.Contains(node) ? "promoted" : "unpromoted";
             snapshot.Add(
                 ClusterMetrics.ResourceState, 1, ("resource", resource.Id), ("node", node), ("state", state),
                 ("agent", resource.Agent), ("group", group));

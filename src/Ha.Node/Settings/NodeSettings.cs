@@ -49,7 +49,7 @@ internal sealed record NodeSettings
     public string OperationDirectory => $"{Path.GetDirectoryName(Socket) ?? "/run/ha"}-operations";
 
     /// <summary>The directory with the definitions that this host's resources were started with.</summary>
-    public string DefinitionDirectory => Path.Combine(Path.GetDirectoryName(Socket) ?? "/run/ha", "started");
+    public string DefinitionDirectory => Path.Combine(Path.GetDirectoryName(Socket) ?? "/run/ha", "definitions");
 
     /// <summary>The path of the file in which the daemon records the watchdog's state for a restarted daemon. Only a
     /// reboot clears it.</summary>

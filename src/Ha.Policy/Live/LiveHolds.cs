@@ -62,6 +62,12 @@ internal sealed class LiveHolds
         }
     }
 
+    /// <summary>Returns true for a probe of a daemon that has just started. Stops on its node wait for it, except if
+    /// the resource was renamed.</summary>
+    public static bool IsFirstProbe(PolicyRun run, PolicyAction probe) =>
+        run.Now < probe.Node?.State?.ProcessSince + LiveInput.DaemonGraceSeconds
+        && !RenamedResources.HasOldName(run.Cib, probe);
+
     /// <summary>The live migrations whose source has not been stopped yet.</summary>
     public List<OpenMigration> Migrations { get; }
 
@@ -245,7 +251,7 @@ internal sealed class LiveHolds
     private void Collect(PolicyAction action)
     {
         if (action is not { IntervalMs: 0, IsOptional: false, IsRunnable: true, Resource: { } resource,
-            Node: { State: { } state } node })
+            Node: { State: not null } node })
         {
             return;
         }
@@ -253,7 +259,7 @@ internal sealed class LiveHolds
         if (action.Is(Tasks.Monitor))
         {
             (CollectionsMarshal.GetValueRefOrAddDefault(_probes, resource.HistoryId, out _) ??= []).Add(action);
-            if (_run.Now < state.ProcessSince + LiveInput.DaemonGraceSeconds)
+            if (IsFirstProbe(_run, action))
             {
                 (CollectionsMarshal.GetValueRefOrAddDefault(_firstProbes, node, out _) ??= []).Add(action);
             }

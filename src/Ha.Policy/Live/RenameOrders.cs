@@ -11,22 +11,23 @@ namespace Ha.Policy.Live;
 internal static class RenameOrders
 {
     /// <summary>Returns the graph with the additional orderings.</summary>
-    public static List<Synapse> AddTo(List<Synapse> synapses, long now)
+    public static List<Synapse> AddTo(List<Synapse> synapses, PolicyRun run)
     {
-        // A surplus instance of a clone is removed too, but the clone's constraints still order its stop. Just after a
-        // daemon has started, its stops wait for its probes (LiveHolds), so the reverse order would be a deadlock.
+        // A surplus instance of a clone is removed too, but the clone's constraints still order its stop.
         var orphanStops = synapses.Select(synapse => synapse.Action)
             .Where(action => action is { IsPseudo: false, Resource: { IsRemoved: true, Parent: null } }
-                && action.Is(Tasks.Stop) && !(now < action.Node?.State?.ProcessSince + LiveInput.DaemonGraceSeconds))
+                && action.Is(Tasks.Stop))
             .ToLookup(stop => (stop.Node, stop.Resource!.Agent?.Type));
         if (orphanStops.Count == 0)
         {
             return synapses;
         }
 
+        // The stops of a daemon that has just started wait for its probes, so the reverse order would be a deadlock.
         var probes = synapses.Select(synapse => synapse.Action)
             .Where(action => action is { IntervalMs: 0, Resource: { IsRemoved: false } added }
-                && action.Is(Tasks.Monitor) && orphanStops.Contains((action.Node, added.Agent?.Type)))
+                && action.Is(Tasks.Monitor) && orphanStops.Contains((action.Node, added.Agent?.Type))
+                && !LiveHolds.IsFirstProbe(run, action))
             .ToHashSet();
         var renamed = probes.SelectMany(probe => orphanStops[(probe.Node, probe.Resource!.Agent?.Type)]).ToHashSet();
         var dependents = StopsAfter(probes, synapses).Except(renamed).ToHashSet();

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 
@@ -19,6 +20,11 @@ public static class RenamedResources
             }).ToValueList(),
         },
     };
+
+    /// <summary>Returns true if the probed resource may be running on the node under a removed name.</summary>
+    internal static bool HasOldName(Cib cib, PolicyAction probe) =>
+        !cib.Status.Former.IsEmpty && probe.Node?.State is { } state && ActivityChecks.PossiblyRunning(state)
+            .Any(old => ServiceIdentity.NewNameOf(cib, old) == probe.Resource!.Source.Id);
 
     /// <summary>Returns the managed resources that run on a node where they also run under a removed name.</summary>
     internal static List<string> NewNames(Cib cib, NodeState state)

@@ -27,8 +27,8 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
     /// <param name="warn">Logs a file that cannot be read or written.</param>
     public StartedDefinitionFiles(string directory, StartRecord started, Action<string> warn)
     {
-        (_directory, _warn) = (directory, warn);
-        foreach (var path in Directory.Exists(directory) ? Directory.GetFiles(directory, $"*{Suffix}") : [])
+        (_directory, _warn, WasKept) = (directory, warn, Directory.Exists(directory));
+        foreach (var path in WasKept ? Directory.GetFiles(directory, $"*{Suffix}") : [])
         {
             if (Parse(KernelFile.Read(path)) is not var (resource, definition))
             {

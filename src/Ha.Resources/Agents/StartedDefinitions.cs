@@ -26,6 +26,9 @@ public class StartedDefinitions
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, StartedDefinition> _byResource = new(StringComparer.Ordinal);
 
+    /// <summary>True if an earlier daemon has recorded definitions since the host booted.</summary>
+    public bool WasKept { get; protected init; }
+
     /// <summary>Returns all definitions, sorted by resource.</summary>
     public List<KeyValuePair<string, StartedDefinition>> All()
     {

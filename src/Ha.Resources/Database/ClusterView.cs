@@ -52,6 +52,10 @@ public sealed record ClusterView(
     /// replicas; 0 if there is none.</summary>
     public int LossyEra { get; init; }
 
+    /// <summary>True if this part of the cluster was down, and has continued with its own log after an administrator
+    /// confirmed that the rest is off. The rest may have committed later records.</summary>
+    public bool MayBeOutdated { get; init; }
+
     /// <summary>True if the record names this node as the primary.</summary>
     public bool IsLastPrimary => Record?.Primary == Self;
 

@@ -22,6 +22,10 @@ public static class DatabaseNames
     /// <summary>Cluster option: the <see cref="ClusterView.LossyEra"/>.</summary>
     public const string LossyEra = "lossy";
 
+    /// <summary>Cluster option: the serial of a record that an absent node may have replaced in its own log; see
+    /// <see cref="ClusterView.MayBeOutdated"/>.</summary>
+    public const string Outdated = "outdated";
+
     /// <summary>Cluster option: the databases that a MariaDB or MySQL primary has.</summary>
     public const string Databases = "databases";
 

@@ -193,6 +193,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
                 .Select(node => (Node: node, Score: ScoreOf(node))).Where(one => one.Score is not null)
                 .Select(one => (one.Node, one.Score!.Value)).ToValueList(),
             Accepted = AcceptedLoss,
+            MayBeOutdated = Option(DatabaseNames.Outdated) == record?.Serial.ToString(CultureInfo.InvariantCulture),
             Final = final is not null && final.Serial == record?.Serial ? final.Position : null,
             UncheckedAfter = UncheckedAfter,
             Request = Published(self, DatabaseNames.Request) ?? "",

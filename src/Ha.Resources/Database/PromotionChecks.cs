@@ -98,8 +98,8 @@ public static class PromotionChecks
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
             .ToList();
-        var answer = cluster.IsLastPrimary
-            ? DecideLastPrimary(view, record, peers) : DecideStandby(view, record, peers);
+        var answer = WhyOutdated(view, peers)
+            ?? (cluster.IsLastPrimary ? DecideLastPrimary(view, record, peers) : DecideStandby(view, record, peers));
         return answer is PromotionAnswer.No && cluster.Accepted is not null ? DecideAccepted(view, peers) : answer;
     }
 
@@ -124,6 +124,18 @@ public static class PromotionChecks
     /// <summary>Returns the sorted names, separated by commas.</summary>
     public static string Names(IEnumerable<string> nodes) =>
         string.Join(", ", nodes.Order(StringComparer.Ordinal)) is { Length: > 0 } names ? names : "none";
+
+    // An outdated record says nothing about where the last writes are, so only the positions of all nodes count.
+    private static PromotionAnswer.No? WhyOutdated(PromotionView view, List<DataReport> peers)
+    {
+        var cluster = view.Cluster;
+        var ahead = cluster.Nodes.Where(node => !HasReported(cluster, node)
+            || peers.Exists(report => report.Node == node && report.Position > view.Own.Position)).ToList();
+        return !cluster.MayBeOutdated || !view.Policy.MayWriteAlone || ahead.Count == 0 ? null
+            : new PromotionAnswer.No(
+                $"{Names(ahead)} may have accepted writes alone while {cluster.Self} was down",
+                $"Start {Names(ahead)}. To accept the possible data loss, run '{cluster.AcceptLossCommand}'");
+    }
 
     // A standby that is ahead on an earlier timeline has only transactions that the promotion discarded, unless the
     // last primary has itself lost some since.

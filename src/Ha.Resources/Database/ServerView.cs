@@ -140,6 +140,9 @@ public sealed record DatabasePolicy
     /// <summary>True if the reports say which data has a log of its own (<see cref="DataReport.OwnLog"/>).</summary>
     public bool ReportsOwnLog { get; init; }
 
+    /// <summary>True if a primary may acknowledge writes that no standby has.</summary>
+    public bool MayWriteAlone { get; init; }
+
     /// <summary>The number of bytes that may be lost under asynchronous replication; null for none.</summary>
     public ulong? MaxLoss { get; init; }
 

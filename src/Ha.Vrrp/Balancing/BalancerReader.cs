@@ -12,6 +12,8 @@ namespace Ha.Vrrp.Balancing;
 /// <summary>Reads and validates load balancers.</summary>
 internal static class BalancerReader
 {
+    private const int MysqlPort = 3306;
+
     private const int MaxRuns = 1000;
     private static readonly TimeSpan s_day = TimeSpan.FromDays(1);
 
@@ -80,6 +82,16 @@ internal static class BalancerReader
             diagnostics.Error(
                 "HA2181", PlaceOf(same.Last().Origin), $"the balancers '{same.First().Id}' and '{same.Last().Id}' both listen on {same.Key}",
                 "merge them, or change the address or port of one");
+        }
+
+        static bool IsBare(ServerCheck? check, int? port) =>
+            check is { Http: null, Command.IsEmpty: true } && (check.Port ?? port) == MysqlPort;
+        foreach (var balancer in balancers.Where(one => one.ServersOf.Length > 0 ? IsBare(one.Check, one.Port)
+            : one.Servers.Any(server => IsBare(server.Check, server.Target?.Port))))
+        {
+            diagnostics.Warning(
+                "HA2183", PlaceOf(balancer.Origin), $"MariaDB and MySQL count each TCP check of '{balancer.Id}' as a connection error, and block the director after max_connect_errors",
+                "set skip-name-resolve on the servers, or use a check command that logs in");
         }
 
         if (balancers.Count > Balancer.MaxBalancers

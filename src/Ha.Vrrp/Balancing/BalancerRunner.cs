@@ -123,6 +123,7 @@ internal sealed class BalancerRunner(
         var servers = ServerRules.Decide(
             balancer, candidates, server => _watches[server.Target!].Health,
             server => DirectorHost.RouteTo(server.Target!.Address) ?? LastRouteOf(server));
+        servers = DirectorHost.WithoutUnforwarded(balancer, servers);
         if (_failures == 0 || time.GetElapsedTime(_failedAt) >= s_retryPause)
         {
             _error = await Install(balancer, servers);
@@ -176,6 +177,13 @@ internal sealed class BalancerRunner(
     private async Task<string> Install(Balancer balancer, List<ServerStatus> servers)
     {
         var (name, before) = (new TableName(balancer.IsIpv6, table), _installed);
+        if (before is null && servers.Exists(one => one.State == ServerState.Checking)
+            && Nftables.Fingerprint(name) is [_, ..])
+        {
+            // The rules of the previous process stay until the first checks have ended.
+            return "";
+        }
+
         var isIntact = before is not null && (Nftables.Fingerprint(before.Table) is not { } found
             || (found.Length > 0 && found == before.Fingerprint));
         if (isIntact && before!.Balancer == balancer && before.Servers.SequenceEqual(servers))

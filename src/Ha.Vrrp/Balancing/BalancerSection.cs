@@ -90,7 +90,8 @@ internal static class BalancerSection
     {
         foreach (var top in configuration.Resources)
         {
-            if (ResourceTree.PrimitivesOutsideBundles(top).FirstOrDefault(one => Holds(one, address)) is not { } holder)
+            if (ResourceTree.PrimitivesOutsideBundles(top)
+                .FirstOrDefault(one => Holds(configuration.WithTemplate(one), address)) is not { } holder)
             {
                 continue;
             }

@@ -29,7 +29,9 @@ internal static class ClusterServerRules
             var target = TargetOf(node, members, balancer) is { } own && targets.Add(own) ? own : null;
             var known = previous.FirstOrDefault(one => one.Server.Name == node.Name && one.Server.Target is not null);
             var (state, reason) = StateOn(cib.Status.Find(node.Name), parts, balancer.ServersOf)
-                ?? (known?.State ?? ServerState.In, known?.Reason ?? "");
+                ?? (IsNeverProbed(cib, node.Name, parts)
+                    ? (ServerState.Stopped, $"{balancer.ServersOf} is not probed on this node")
+                    : (known?.State ?? ServerState.In, known?.Reason ?? ""));
             var status = new ServerStatus(new Server(node.Name, target, 1, balancer.Check), state, reason);
             servers.Add(target is null && state == ServerState.In
                 ? status.Out(
@@ -70,6 +72,14 @@ internal static class ClusterServerRules
             ?? [.. members?.Find(node.Name)?.Addresses ?? [], .. node.Addresses])
         .Select(EndpointText.Address).FirstOrDefault(one => one?.AddressFamily == balancer.Listen.AddressFamily)
         is { } address ? new IPEndPoint(address, balancer.Port) : null;
+
+    // A node that resource-discovery excludes never gets a history for the resource, although it has one for others.
+    private static bool IsNeverProbed(Cib cib, string node, List<string> parts) =>
+        cib.Status.Find(node)?.History is { IsEmpty: false } known
+        && !known.Any(history => parts.Contains(InstanceId.ResourceOf(history.ResourceId)))
+        && cib.Configuration.Constraints.OfType<LocationConstraint>().Any(location =>
+            location.ResourceDiscovery is "never" or "exclusive"
+            && (location.Resource is not { } id || PartsOf(cib.Configuration, id).Intersect(parts).Any()));
 
     // Returns null if the node has not been probed yet.
     private static (ServerState State, string Reason)? StateOn(NodeState? node, List<string> parts, string resource)

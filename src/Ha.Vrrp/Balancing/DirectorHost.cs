@@ -37,19 +37,14 @@ internal static class DirectorHost
         return socket.OpenError == 0 ? route : null;
     }
 
-    /// <summary>Returns whether this host is the balancer's director, and what keeps it from forwarding.</summary>
+    /// <summary>Returns whether this host is the balancer's director, and what keeps it from serving.</summary>
     public static (bool IsActive, string Problem) Inspect(Balancer balancer, IReadOnlyList<ServerStatus> servers)
     {
         var devices = Netlink.List(out var error).Where(one => one.Address.Equals(balancer.Listen.Address))
             .Select(one => one.Device).ToList();
         var used = servers.Where(status => status.State == ServerState.In).ToList();
         var problem = "";
-        if (balancer.Forward != Forwarding.Direct && used.Exists(status => !status.IsLocal)
-            && !Forwards(balancer.IsIpv6))
-        {
-            problem = $"IP forwarding is off; set the sysctl {(balancer.IsIpv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward")} to 1";
-        }
-        else if (balancer.Forward == Forwarding.Direct && error == 0 && devices.Count == 0
+        if (balancer.Forward == Forwarding.Direct && error == 0 && devices.Count == 0
             && used.Exists(status => status.IsLocal && !IPAddress.IsLoopback(status.Server.Target!.Address)))
         {
             problem = $"this host is a server with direct routing, but would drop the clients' packets; add {balancer.Listen.Address} to its interface lo";
@@ -57,6 +52,13 @@ internal static class DirectorHost
 
         return (devices.Exists(device => device != LoopbackIndex), problem);
     }
+
+    /// <summary>Takes out the servers on other hosts if NAT cannot reach them.</summary>
+    public static List<ServerStatus> WithoutUnforwarded(Balancer balancer, List<ServerStatus> servers) =>
+        balancer.Forward == Forwarding.Direct || Forwards(balancer.IsIpv6) ? servers
+            : servers.ConvertAll(one => one is not { State: ServerState.In, IsLocal: false } ? one : one.Out(
+                ServerState.Failing,
+                $"IP forwarding is off on the director; set the sysctl {(balancer.IsIpv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward")} to 1"));
 
     // IPv4 forwarding can be enabled for single interfaces, so any one counts.
     private static bool Forwards(bool isIpv6)

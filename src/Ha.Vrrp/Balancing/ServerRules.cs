@@ -77,8 +77,8 @@ internal static class ServerRules
         var isTurning = inARow >= (result.IsGood ? check.Rise : check.Fall);
         return new ServerHealth(
             isTurning ? result.IsGood : before.IsGood, isTurning ? 0 : inARow,
-            result.IsUnreachable ? Math.Min(before.Silent + 1, check.Fall) : 0,
-            result.IsGood ? before.Failure : result.Failure);
+            result.IsUnreachable ? Math.Min(before.Silent + 1, SilentRuns(check)) : 0,
+            result.IsGood || (result.IsUnreachable && before.Silent > 0) ? before.Failure : result.Failure);
     }
 
     /// <summary>Takes out a server that has weight 0 or that an administrator has drained.</summary>
@@ -116,6 +116,10 @@ internal static class ServerRules
     /// <summary>True if persistence still assigns clients to the server.</summary>
     public static bool KeepsClients(ServerState state) => state is ServerState.In or ServerState.Checking;
 
+    // An overloaded server drops new connections but serves the open ones, so those are reset only after 10 s.
+    private static int SilentRuns(ServerCheck check) =>
+        Math.Max(check.Fall, (int)Math.Ceiling(TimeSpan.FromSeconds(10) / (check.Timeout + check.Interval)));
+
     private static ServerStatus Decide(
         Balancer balancer, ServerStatus status, Func<Server, ServerHealth?> healthOf, Func<Server, ServerRoute> routeOf)
     {
@@ -138,7 +142,7 @@ internal static class ServerRules
             null => status.Out(ServerState.Checking, "its first health check is running"),
             { IsGood: true } => status,
             var health => status.Out(
-                health.Silent >= check.Fall ? ServerState.Unreachable : ServerState.Failing, health.Failure),
+                health.Silent >= SilentRuns(check) ? ServerState.Unreachable : ServerState.Failing, health.Failure),
         };
     }
 }

@@ -52,7 +52,10 @@ public static class VrrpReader
         {
             var scope = new FileScope(root, "", context);
             section = scope.Object("vrrp") is { } vrrp ? Read(vrrp) : null;
-            if (BalancerReader.ReadStandalone(scope) is { IsEmpty: false } balancers)
+
+            // The balancers of a cluster's file belong to the cluster.
+            if (root.Fields.All(field => field.Name is not ("cluster" or "resources"))
+                && BalancerReader.ReadStandalone(scope) is { IsEmpty: false } balancers)
             {
                 section = (section ?? new VrrpSection()) with { Balancers = balancers };
             }

@@ -27,6 +27,13 @@ internal static class KeepalivedVirtualServer
             return;
         }
 
+        // These schedulers keep a standby server unused, so spreading the connections could corrupt a database.
+        if (Last(block, "lb_algo", "lvs_sched") is { Value: "fo" or "ovf" } ordered)
+        {
+            Skip(file, block, $"{ordered.Name} {ordered.Value} is not supported");
+            return;
+        }
+
         var services = ServicesOf(file, block);
         var settings = services.Count == 0 ? [] : SettingsOf(file, block, method);
         foreach (var (index, listen) in services.Index())
@@ -149,8 +156,8 @@ internal static class KeepalivedVirtualServer
             case "sh" or "mh" when Last(block, "sh-port", "mh-port") is null:
                 settings.Add(("source-hash", HoconWriter.Text("true")));
                 break;
-            case "fo" or "ovf" or "dh" or "lblc" or "lblcr":
-                file.Lose(scheduler, $"{scheduler.Value} is not supported and was replaced by {spreading}, which uses all servers at once; for a standby server, use sorry_server");
+            case "dh" or "lblc" or "lblcr":
+                file.Lose(scheduler, $"{scheduler.Value} is not supported and was replaced by {spreading}");
                 break;
             case "rr" or "wrr" when method == "NAT":
                 break;

@@ -86,8 +86,18 @@ public sealed class SafeApplyTests : IAsyncLifetime
     [InlineData("watchdog = /nonexistent/watchdog", "/nonexistent/watchdog does not exist")]
     public void A_restart_keeps_the_resources_only_if_the_next_daemon_can_start(string text, string? obstacle)
     {
-        var found = Ha.Node.Hosting.RestartCheck.Obstacle(Write("node.conf", $"nodes-file = \"{_node.Folder}/none\"\n{text}"));
+        var found = Ha.Node.Hosting.RestartCheck.Obstacle(Write("node.conf", $"nodes-file = \"{_node.Folder}/none\"\n{text}"), null);
         Assert.True(obstacle is null ? found is null : found?.Contains(obstacle, StringComparison.Ordinal), found);
+    }
+
+    [Theory]
+    [InlineData("name = other", "the node name would change from n1 to other")]
+    [InlineData("name = n1", "none")]
+    public void A_restart_does_not_keep_the_resources_if_the_node_would_not_rejoin(string text, string obstacle)
+    {
+        var path = Write("node.conf", $"engine = embedded\nnodes-file = \"{_node.Folder}/none\"\n{text}");
+        var running = new Ha.Node.Settings.NodeSettings { Name = "n1", Engine = "embedded" };
+        Assert.Contains(obstacle, Ha.Node.Hosting.RestartCheck.Obstacle(path, running), StringComparison.Ordinal);
     }
 
     [Fact]

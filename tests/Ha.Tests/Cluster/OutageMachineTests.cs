@@ -32,4 +32,18 @@ public sealed class OutageMachineTests
         Assert.Empty(OutageMachine.Step(state, inactive, s_restart, now).Events);
         Assert.Equal(expected.Length > 0 ? 1 : 0, OutageMachine.Step(state, s_active, s_restart, now).Events.Count);
     }
+
+    [Theory]
+    [InlineData(1, 119, 0)]
+    [InlineData(1, 120, 1)]
+    [InlineData(0, 120, 0)]
+    public void A_configured_node_that_boots_without_quorum_reports_it(int revision, int seconds, int count)
+    {
+        var view = s_active with
+        {
+            Cib = Cib.Empty with { Revision = revision },
+            Epoch = new EpochState.Inactive("why", false, TimeSpan.Zero),
+        };
+        Assert.Equal(count, OutageMachine.Step(OutageState.None, view, s_restart, TimeSpan.FromSeconds(seconds)).Events.Count);
+    }
 }

@@ -51,6 +51,29 @@ public sealed class PromotionAdviceTests
     }
 
     [Theory]
+    [InlineData("n1", true, false, false)]
+    [InlineData("n2", true, false, false)]
+    [InlineData("n1", false, false, true)]
+    [InlineData("n1", true, true, true)]
+    public void An_outdated_record_promotes_no_server_if_the_absent_node_may_have_written_alone(
+        string primary, bool mayWriteAlone, bool isAccepted, bool isPromoted)
+    {
+        Assert.True(SyncRecord.TryParse($"7 9 {primary} 1 1:0/100 {(primary == "n1" ? "n2" : "n1")}", out var record));
+        var cluster = new ClusterView("db", "n2", record, ["n1", "n2"], ["n2"])
+        {
+            MayBeOutdated = true,
+            Accepted = isAccepted ? new AcceptedLoss(7, null) : null,
+        };
+        var own = new DataReport("n2", 9, new WalPosition(1, 0x100), IsAtRest: true);
+
+        var answer = PromotionChecks.Decide(
+            new PromotionView(cluster, own, new DatabasePolicy { MayWriteAlone = mayWriteAlone }) { IsPollOver = true });
+
+        Assert.Equal(isPromoted, answer is PromotionAnswer.Yes);
+        Assert.Equal(isAccepted, answer is PromotionAnswer.Yes { Unchecked: ["n1"] });
+    }
+
+    [Theory]
     [InlineData("1:0/50", "may exist only on n1")]
     [InlineData("2:0/900", "may have a different history")]
     public void After_a_failed_promotion_of_adopted_data_no_other_node_is_promoted(string position, string reason)

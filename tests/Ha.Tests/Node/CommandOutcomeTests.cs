@@ -22,6 +22,8 @@ public sealed class CommandOutcomeTests
 
         """;
 
+    private const string Database = "resources.db.agent = \"ocf:lab:db\"\nclones.db-clone { of = db, meta.promotable = true }\n";
+
     private readonly PolicyWorld _world = new(0);
 
     [Theory]
@@ -120,6 +122,69 @@ public sealed class CommandOutcomeTests
         Assert.Equal(
             ["app n1", "app n2", "fs n1", "fs n2"],
             ResumeProbes.Plan(paused, _world.Cib, _world.Now)!.Actions.Select(one => $"{one.ResourceId} {one.Node}").Order());
+    }
+
+    [Fact]
+    public void The_primitive_of_a_promotable_clone_cannot_be_moved()
+    {
+        Start(Database);
+        var request = new GuardedChange(new CibChange.RequestMove("db", "n2", "", 0), null, false, IsForced: true);
+        var verdict = Assert.IsType<GuardVerdict.Invalid>(ChangeGuard.Check(_world.Cib, true, request, _world.Now));
+        Assert.EndsWith("run 'ha move db-clone'.", verdict.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_database_is_down_until_its_promotion_has_finished()
+    {
+        Start(Database);
+        Do("attribute n1 master-db 100", "begin");
+        Assert.Equal("DOWN", Status().State);
+        Do("settle");
+        Assert.Equal("HEALTHY", Status().State);
+    }
+
+    [Fact]
+    public void A_database_without_a_primary_is_down_although_a_replica_is_in_maintenance_mode()
+    {
+        Start(Database);
+        Do("attribute n1 master-db 100", "settle", "attribute n2 maintenance true", "settle");
+        Assert.Equal("DEGRADED", Status().State);
+        Do("attribute n1 standby on", "settle");
+        Assert.Equal("DOWN", Status().State);
+    }
+
+    [Fact]
+    public void A_start_that_fails_after_maintenance_mode_is_a_failure_of_the_resume()
+    {
+        Start("resources.late { agent = \"ocf:lab:app\", meta.target-role = Stopped }");
+        Do("property maintenance-mode true", "meta late target-role Started", "settle");
+        Do("answer start late on n1 rc 1", "answer start late on n2 rc 1");
+        var (before, resume) = (_world.Cib, new CibChange.SetProperty("maintenance-mode", null, ""));
+        _world.Apply(resume);
+        Do("settle");
+        Assert.Equal("late", Assert.Single(OutcomeView.Failures(resume, before, _world.Cib, _world.Now)).Text.Split(' ')[0]);
+    }
+
+    [Fact]
+    public void Nothing_is_restarted_while_starts_wait_for_fencing()
+    {
+        Start("");
+        var restart = new CibChange.SetMeta("web", RestartRequests.Attribute, "true", "");
+        Assert.Null(FeasibilityView.WhyUnachievable(_world.Cib, restart, _world.Now));
+        Do("lose n2");
+        Assert.StartsWith(
+            "Resources that stop now cannot start again until n2 is fenced",
+            FeasibilityView.WhyUnachievable(_world.Cib, restart, _world.Now), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", null)]
+    [InlineData("constraints.location.ban { rsc = web, node = n2, score = \"-INFINITY\" }", "no other node can run fs, app")]
+    [InlineData("nodes.n1.votes = 2", "the other nodes would lose quorum during the reboot")]
+    public void A_node_is_not_patched_if_that_causes_an_outage(string more, string? why)
+    {
+        Start(more);
+        Assert.Equal(why, PatchRules.WhyNeeded(_world.Cib, "n1", reboots: true, _world.Now));
     }
 
     private void Start(string more)

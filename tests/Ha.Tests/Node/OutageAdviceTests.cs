@@ -85,6 +85,10 @@ public sealed class OutageAdviceTests
             "the replica on n2 is 30 s behind",
             FeasibilityView.WhyUnachievable(lagging, new CibChange.RequestMove("db-clone", null, "", _world.Now), _world.Now),
             StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Draining n1 needs a switchover of db, but the replica on n2 is 30 s behind",
+            FeasibilityView.WhyUnachievable(lagging, new CibChange.SetAttribute("n1", "standby", "on", true, ""), _world.Now),
+            StringComparison.Ordinal);
         Assert.Null(DatabaseCommands.Refusal(database, "n3", "reclone"));
         Assert.StartsWith("db is not running on n3", DatabaseCommands.Refusal(database, "n3", "restart"), StringComparison.Ordinal);
     }

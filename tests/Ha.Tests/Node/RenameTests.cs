@@ -81,13 +81,14 @@ public sealed class RenameTests
     }
 
     [Theory]
-    [InlineData(null)]
-    [InlineData("shop")]
-    public void A_rename_in_maintenance_mode_restarts_the_service_on_resume_as_previewed(string? paused)
+    [InlineData(null, 30)]
+    [InlineData("shop", 30)]
+    [InlineData(null, 1)]
+    public void A_rename_in_maintenance_mode_restarts_the_service_on_resume_as_previewed(string? paused, int uptime)
     {
         CibChange Pause(string? value) => paused is null ? new CibChange.SetProperty("maintenance-mode", value, "")
             : new CibChange.SetMeta(paused, "maintenance", value, "");
-        Do("pass 30");
+        Do($"pass {uptime}");
         _world.Apply(Pause("true"));
         Do("settle");
         var node = _world.Cib.Status.Nodes

@@ -76,6 +76,15 @@ public sealed class RunningChangeTests
         Assert.Contains(why ?? "", refusal ?? "", StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_paused_member_of_a_paused_group_can_be_resumed()
+    {
+        Begin(Guest + "groups.g.members = [vm]", "meta g maintenance true");
+        _world.Apply(new CibChange.SetMeta("vm", "maintenance", "true", ""));
+        Assert.All((string[])["vm", "g"], id => Assert.Null(FeasibilityView.WhyUnachievable(
+            _world.Cib, new CibChange.SetMeta(id, "maintenance", null, ""), _world.Now)));
+    }
+
     [Theory]
     [InlineData("settle", false)]
     [InlineData("attribute n2 standby on", true)]

@@ -86,7 +86,8 @@ internal static class ChangeRun
             call.Note($"Warning: {loss}");
         }
 
-        if (!request.IsForced && await DisruptionPrompt.Refusal(call, client, cib, change, now, cancel) is { } refusal)
+        if (request is { IsForced: false, IsDryRun: false }
+            && await DisruptionPrompt.Refusal(call, client, cib, change, now, cancel) is { } refusal)
         {
             return call.Fail(ExitCode.Refused, refusal);
         }

@@ -1,5 +1,6 @@
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.Cli.Commands.Config;
 using Ha.Cli.Text;
 using Ha.Hocon;
@@ -38,6 +39,11 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
         if (!state.Active || cib.Status.Nodes.Any(node => node is { IsMember: true, Join: "pending" }))
         {
             warnings.Add("A node is still joining, or the cluster is waiting for quorum or fencing. The cluster may therefore start, stop or fence more than this preview shows.");
+        }
+
+        if (FeasibilityView.WhyNotStartedAgain(cib, set, now) is { } unfenced)
+        {
+            warnings.Add($"{unfenced}.");
         }
 
         if (IsDryRun)

@@ -75,6 +75,8 @@ internal static class DisruptionPrompt
     }
 
     private static List<string> WithoutDaemon(Cib cib, CibChange change, long now) =>
-        PreviewView.FencedOnResume(cib, change, now)
+        PreviewView.FencedOnResume(
+                cib, change, now,
+                includesFiles: cib.Status.Nodes.Any(node => node is { IsMember: true, IsProcessUp: not true }))
             .FindAll(node => cib.Status.Find(node) is { IsMember: true, IsProcessUp: not true });
 }

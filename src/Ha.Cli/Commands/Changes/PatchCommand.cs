@@ -61,12 +61,15 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private int Preview(bool reboots)
     {
-        var obstacle = Held is { } held ? $"patching is in progress or has failed on {held.Node}" : PatchRules.WhyNotReady(_status);
+        var obstacle = Held is { } held ? $"patching is in progress or has failed on {held.Node}" : WhyNotReady(reboots);
         return Done(
             (obstacle is null ? "" : $"Patching cannot begin now, because {obstacle}. ")
                 + $"Would drain {Self}, run the command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
             isChanged: false);
     }
+
+    private string? WhyNotReady(bool reboots) =>
+        PatchRules.WhyNotReady(_status) ?? PatchRules.WhyNeeded(_cib, Self, reboots, Now);
 
     private int Done(string text, bool isChanged = true)
     {
@@ -100,7 +103,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private async Task<int> Patch(string[] program, bool reboots)
     {
-        if (await TakeLock() is var code and not ExitCode.Ok)
+        if (await TakeLock(reboots) is var code and not ExitCode.Ok)
         {
             return code;
         }
@@ -133,7 +136,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     }
 
     // Another node's patch ends by its deadline, so the wait for it needs no limit of its own.
-    private async Task<int> TakeLock()
+    private async Task<int> TakeLock(bool reboots)
     {
         var (freeSince, waitingFor) = (Now, "");
         for (; ; await Pause())
@@ -159,7 +162,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             // After its own failure, this node is usually still drained, which makes the cluster degraded.
             var isRetry = Held is not null && _status.State != "DOWN"
                 && _status.Nodes.All(node => node.State == "online" || node.Name == Self);
-            var obstacle = _error?.Text.TrimEnd('.') ?? (isOthers ? "this node has no quorum" : isRetry ? null : PatchRules.WhyNotReady(_status));
+            var obstacle = _error?.Text.TrimEnd('.') ?? (isOthers ? "this node has no quorum" : isRetry ? null : WhyNotReady(reboots));
             var own = new PatchLock(Self, PatchPhase.Running, Now + (long)limit.TotalSeconds);
             if (obstacle is null && await Commit(PatchLock.Replace(_cib, own, $"began to patch {Self}")))
             {

@@ -244,12 +244,6 @@ internal static class ChangeStages
     private static void ForceRestart(
         PolicyRun run, PolicyResource resource, PolicyNode node, string task, int interval)
     {
-        // The start would never run, so every plan would schedule the monitors that follow it again.
-        if (run.IsLive && !resource.IsManaged && interval == 0)
-        {
-            return;
-        }
-
         var action = ActionTable.Get(
             run, resource, ActionTable.Key(resource.Id, task, interval), task, null, isOptional: false);
         action.Reason = PacemakerReasons.DefinitionChange;

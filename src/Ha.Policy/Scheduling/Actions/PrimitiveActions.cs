@@ -66,7 +66,13 @@ internal static class PrimitiveActions
 
         RoleChanges.Restart(run, resource, current, mustStop, mustPromote);
         RoleChanges.Change(run, resource);
-        RecurringActions.Create(run, resource);
+
+        // An unmanaged resource stays in the middle of its migration, where a monitor would wait forever.
+        if (!run.IsLive || resource.IsManaged || resource.DanglingMigrations.Count == 0)
+        {
+            RecurringActions.Create(run, resource);
+        }
+
         if (isMigrating)
         {
             Migrations.Create(run, resource, current!);

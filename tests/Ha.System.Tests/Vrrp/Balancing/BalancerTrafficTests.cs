@@ -168,12 +168,13 @@ public sealed class BalancerTrafficTests : IDisposable
             balancers.far { listen = "10.66.0.100:81", forward = direct, servers { a.address = 10.9.0.1, b.address = 10.8.0.1 } }
             """;
         Lan.StartService(director, config);
-        await Lan.Shows(director, "w}#*", "{a}=in b=failing");
+        await Lan.Shows(director, "w}#*", "{a}=failing b=failing");
         var shown = (await Lan.Vrrp(director, "balancers")).Out;
         Assert.All(
             (string[])["IP forwarding is off", "the script exited with status 1", "it is behind a router", "no route to it"],
             text => Assert.Contains(text, shown, StringComparison.Ordinal));
         await director.Run("echo 1 > /proc/sys/net/ipv4/ip_forward");
+        await Lan.Shows(director, "w}#*", "{a}=in b=failing");
         Assert.Equal(["a"], await Lan.Sample(1, s_web, "full-nat"));
         Assert.Equal(ExitCode.Refused, (await Lan.Vrrp(director, "drain far nobody")).Code);
 

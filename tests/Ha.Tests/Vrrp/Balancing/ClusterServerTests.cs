@@ -147,6 +147,15 @@ public sealed class ClusterServerTests : IResourceAgents
     }
 
     [Fact]
+    public void The_cluster_is_degraded_if_no_director_has_the_address()
+    {
+        Do("settle");
+        Publish("n2", "in", "in");
+        Assert.Equal("DEGRADED", Status().State);
+        Assert.StartsWith("Balancer web gets no traffic", Assert.Single(Status().Attention).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Why_names_the_servers_and_an_operator_can_undo_a_drain()
     {
         var drain = new CibChange.SetMeta("web", "drained-n3", "true", "");

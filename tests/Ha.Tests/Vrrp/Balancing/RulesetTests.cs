@@ -16,7 +16,8 @@ public sealed class RulesetTests
     [InlineData("+--+", "Failing")]
     [InlineData("+--++", "In")]
     [InlineData("+-?", "Failing")]
-    [InlineData("+??", "Unreachable")]
+    [InlineData("+??", "Failing")]
+    [InlineData("+????????", "Unreachable")]
     [InlineData("", "Checking")]
     public void Rise_and_fall_count_consecutive_results(string results, string expected)
     {
