@@ -30,6 +30,34 @@ public sealed class MaintenanceTests
         Assert.Matches("^n[23]$", scene.Where("db"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_resource_keeps_running_if_ha_stops_beside_the_paused_resource_that_it_depends_on(bool isByNode)
+    {
+        using var scene = Started(Device + "constraints.order.after { first = db, then = app }");
+        scene.Commit(isByNode
+            ? new CibChange.SetAttribute("n1", "maintenance", "true", IsPermanent: true, "")
+            : new CibChange.SetMeta("db", "maintenance", "true", ""));
+        scene.Cluster.Leave("n1", keepsResources: false, TimeSpan.FromHours(1));
+        scene.Stays(() => (scene.Where("db"), scene.Where("app")) == ("n1", "n2"), seconds: 300);
+        Assert.Null(scene.Cluster["n1"].Daemon);
+    }
+
+    [Fact]
+    public void A_clone_restarts_although_ha_is_stopped_on_a_node_in_maintenance_mode()
+    {
+        using var scene = Started(Device);
+        scene.Apply(Resources + Device + "resources.web.agent = \"ocf:lab:c\"\nclones.webs.of = web");
+        scene.Until(() => scene.Cluster.World.WhereIs("web").Count == 3);
+        scene.Commit(new CibChange.SetAttribute("n3", "maintenance", "true", IsPermanent: true, ""));
+        scene.Cluster.Leave("n3", keepsResources: false, TimeSpan.FromHours(1));
+        scene.Stays(() => true, seconds: 60);
+        scene.Commit(new CibChange.SetMeta("webs", RestartRequests.Attribute, "true", ""));
+        scene.Until(() => !RestartRequests.Of(scene.Cib.Configuration).Any()
+            && scene.Cluster.World.WhereIs("web").Count == 3);
+    }
+
     [Fact]
     public void The_watchdog_does_not_reset_a_host_whose_daemon_stops_with_only_paused_resources()
     {

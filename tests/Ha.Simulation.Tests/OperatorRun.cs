@@ -143,7 +143,8 @@ internal sealed class OperatorRun : IDisposable
         }
     }
 
-    private bool Exists(string name) => PartsOf(name.TrimEnd('?')).Any(id => _wanted.GetValueOrDefault(id)?.IsRemoved != true);
+    private bool Exists(string name) =>
+        PartsOf(name.TrimEnd('?')).Any(id => _wanted.GetValueOrDefault(id)?.IsRemoved != true);
 
     private bool IsExcused(string id) =>
         _excused.Contains(id) || (_hasDependency && TopOf(id) == "g" && _excused.Contains("db"));

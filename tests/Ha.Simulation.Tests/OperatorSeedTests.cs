@@ -73,7 +73,8 @@ public sealed class OperatorSeedTests
     [Theory]
     [InlineData(183)]
     [InlineData(317)]
-    public void A_seed_with_a_rare_order_of_results_stops_nothing_needlessly(int seed) => Assert.Null(ProblemOf(seed, 50));
+    public void A_seed_with_a_rare_order_of_results_stops_nothing_needlessly(int seed) =>
+        Assert.Null(ProblemOf(seed, 50));
 
     [Fact]
     public void Random_changes_stop_nothing_needlessly_and_forget_nothing() => Assert.Empty(Problems(1, 30, 50));

@@ -1,3 +1,4 @@
+using Ha.Actors.Execution;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 
@@ -24,6 +25,11 @@ public static class RestartRules
 
     // A node whose daemon is restarting can stop the resource once it has rejoined.
     private static bool IsIdle(Plan plan, Cib cib) => plan.IsSettled && cib.Status.Nodes.All(node =>
-        node is not { IsMember: true, IsProcessUp: not true, Expected: "member" }
-        && node.History.All(history => history.Entries.All(entry => entry.Status != OperationStatus.Pending)));
+        MayStayAway(cib, node) || (node is not { IsMember: true, IsProcessUp: not true, Expected: "member" }
+            && node.History.All(history => history.Entries.All(entry => entry.Status != OperationStatus.Pending))));
+
+    // A daemon that is stopped in maintenance mode may not return for a long time.
+    private static bool MayStayAway(Cib cib, NodeState node) => node.IsProcessUp != true
+        && (MaintenanceRules.IsNodeInMaintenance(cib, node.Name)
+            || node.Attributes.EffectiveValue(LeaveMachine.Attribute) is not (null or "0"));
 }

@@ -48,7 +48,7 @@ public sealed partial class ExecutorActor
     private OperationIntent? EndWithDefinition(OperationIntent intent, AgentResult result)
     {
         // A cleanup is how an administrator states that an agent was uninstalled on purpose.
-        if (intent.Entry.Interval == TimeSpan.Zero && _cleaned.Remove(intent.ResourceId) && !result.WasRun
+        if (intent.Entry.Interval == TimeSpan.Zero && _cleaned.Remove(intent.ResourceId) && result.IsAgentMissing
             && _postponed.Remove(intent.Id, out var current))
         {
             _ports.Started.Set(intent.ResourceId, null);

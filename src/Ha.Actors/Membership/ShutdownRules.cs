@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Actors.Membership;
 
@@ -57,8 +58,14 @@ public static class ShutdownRules
             .SelectMany(state => ActivityChecks.PossiblyRunning(state)
                 .Where(id => MaintenanceRules.IsUnmanaged(cib, id, state.Name)))
             .Distinct().Order(StringComparer.Ordinal).ToList();
-        return unmanaged.Count == 0 ? ""
+        return unmanaged.Count == 0 ? BlockedRefusal(cib, nodes)
             : $"These resources are unmanaged or in maintenance mode, and would keep running: {string.Join(", ", unmanaged)}. "
                 + "Run 'ha resume' or make them managed first.";
     }
+
+    // The time does not matter, because the coordinator removes expired failures from the CIB.
+    private static string BlockedRefusal(Cib cib, ValueList<string> nodes) => PolicyEngine.Plan(cib, now: 0).Resources
+        .FirstOrDefault(one => one.IsBlocked && one.ActiveOn.Any(nodes.Contains)) is { } blocked
+            ? $"{blocked.Id} is blocked, so the cluster cannot stop it. Stop it by hand, and run 'ha cleanup {blocked.Id}' first."
+            : "";
 }

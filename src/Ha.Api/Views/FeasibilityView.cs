@@ -15,7 +15,8 @@ internal static class FeasibilityView
         WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? WhyInterrupted(cib, change, now) ?? change switch
         {
             CibChange.SetMeta => ResumeView.WhyStillUnmanaged(cib, change),
-            CibChange.RequestMove move => WhyNotPromoted(cib, move) ?? WhyMovedBack(cib, move, now),
+            CibChange.RequestMove move =>
+                WhyNotPromoted(cib, move) ?? WhyMovedBack(cib, move, now) ?? WhyLeftDown(cib, move, now),
             CibChange.SetAttribute { Name: "standby" } undrain when !BooleanText.IsTrue(undrain.Value) =>
                 WhyStillStandby(cib, undrain.Node, now),
             CibChange.SetAttribute { Name: "standby" } drain => DatabaseView.All(cib)
@@ -28,7 +29,8 @@ internal static class FeasibilityView
     /// <summary>Returns a warning if the change stops resources while all starts wait for fencing, or null.</summary>
     public static string? WhyNotStartedAgain(Cib cib, CibChange change, long now) =>
         cib.Configuration.IsFencingEnabled
-        && PolicyEngine.Plan(cib, now).Nodes.FirstOrDefault(node => node.IsUnclean) is { } lost
+        && PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now).Nodes.FirstOrDefault(node => node.IsUnclean)
+            is { } lost
         && PreviewView.Of(cib, change, now).Stops
             ? $"Resources that stop now cannot start again until {lost.Name} is fenced. For details, run 'ha why {lost.Name}'"
             : null;
@@ -41,7 +43,7 @@ internal static class FeasibilityView
 
     private static string? WhyInterrupted(Cib cib, CibChange change, long now) =>
         change is CibChange.RequestMove or CibChange.SetMeta { Name: RestartRequests.Attribute, Value: not null }
-            or CibChange.SetAttribute { Name: "standby", Value: not null }
+            or CibChange.SetAttribute { Name: "standby" } or CibChange.Cleanup
             ? WhyNotStartedAgain(cib, change, now) : null;
 
     // Undraining and resuming only remove a runtime override. An imported file often has the setting itself.
@@ -82,6 +84,19 @@ internal static class FeasibilityView
             .Select(database.WhyNotPromotable).ToList();
         return reasons.Count == 0 || reasons.Contains(null) ? null
             : $"{move.ResourceId} cannot move{(move.ToNode is null ? "" : $" to {move.ToNode}")}: {string.Join("; ", reasons)}. For details, run 'ha why {database.Id}'";
+    }
+
+    private static string? WhyLeftDown(Cib cib, CibChange.RequestMove move, long now)
+    {
+        IEnumerable<string> Served(Cib state) => PolicyEngine.Plan(state, now).Resources
+            .Where(one => one is { IsWanted: true, Targets.IsEmpty: false }
+                && (!one.NeedsPromotion || one.Instances.Any(instance => instance.NextRole == "Promoted")))
+            .Select(one => one.Id);
+
+        cib = PolicyEngine.BaseOfPreview(cib, move);
+        return Served(cib).Except(Served(CibChanges.Apply(cib, move).Cib)).ToList() is [var first, ..] lost
+            ? $"Moving {move.ResourceId} would leave {string.Join(", ", lost)} stopped or without a promoted instance. For details, run 'ha why {first}'"
+            : null;
     }
 
     // Executes the move in a simulation, ends it, and plans again. A promotable clone is not checked, because its agent

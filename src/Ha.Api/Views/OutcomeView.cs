@@ -20,13 +20,7 @@ internal static class OutcomeView
             return unfenced;
         }
 
-        var named = change switch
-        {
-            CibChange.SetMeta set => set.ResourceId,
-            CibChange.RequestMove move => move.ResourceId,
-            CibChange.Cleanup cleanup => cleanup.ResourceId,
-            _ => null,
-        };
+        var named = NamedResource(change);
         var all = after.Configuration.Resources.SelectMany(ResourceTree.Of).ToList();
         var ids = all.Where(one => one.Id == named).SelectMany(ResourceTree.Of).Select(one => one.Id).ToList();
         var isByRole = all.Exists(one => one.Id == named && one is Clone { IsPromotable: true });
@@ -60,36 +54,53 @@ internal static class OutcomeView
             CibChange.SetAttribute { Name: "standby", Value: not null } drain
                 when resource.ActiveOn.Contains(drain.Node) => $"is still active on {drain.Node}",
             CibChange.SetAttribute { Name: "standby", Value: not null } => ProblemOfPromoted(resource),
+            _ when FencedBy(change) is { } node && EarlierPlacesOf(resource).Contains(node)
+                && !all.Exists(one => one.Id == resource.Id && one is Primitive { IsFencingDevice: true }) =>
+                ProblemOfRunning(resource),
             _ => null,
         };
 
-        // The coordinator drops a restart that it cannot carry out, so the idle cluster no longer shows the obstacle.
-        string ReasonOf(ResourcePlan resource) =>
-            resource.Text.Length == 0 && change is CibChange.SetMeta { Name: RestartRequests.Attribute }
-                ? PolicyEngine.Plan(CibChanges.Apply(after, change).Cib, now).Resources
-                    .First(one => one.Id == resource.Id).Text
-                : resource.Text;
-
-        // A change can also stop a resource that it does not name, which then fails to start again. After a drain, an
-        // earlier failure on the remaining nodes has the same effect.
-        var known = change is CibChange.SetAttribute { Name: "standby", Value: not null } ? [] : FailCounts.Of(before);
-        var allowsStarts = change is CibChange.SetProperty { Name: "maintenance-mode", Value: null }
-            or CibChange.SetMeta { Name: "maintenance", Value: null }
-            or CibChange.SetAttribute { Name: "standby" or "maintenance", Value: null };
+        // A change can also stop a resource that it does not name, which then fails to start again. After a drain or
+        // a move, an earlier failure on the new node has the same effect.
+        var known = change is CibChange.SetAttribute { Name: "standby", Value: not null } or CibChange.RequestMove
+            ? [] : FailCounts.Of(before);
         var failed = FailCounts.Of(after).Except(known).Select(one => one.Resource).ToHashSet();
         return
         [
             .. from resource in PolicyEngine.Plan(after, now).Resources
                let problem = (named is null || ids.Contains(resource.Id) ? ProblemOf(resource) : null)
-                   ?? (failed.Contains(resource.Id) && (allowsStarts || !EarlierPlacesOf(resource).IsEmpty)
+                   ?? (failed.Contains(resource.Id) && (AllowsStarts(change) || !EarlierPlacesOf(resource).IsEmpty)
                        ? ProblemOfRunning(resource) : null)
                where problem is not null
-               let reason = ReasonOf(resource)
+               let reason = ReasonOf(resource, change, after, now)
                select new FailedResourceReply(
                    resource.Id, resource.Code, $"{resource.Id} {problem}{(reason.Length > 0 ? $" ({reason})" : "")}"),
             .. InterruptionView.Of(before, after),
         ];
     }
+
+    // The coordinator drops a restart that it cannot carry out, so the idle cluster no longer shows the obstacle.
+    private static string ReasonOf(ResourcePlan resource, CibChange change, Cib after, long now) =>
+        resource.Text.Length == 0 && change is CibChange.SetMeta { Name: RestartRequests.Attribute }
+            ? PolicyEngine.Plan(CibChanges.Apply(after, change).Cib, now).Resources
+                .First(one => one.Id == resource.Id).Text
+            : resource.Text;
+
+    private static string? NamedResource(CibChange change) => change switch
+    {
+        CibChange.SetMeta set => set.ResourceId,
+        CibChange.RequestMove move => move.ResourceId,
+        CibChange.Cleanup cleanup => cleanup.ResourceId,
+        _ => null,
+    };
+
+    private static string? FencedBy(CibChange change) =>
+        (change as CibChange.RequestFencing)?.Record.Target ?? (change as CibChange.ConfirmOff)?.Node;
+
+    private static bool AllowsStarts(CibChange change) =>
+        change is CibChange.SetProperty { Name: "maintenance-mode", Value: null }
+            or CibChange.SetMeta { Name: "maintenance", Value: null }
+            or CibChange.SetAttribute { Name: "standby" or "maintenance", Value: null };
 
     // The coordinator repeats a failed attempt while the node is unclean, so any success counts. A request is canceled
     // if its target reboots and rejoins before the result is committed.

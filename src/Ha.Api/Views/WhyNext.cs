@@ -84,11 +84,15 @@ internal static class WhyNext
         NameLookup.AllResources(view.Cib.Configuration).FirstOrDefault(one => isSet(one.Meta.EffectiveValue(name))
             && ResourceTree.Of(one).Any(part => part.Id == InstanceId.ResourceOf(resource.Id)))?.Id ?? resource.Id;
 
+    private static string MovableId(ReplicaView view, ResourcePlan resource) => view.Cib.Configuration.Resources
+        .FirstOrDefault(top => top is Clone { IsPromotable: true }
+            && ResourceTree.Of(top).Any(part => part.Id == InstanceId.ResourceOf(resource.Id)))?.Id ?? resource.Id;
+
     private static IEnumerable<string> OfCause(ReplicaView view, ResourcePlan resource)
     {
         return resource.Code switch
         {
-            Cause.None => resource.ActiveOn.IsEmpty ? [] : [$"ha move {resource.Id} --to NODE     to move it to another node"],
+            Cause.None => resource.ActiveOn.IsEmpty ? [] : [$"ha move {MovableId(view, resource)} --to NODE     to move it to another node"],
             Cause.TargetStopped => [$"ha start {HolderOf(view, resource, "target-role", IsStopped)}"],
             Cause.StopAll => EditConfiguration(resource.Origin),
             var code when IsFailure(code) => [$"ha cleanup {resource.Id}{AfterFixHint}"],
@@ -102,7 +106,7 @@ internal static class WhyNext
                 view, resource),
             Cause.Location or Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
                 EditConfiguration(resource.Origin),
-            Cause.ShutdownLock => [$"ha move {resource.Id} --to NODE     to release the lock and start it on another node"],
+            Cause.ShutdownLock => [$"ha move {MovableId(view, resource)} --to NODE     to release the lock and start it on another node"],
             Cause.NodeUnfenceable => ["ha fence test     run on each node to see the problem"],
             Cause.NodeAboutToReset => ["ha fence history"],
             Cause.NoFencingDevice => ["ha apply     after you have added a fence device for each node to cluster.conf"],

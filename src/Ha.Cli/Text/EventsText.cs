@@ -39,5 +39,5 @@ internal static class EventsText
         && item.Text.Split(' ', 4) is [_, "set", var name, _] && name.Split('-', 3) is [var type, var word, _]
         && DatabaseNames.AgentTypes.Contains(type)
         && word is DatabaseNames.Record or DatabaseNames.Stopped or DatabaseNames.Unchecked or DatabaseNames.Origin
-            or DatabaseNames.LossyEra or DatabaseNames.Databases;
+            or DatabaseNames.LossyEra or DatabaseNames.Databases or DatabaseNames.Outdated;
 }

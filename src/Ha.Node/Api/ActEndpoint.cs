@@ -77,6 +77,9 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 $"This would also stop or move {string.Join(", ", disturbed)}. To accept that, add '--allow {string.Join(' ', disturbed)}' or '--yes'."),
             GuardVerdict.Unreachable unreachable => Refuse(
                 context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To request it anyway, add '--yes'."),
+            _ when !wanted.IsConfirmed && DisruptionPrompt.WithoutDaemon(cib, change, time) is [var name, ..] => Refuse(
+                context, ExitCode.Refused,
+                $"This would get {name} fenced, because ha is not running there. Start ha there first, or add '--yes'."),
             _ => changes.Propose(context, change),
         });
     }

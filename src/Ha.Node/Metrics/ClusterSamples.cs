@@ -146,7 +146,8 @@ internal static class ClusterSamples
             : plan.Resources.FirstOrDefault(one => one.Id == resource.Id)?.Instances ?? [];
         foreach (var node in resource.On.DefaultIfEmpty(""))
         {
-            var state = instances.FirstOrDefault(one => one.ActiveOn.Contains(node)) is not { } instance ? resource.State
+            var state = instances.FirstOrDefault(one => one.ActiveOn.Contains(node)) is not { } instance
+                ? resource.State
                 : plan.Nodes.Any(one => one.Name == node && one.IsUnclean) ? "unknown" : StatusView.StateOf(instance);
             state = state is not ("started" or "promoted") || resource.PromotedOn.Count == 0 ? state
                 : resource.PromotedOn.Contains(node) ? "promoted" : "unpromoted";

@@ -186,11 +186,16 @@ internal sealed class LiveHolds
         // other nodes are probed after it, in case one of them is the target.
         if (resource.IsAllowedToMigrate && action.IntervalMs == 0 && action.Is(Tasks.Monitor)
             && _probes.GetValueOrDefault(resource.HistoryId)?.FindAll(
-                probe => probe.Node!.State?.ProcessSince > node.State?.ProcessSince) is [var first, ..] earlier)
+                probe => probe.Node!.State?.ProcessSince > node.State?.ProcessSince && !WaitsForOldName(probe))
+                is [var first, ..] earlier)
         {
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"its state on {first.Node!.Name} is not known yet"), earlier));
         }
     }
+
+    // RenameOrders runs such a probe after stops that may wait for the probes on other nodes.
+    private bool WaitsForOldName(PolicyAction probe) => !IsFirstProbe(_run, probe) && _run.Resources.Any(
+        old => old.IsRemoved && old.Agent?.Type == probe.Resource!.Agent?.Type && old.ActiveOn.Contains(probe.Node!));
 
     private void AddBackOff(PolicyAction action, PolicyResource resource, PolicyNode node, List<Hold> holds)
     {

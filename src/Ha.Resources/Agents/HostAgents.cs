@@ -42,7 +42,8 @@ public sealed class HostAgents(
             .Select(pair => parameters[pair.Key]).ToValueList();
         var mayHaveRun = started.BeforeOperation(request);
         var result = error.Length > 0 && request.Action != OperationName.Stop
-            ? AgentResult.NotRun(OcfExit.NotInstalled, error) with { Status = OperationStatus.NoSecrets }
+            ? AgentResult.NotRun(OcfExit.NotInstalled, error)
+                with { Status = OperationStatus.NoSecrets, IsAgentMissing = false }
             : await RunWith(request with { Parameters = parameters, Secrets = found }, cancel);
         Addresses?.AfterOperation(request with { Parameters = parameters }, result);
         return started.AfterOperation(request, result, mayHaveRun);

@@ -54,6 +54,9 @@ public sealed record AgentResult(OperationStatus Status, int ExitCode, string Ex
     /// resource is unchanged; see <see cref="StartRecord"/>.</summary>
     public bool WasRun { get; init; } = true;
 
+    /// <summary>True if the agent could not be executed because it is not installed.</summary>
+    public bool IsAgentMissing { get; init; }
+
     /// <summary>If the agent supports reload-agent, the parameters that it cannot reload; otherwise null. It is set
     /// only when a non-recurring action leaves the resource running.</summary>
     public ValueList<string>? RestartParameters { get; init; }
@@ -66,6 +69,7 @@ public sealed record AgentResult(OperationStatus Status, int ExitCode, string Ex
         exitCode == 5 ? OperationStatus.NotInstalled : OperationStatus.Error, exitCode, reason, TimeSpan.Zero)
     {
         WasRun = false,
+        IsAgentMissing = exitCode == 5,
     };
 }
 

@@ -98,7 +98,7 @@ public static class PromotionChecks
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
             .ToList();
-        var answer = WhyOutdated(view, peers)
+        var answer = WhyOutdated(view, record, peers)
             ?? (cluster.IsLastPrimary ? DecideLastPrimary(view, record, peers) : DecideStandby(view, record, peers));
         return answer is PromotionAnswer.No && cluster.Accepted is not null ? DecideAccepted(view, peers) : answer;
     }
@@ -126,16 +126,30 @@ public static class PromotionChecks
         string.Join(", ", nodes.Order(StringComparer.Ordinal)) is { Length: > 0 } names ? names : "none";
 
     // An outdated record says nothing about where the last writes are, so only the positions of all nodes count.
-    private static PromotionAnswer.No? WhyOutdated(PromotionView view, List<DataReport> peers)
+    private static PromotionAnswer.No? WhyOutdated(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var cluster = view.Cluster;
-        var ahead = cluster.Nodes.Where(node => !HasReported(cluster, node)
-            || peers.Exists(report => report.Node == node && report.Position > view.Own.Position)).ToList();
-        return !cluster.MayBeOutdated || !view.Policy.MayWriteAlone || ahead.Count == 0 ? null
-            : new PromotionAnswer.No(
-                $"{Names(ahead)} may have accepted writes alone while {cluster.Self} was down",
-                $"Start {Names(ahead)}. To accept the possible data loss, run '{cluster.AcceptLossCommand}'");
+        if (!cluster.MayBeOutdated || !view.Policy.MayWriteAlone)
+        {
+            return null;
+        }
+
+        var absent = OthersOf(cluster, record).Where(node => !HasReported(cluster, node)).ToList();
+        return absent.Count > 0
+            ? new PromotionAnswer.No(
+                $"{Names(absent)} may have accepted writes alone while {cluster.Self} was down",
+                $"Start {Names(absent)}. To accept the possible data loss, run '{cluster.AcceptLossCommand}'")
+            : Best(peers) is { } best && best.Position > view.Own.Position
+            ? new PromotionAnswer.No(
+                $"{best.Node} has newer data than {cluster.Self}",
+                $"Wait for that node to be promoted. To choose a node's data, run '{cluster.AdoptCommand}'")
+            : null;
     }
+
+    // The nodes of an outdated record may have been removed from the cluster since, and may join again with their data.
+    private static IEnumerable<string> OthersOf(ClusterView cluster, SyncRecord? record) =>
+        record is null || !cluster.MayBeOutdated ? Others(cluster)
+            : Others(cluster).Union(record.SyncStandbys.Add(record.Primary)).Where(node => node != cluster.Self);
 
     // A standby that is ahead on an earlier timeline has only transactions that the promotion discarded, unless the
     // last primary has itself lost some since.
@@ -295,7 +309,7 @@ public static class PromotionChecks
         return Best(ahead) is { HasOwnLog: true } outside ? PromotedOutside(outside, cluster)
             : Best(ahead.Where(report => !view.IsPollOver || cluster.ScoreOf(report.Node) > 0)) is { } better
                 ? new PromotionAnswer.No($"{better.Node} has newer data than {own.Node}", "Wait for that node to be promoted")
-            : AcceptLoss("the administrator accepted that transactions may be lost", Others(cluster));
+            : AcceptLoss("the administrator accepted that transactions may be lost", OthersOf(cluster, cluster.Record));
     }
 
     private static PromotionAnswer.No PromotedOutside(DataReport report, ClusterView cluster) => new(

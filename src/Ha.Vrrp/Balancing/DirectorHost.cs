@@ -54,11 +54,24 @@ internal static class DirectorHost
     }
 
     /// <summary>Takes out the servers on other hosts if NAT cannot reach them.</summary>
-    public static List<ServerStatus> WithoutUnforwarded(Balancer balancer, List<ServerStatus> servers) =>
-        balancer.Forward == Forwarding.Direct || Forwards(balancer.IsIpv6) ? servers
-            : servers.ConvertAll(one => one is not { State: ServerState.In, IsLocal: false } ? one : one.Out(
+    public static List<ServerStatus> WithoutUnforwarded(Balancer balancer, List<ServerStatus> servers)
+    {
+        if (balancer.Forward == Forwarding.Direct || Forwards(balancer.IsIpv6))
+        {
+            return servers;
+        }
+
+        var needsFallback = !servers.Exists(one => one is { State: ServerState.In, IsLocal: true });
+        return servers.ConvertAll(one => one switch
+        {
+            { State: ServerState.Standby, IsLocal: true } when needsFallback =>
+                one with { State = ServerState.In, Reason = "" },
+            { State: ServerState.In, IsLocal: false } => one.Out(
                 ServerState.Failing,
-                $"IP forwarding is off on the director; set the sysctl {(balancer.IsIpv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward")} to 1"));
+                $"IP forwarding is off on the director; set the sysctl {(balancer.IsIpv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward")} to 1"),
+            _ => one,
+        });
+    }
 
     // IPv4 forwarding can be enabled for single interfaces, so any one counts.
     private static bool Forwards(bool isIpv6)

@@ -127,9 +127,20 @@ public sealed class RealSystemdTests
     // At shutdown, an ordinary stop waits for the end of ha.service, and ha.service waits for the stop.
     private static async Task OurOwnUnitStops(SystemdAgent agent)
     {
+        await File.WriteAllTextAsync(
+            "/run/systemd/system/part.service", "[Unit]\nPartOf=web.service\n[Service]\nExecStart=/bin/sleep 1000\n");
+        await Ask("daemon-reload");
         Assert.Equal("0", await Run(agent, "web", "start"));
-        await Ask("start", "ha");
-        await Ask("stop", "--no-block", "ha", "ha-resources.target");
+        await Ask("start", "ha", "part");
+        Assert.StartsWith("active", await Ask("is-active", "part"), StringComparison.Ordinal);
+
+        // While only the daemon stops, a unit's parts stop with the unit.
+        await Ask("stop", "--no-block", "ha");
+        Assert.Equal("0", await Run(agent, "web", "stop"));
+        await Eventually.TrueAsync(async () => await Ask("is-active", "part") is ['i', 'n', ..]);
+
+        Assert.Equal("0", await Run(agent, "web", "start"));
+        await Ask("stop", "--no-block", "ha-resources.target");
         await Ask("stop", "--no-block", "web");
         Assert.Contains("waiting", await Ask("list-jobs", "--no-legend"), StringComparison.Ordinal);
         Assert.StartsWith("active", await Ask("is-active", "web"), StringComparison.Ordinal);

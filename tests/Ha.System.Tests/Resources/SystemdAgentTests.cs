@@ -100,7 +100,7 @@ public sealed class SystemdAgentTests
 
     [Theory]
     [InlineData("activating", "start", "active", "running", "Done 0")]
-    [InlineData("activating", "auto-restart", "failed", "failed", "Done 7 nginx.service failed; see 'journalctl -u nginx.service'")]
+    [InlineData("activating", "start-pre", "failed", "failed", "Done 7 nginx.service failed; see 'journalctl -u nginx.service'")]
     [InlineData("reloading", "reload", "active", "running", "Done 0")]
     [InlineData("deactivating", "stop-sigterm", "inactive", "dead", "Done 7")]
     public async Task A_monitor_waits_for_a_unit_that_is_on_its_way(

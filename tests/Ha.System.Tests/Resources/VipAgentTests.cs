@@ -129,7 +129,21 @@ public sealed class VipAgentTests
         Assert.Equal(0, (await Run(agent, "start", "ip=192.0.2.1 nic=v0 cidr_netmask=28")).ExitCode);
         Assert.Contains("/28", await OwnNamespace.Say("/usr/bin/ip", "-o", "addr", "show", "to", "192.0.2.1"), StringComparison.Ordinal);
         await OwnNamespace.Say("/usr/bin/ip", "link", "set", "v0", "down");
-        Assert.NotEqual(0, (await Run(agent, "monitor", "ip=192.0.2.1")).ExitCode);
+        await Eventually.TrueAsync(async () => (await Run(agent, "monitor", "ip=192.0.2.1")).ExitCode == 1);
+    }
+
+    [Fact]
+    public async Task A_link_may_be_down_briefly()
+    {
+        var (time, due) = (new Microsoft.Extensions.Time.Testing.FakeTimeProvider(), new TaskCompletionSource());
+        var grace = new CarrierGrace(time);
+        bool HasFailed(bool isDown) => grace.HasFailed("vip", isDown, _ => due.TrySetResult());
+        Assert.False(HasFailed(isDown: true));
+        time.Advance(CarrierGrace.Limit * 2);
+        await due.Task.WaitAsync(Eventually.Limit);
+        Assert.True(HasFailed(isDown: true));
+        Assert.False(HasFailed(isDown: false));
+        Assert.False(HasFailed(isDown: true));
     }
 
     [Fact, Requires(Need.Namespaces)]

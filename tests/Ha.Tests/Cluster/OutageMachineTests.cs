@@ -44,6 +44,7 @@ public sealed class OutageMachineTests
             Cib = Cib.Empty with { Revision = revision },
             Epoch = new EpochState.Inactive("why", false, TimeSpan.Zero),
         };
-        Assert.Equal(count, OutageMachine.Step(OutageState.None, view, s_restart, TimeSpan.FromSeconds(seconds)).Events.Count);
+        Assert.Equal(
+            count, OutageMachine.Step(OutageState.None, view, s_restart, TimeSpan.FromSeconds(seconds)).Events.Count);
     }
 }

@@ -67,7 +67,8 @@ public sealed class PromotionAdviceTests
         var own = new DataReport("n2", 9, new WalPosition(1, 0x100), IsAtRest: true);
 
         var answer = PromotionChecks.Decide(
-            new PromotionView(cluster, own, new DatabasePolicy { MayWriteAlone = mayWriteAlone }) { IsPollOver = true });
+            new PromotionView(cluster, own, new DatabasePolicy { MayWriteAlone = mayWriteAlone })
+            { IsPollOver = true });
 
         Assert.Equal(isPromoted, answer is PromotionAnswer.Yes);
         Assert.Equal(isAccepted, answer is PromotionAnswer.Yes { Unchecked: ["n1"] });

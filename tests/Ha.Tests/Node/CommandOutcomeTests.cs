@@ -187,6 +187,39 @@ public sealed class CommandOutcomeTests
         Assert.Equal(why, PatchRules.WhyNeeded(_world.Cib, "n1", reboots: true, _world.Now));
     }
 
+    [Fact]
+    public void A_primary_is_not_moved_if_no_other_instance_can_be_promoted()
+    {
+        Start(Database);
+        Do("attribute n1 master-db 100", "settle");
+        var move = new CibChange.RequestMove("db-clone", null, "", _world.Now);
+        Assert.StartsWith(
+            "Moving db-clone would leave db stopped or without a promoted instance",
+            FeasibilityView.WhyUnachievable(_world.Cib, move, _world.Now), StringComparison.Ordinal);
+        Do("attribute n2 master-db 50", "settle");
+        Assert.Null(FeasibilityView.WhyUnachievable(_world.Cib, move, _world.Now));
+    }
+
+    [Fact]
+    public void A_confirmation_fails_if_the_resources_of_that_node_stay_down()
+    {
+        Start("");
+        Do("attribute n2 standby on", "settle", "lose n1");
+        var before = _world.Cib;
+        Do("confirm-off n1", "settle");
+        Assert.Equal(2, OutcomeView.Failures(new CibChange.ConfirmOff("n1", "", "", 0), before, _world.Cib, _world.Now).Count);
+    }
+
+    [Fact]
+    public void A_cluster_with_a_blocked_resource_is_not_stopped()
+    {
+        Start("resources.app.op.stop.on-fail = block");
+        Assert.Equal("", Ha.Actors.Membership.ShutdownRules.StopRefusal(_world.Cib, ["n1", "n2"]));
+        Do("answer stop app on n1 rc 1", "meta app target-role Stopped", "settle");
+        Assert.StartsWith(
+            "app is blocked", Ha.Actors.Membership.ShutdownRules.StopRefusal(_world.Cib, ["n1", "n2"]), StringComparison.Ordinal);
+    }
+
     private void Start(string more)
     {
         Assert.Equal("ok", _world.Do("cluster", Base + more));

@@ -80,10 +80,10 @@ internal static class ChangeRun
             return refused;
         }
 
-        // A script cannot fence without --yes, so that option must not hide this warning.
-        if (request.IsForced && PreviewView.QuorumLoss(cib, change) is { } loss)
+        // Scripts need --yes for other reasons, so that option must not hide these warnings.
+        if (request.IsForced && DisruptionPrompt.Warning(cib, change, now) is [_, ..] warning)
         {
-            call.Note($"Warning: {loss}");
+            call.Note($"Warning: {warning.TrimEnd()}");
         }
 
         if (request is { IsForced: false, IsDryRun: false }
@@ -151,11 +151,12 @@ internal static class ChangeRun
             case GuardVerdict.Disturbs { Resources: var disturbed }:
                 return call.Fail(
                     ExitCode.Refused,
-                    $"This command would also stop or move {string.Join(", ", disturbed.Select(id => WithSourceLocation(cib, id)))}. "
+                    DisruptionPrompt.Warning(cib, request.Change, now)
+                    + $"This command would also stop or move {string.Join(", ", disturbed.Select(id => WithSourceLocation(cib, id)))}. "
                     + $"Use --dry-run to see the effects. To proceed, add --allow {string.Join(' ', disturbed)}, or --yes.");
             case GuardVerdict.Unreachable unreachable:
                 return call.Fail(
-                    ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. Add --yes to submit the change anyway.");
+                    ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Add --yes to submit the change anyway.");
             default:
                 return null;
         }

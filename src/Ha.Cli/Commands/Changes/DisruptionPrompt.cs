@@ -34,17 +34,24 @@ internal static class DisruptionPrompt
             cib = (await client.ReadCib(cancel)).Cib ?? cib;
         }
 
-        var warning = string.Concat(PreviewView.FencedOnResume(cib, change, now)
-            .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
-        warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
-            ? $"No other node can run {string.Join(", ", stopped)}, so the drain causes an outage. " : "";
-        warning += PreviewView.QuorumLoss(cib, change) is { } loss ? $"{loss} " : "";
+        var warning = Warning(cib, change, now);
         if (warning.Length > 0 && !call.Interactive)
         {
             call.Note($"Warning: {warning.TrimEnd()}");
         }
 
         return warning.Length == 0 || !call.Interactive || call.Confirm(warning) ? null : "Canceled. Nothing was changed.";
+    }
+
+    /// <summary>Returns the fencing and the outages that the change causes, each as a sentence and a space.</summary>
+    public static string Warning(Cib cib, CibChange change, long now)
+    {
+        var warning = string.Concat(PreviewView.FencedOnResume(cib, change, now)
+            .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
+        warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
+            ? $"No other node can run {string.Join(", ", stopped)}, so the drain causes an outage. " : "";
+        warning += PreviewView.QuorumLoss(cib, change) is { } loss ? $"{loss} " : "";
+        return warning;
     }
 
     /// <summary>Returns why a resumed resource or node stays in maintenance mode, or null.</summary>
@@ -74,7 +81,8 @@ internal static class DisruptionPrompt
             : $"{name} stays in maintenance mode, because it is part of {holder.Id}. To end that, run 'ha resume {holder.Id}'.";
     }
 
-    private static List<string> WithoutDaemon(Cib cib, CibChange change, long now) =>
+    /// <summary>Returns the nodes that the change would get fenced only because their daemon is stopped.</summary>
+    public static List<string> WithoutDaemon(Cib cib, CibChange change, long now) =>
         PreviewView.FencedOnResume(
                 cib, change, now,
                 includesFiles: cib.Status.Nodes.Any(node => node is { IsMember: true, IsProcessUp: not true }))

@@ -39,7 +39,8 @@ internal static class ActionConditions
         {
             Block(action, null, Cause.None);
         }
-        else if (!action.IsOnCoordinator && !node.IsOnline && (!node.IsGuest || node.NeedsRemoteReset))
+        else if (!action.IsOnCoordinator && !node.IsOnline && (!node.IsGuest || node.NeedsRemoteReset)
+            && !IsLeftRunning(run, action, resource, node))
         {
             Block(action, null, Cause.NodeOffline);
 
@@ -67,13 +68,16 @@ internal static class ActionConditions
 
     // True if the node's daemon is restarting and the resource was running there with no operation in progress. The
     // resource then still counts as available to its dependents.
-    private static bool KeepsRunning(PolicyRun run, PolicyResource resource, PolicyNode node)
-    {
-        if (!run.IsLive || !node.IsInMaintenance)
-        {
-            return false;
-        }
+    private static bool KeepsRunning(PolicyRun run, PolicyResource resource, PolicyNode node) =>
+        run.IsLive && node.IsInMaintenance && WasRunning(resource, node);
 
+    // The same holds if the daemon has shut down, and has left an unmanaged resource running on a host that is up.
+    private static bool IsLeftRunning(PolicyRun run, PolicyAction action, PolicyResource resource, PolicyNode node) =>
+        run.IsLive && !resource.IsManaged && (action.Is(Tasks.Start) || action.Is(Tasks.Promote))
+        && node is { IsUnclean: false, State.IsMember: true } && WasRunning(resource, node);
+
+    private static bool WasRunning(PolicyResource resource, PolicyNode node)
+    {
         foreach (var history in node.State?.History ?? default)
         {
             if (history.ResourceId == resource.HistoryId)

@@ -343,6 +343,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
         Triggers = TextsOf(all, "TriggeredBy"),
         WantedBy = TextsOf(all, "WantedBy").Concat(TextsOf(all, "RequiredBy")).ToValueList(),
         Parts = TextsOf(all, "ConsistsOf"),
+        Before = TextsOf(all, "Before"),
     };
 
     private static ValueList<string> TextsOf(Dictionary<string, DbusValue> all, string name) =>

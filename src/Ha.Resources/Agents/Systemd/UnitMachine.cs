@@ -84,7 +84,12 @@ internal static class UnitMachine
     private static UnitStep Probe(UnitState unit) => unit.Active switch
     {
         "active" => new UnitStep.Answer(OcfExit.Ok, ""),
+
+        // A drop-in such as override.conf can override the cluster's Restart=no.
+        "activating" when unit.Sub.StartsWith("auto-restart", StringComparison.Ordinal) => new UnitStep.Answer(
+            OcfExit.Failed, $"{unit.Name} exited, and systemd is restarting it; see 'journalctl -u {unit.Name}'"),
         "activating" or "deactivating" or "reloading" or "refreshing" => s_wait,
+        "inactive" or "failed" when unit.HasJob => s_wait,
         "inactive" => CheckInstalled(unit) ?? new UnitStep.Answer(OcfExit.NotRunning, ""),
         "failed" => new UnitStep.Answer(OcfExit.NotRunning, FailureOf(unit)),
         _ => new UnitStep.Answer(OcfExit.Failed, Show(unit)),
@@ -130,6 +135,10 @@ internal static class UnitMachine
     {
         ("failed", UnitProgress.NotSubmitted or UnitProgress.Ended) when unit.MainProcess != 0 =>
             new UnitStep.Answer(OcfExit.Failed, $"{unit.Name} failed, and its main process {unit.MainProcess} is still running; see 'journalctl -u {unit.Name}'"),
+
+        // A start job from elsewhere, such as a timer's, replaces the stop job.
+        (_, UnitProgress.Ended { Result: "canceled" }) => new UnitStep.Submit("StopUnit"),
+        ("inactive" or "failed", UnitProgress.Ended) when unit.HasJob => new UnitStep.Submit("StopUnit"),
         ("inactive" or "failed", UnitProgress.Ended) => new UnitStep.Answer(OcfExit.Ok, ""),
         ("inactive" or "failed", UnitProgress.NotSubmitted) when !unit.HasJob => new UnitStep.Answer(OcfExit.Ok, ""),
         (_, UnitProgress.NotSubmitted) => new UnitStep.Submit("StopUnit"),

@@ -179,7 +179,7 @@ internal sealed class UnitRun(
     // the daemon to exit; the new job ignores dependencies.
     private async Task<UnitProgress> AfterWait(DbusConnection connection, UnitProgress progress) =>
         progress is UnitProgress.Submitted && action == OperationName.Stop && !_ignoresOrdering
-            && await OwnUnitStops(connection)
+            && await WaitsForOwnUnit(connection)
             ? new UnitProgress.NotSubmitted()
             : progress;
 
@@ -196,7 +196,7 @@ internal sealed class UnitRun(
             await SubmitForTriggers(connection, method);
         }
 
-        _ignoresOrdering = method == "StopUnit" && await OwnUnitStops(connection);
+        _ignoresOrdering = method == "StopUnit" && await WaitsForOwnUnit(connection);
         var mode = _ignoresOrdering ? "ignore-dependencies" : "replace";
         switch (await bus.Submit(connection, method, _unit, mode, limit))
         {
@@ -235,12 +235,17 @@ internal sealed class UnitRun(
         return null;
     }
 
-    // While ha.service is stopping, a normally ordered stop job would deadlock: the job waits for the daemon to exit,
-    // and the daemon waits for the job.
-    private async Task<bool> OwnUnitStops(DbusConnection connection) =>
-        await bus.Find(connection, UnitDropIn.OwnUnit, limit) is UnitReply<string>.Answered own
-        && await bus.Read(connection, UnitDropIn.OwnUnit, own.Value, limit)
-            is UnitReply<UnitState>.Answered { Value.Active: "deactivating" };
+    // At host shutdown, a normally ordered stop job would deadlock: the job waits for the daemon to exit, and the
+    // daemon waits for the job. Otherwise the dependencies must apply, because they stop the unit's parts.
+    private async Task<bool> WaitsForOwnUnit(DbusConnection connection) =>
+        await StateOf(connection, UnitDropIn.OwnUnit) is { Active: "deactivating" }
+        && (_last!.Before.Contains(UnitDropIn.OwnUnit, StringComparer.Ordinal)
+            || await StateOf(connection, UnitDropIn.ResourcesTarget) is not { Active: "active", HasJob: false });
+
+    private async Task<UnitState?> StateOf(DbusConnection connection, string name) =>
+        await bus.Find(connection, name, limit) is UnitReply<string>.Answered found
+        && await bus.Read(connection, name, found.Value, limit) is UnitReply<UnitState>.Answered read
+            ? read.Value : null;
 
     private static UnitProgress AfterSignals(DbusWatch watch, UnitProgress progress)
     {

@@ -45,6 +45,9 @@ internal sealed record UnitState
     /// <summary>The units that are PartOf this unit, and so stop when it stops.</summary>
     public ValueList<string> Parts { get; init; }
 
+    /// <summary>The units that start after this unit, and so stop before it.</summary>
+    public ValueList<string> Before { get; init; }
+
     /// <summary>The paths of the drop-in files that systemd has loaded for this unit.</summary>
     public ValueList<string> DropIns { get; init; }
 }

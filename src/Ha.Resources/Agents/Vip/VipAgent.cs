@@ -49,7 +49,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = Metadata,
-        Create = around => new VipAgent(around.RingAddresses),
+        Create = around => new VipAgent(around.RingAddresses) { MonitorNow = around.ServerEnded },
         CheckFile = AddressChecks.ForAgent(Metadata.Agent, "ip"),
     };
 
@@ -57,13 +57,20 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
     private static readonly TimeSpan s_renewInterval = TimeSpan.FromSeconds(15);
 
+    // How long a start waits for a bond, VLAN or bridge that a restart of the network has deleted.
+    private static readonly TimeSpan s_interfaceWait = TimeSpan.FromSeconds(10);
+
     private readonly Func<IReadOnlyCollection<IPAddress>> _ringAddresses = ringAddresses ?? (static () => []);
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<IPAddress, (string Device, int Prefix)> _lastPlaces = new();
     private readonly Dictionary<string, LeasedAddress> _held = new(StringComparer.Ordinal);
+    private readonly CarrierGrace _carrier = new(TimeProvider.System);
+
+    /// <summary>Called with a resource's ID to run its monitor now. It must not block.</summary>
+    public Action<string> MonitorNow { get; init; } = _ => { };
 
     /// <inheritdoc/>
-    public Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
+    public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
 #pragma warning disable RS0030 // How long the kernel took.
         var start = Stopwatch.GetTimestamp();
@@ -71,8 +78,16 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         var (code, reason) = request.Agent.Type == "vip"
             ? Dispatch(request)
             : (5, $"unknown built-in agent {SafeText.Of(request.Agent.Type)}; available agents: vip");
+        while (code == 5 && request.Action == OperationName.Start && WasAssignedHere(request)
+            && Stopwatch.GetElapsedTime(start) is var waited
+            && waited < s_interfaceWait && waited < request.Timeout / 2)
+        {
+            await Task.Delay(s_interfaceWait / 100, TimeProvider.System, cancel);
+            (code, reason) = Dispatch(request);
+        }
+
         var status = code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done;
-        return Task.FromResult(new AgentResult(status, code, reason, Stopwatch.GetElapsedTime(start)));
+        return new AgentResult(status, code, reason, Stopwatch.GetElapsedTime(start));
     }
 
     /// <summary>Ends the renewals, and keeps the addresses assigned until a daemon adopts them again.</summary>
@@ -100,6 +115,10 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             _held.Clear();
         }
     }
+
+    private bool WasAssignedHere(AgentRequest request) =>
+        IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address)
+        && _lastPlaces.ContainsKey(VipChecks.WithoutScope(address));
 
     private (int Code, string Reason) Dispatch(AgentRequest request)
     {
@@ -254,8 +273,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             }
         }
 
-        return NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => one.Name == device)
-            is null or { OperationalStatus: OperationalStatus.Down }
+        var isDown = NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => one.Name == device)
+            is null or { OperationalStatus: OperationalStatus.Down };
+        return _carrier.HasFailed(request.ResourceId, isDown, MonitorNow)
             ? (1, $"interface {device} is down")
             : (0, "");
     }
