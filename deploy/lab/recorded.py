@@ -1,5 +1,6 @@
 """Runs the steps of a sequence on a lab of ha or of Pacemaker, and returns the agent calls that each caused."""
 
+import time
 from abc import ABC, abstractmethod
 from pathlib import Path
 
@@ -180,6 +181,13 @@ def primitive_xml(member: Primitive, unit: Unit, meta: str) -> str:
 
 
 class RecordedPacemaker(Recorded):
+    def run(self, step: Step) -> list[str]:
+        """Pacemaker orders the results of different nodes by their time in whole seconds. If a resource migrates back
+        within the second in which a migration failed, Pacemaker considers it active on both nodes and restarts it."""
+        last = int(time.time())
+        wait("the next second", lambda: int(time.time()) > last, every=0.05)
+        return super().run(step)
+
     def tool(self, name: str, *words: str) -> None:
         self.lab.on("n1", name, *words)
 
