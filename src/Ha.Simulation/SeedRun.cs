@@ -6,7 +6,7 @@ using Ha.Simulation.Faults;
 
 namespace Ha.Simulation;
 
-/// <summary>One simulation run, fully determined by its seed. A cluster of 1 to 7 nodes suffers random faults while the
+/// <summary>One simulation run, fully determined by its seed. A cluster, usually of 1 to 7 nodes, has faults while the
 /// safety invariants are checked after every event. Then all faults end, and the cluster must recover by
 /// itself.</summary>
 public sealed class SeedRun : IDisposable
@@ -68,7 +68,7 @@ public sealed class SeedRun : IDisposable
     /// <param name="isEmbedded">True for the embedded engine, false for corosync, null to let the seed choose.</param>
     public SeedRun(
         int seed, ValueList<Fault>? faults, Func<Random, int, Configuration>? configuration = null,
-        TimeSpan duration = default, bool? isEmbedded = null)
+        TimeSpan duration = default, bool? isEmbedded = null, int? nodes = null)
     {
         Seed = seed;
         var isLong = duration > TimeSpan.Zero;
@@ -76,9 +76,11 @@ public sealed class SeedRun : IDisposable
         var streams = new SeedStreams(seed);
         configuration ??= Scenario.Of(streams.Of("scenario"), isQuiet: duration > TimeSpan.Zero);
         var shape = streams.Of("shape");
-        NodeCount = _isBrief ? SizeOfBrief(shape) : shape.Next(10) == 0 ? 6 + shape.Next(2) : 1 + shape.Next(5);
+        NodeCount = nodes
+            ?? (_isBrief ? SizeOfBrief(shape) : shape.Next(10) == 0 ? 6 + shape.Next(2) : 1 + shape.Next(5));
         _configuration = configuration(streams.Of("configuration"), NodeCount);
-        _maxSteps = MaxSteps + (MaxStepsPerHour * (long)duration.TotalHours);
+        _maxSteps = (MaxSteps * (long)Math.Max(1, NodeCount * NodeCount / 50))
+            + (MaxStepsPerHour * (long)duration.TotalHours);
         _witness = Witnesses.Of(_configuration) is [var name] ? name : null;
         _hasStore = _configuration.Resources.Any(resource => resource.Id == "store-clone");
         _first = isLong ? Scenario.WithRareMonitors(_configuration) : _configuration;

@@ -30,11 +30,18 @@ namespace Ha.Actors.Coordination;
 public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool usesMemberList)
     : UntypedActor, IWithTimers
 {
+    // The number of actions from which a graph is planned less often, and is not logged in full.
+    private const int LargeGraph = 500;
+
     private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(10);
 
     /// <summary>The minimum time between the end of one plan and the start of the next. Results that arrive in a burst,
     /// such as those of the initial probes, are then handled by a single plan.</summary>
     private static readonly TimeSpan s_minPlanInterval = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>Finding the ready actions reads the whole graph, so the pause grows with a large one. Planning then
+    /// takes a bounded share of a CPU.</summary>
+    private static readonly TimeSpan s_pausePerAction = TimeSpan.FromMicroseconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private ReplicaView? _view;
@@ -79,7 +86,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         switch (message)
         {
             case ReplicaEvent.StateChanged changed:
-                _isDirty |= changed.View.Epoch != _view?.Epoch || changed.Changes.IsEmpty
+                _isDirty = _isDirty || changed.View.Epoch != _view?.Epoch || changed.Changes.IsEmpty
                     || changed.Changes.Any(committed =>
                         (committed.Epoch, committed.Index) != _plannedAhead && NeedsReplan(
                             committed.Change, changed.View.Cib));
@@ -144,7 +151,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
     {
         CibChange.RecordIntent => !_awaitsResults,
         CibChange.SetAttribute { Name: CibChange.AlertCursorAttribute } => false,
-        CibChange.RecordResult result => _running.Graph.HasLimits || _running.Graph.Actions.Any(IsWaitingProbe)
+        CibChange.RecordResult result => _running.HasBacklog || _running.Graph.HasLimits
+            || _running.Graph.Actions.Any(IsWaitingProbe)
             || !CoordinatorRules.AwaitsOtherProbes(result, cib),
         _ => true,
     };
@@ -232,7 +240,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         Must.Hold(_inFlight == 0 && view.IsCoordinator);
         Must.Hold(onlyInEpoch == 0 || CoordinatorRules.MayFollowUncommitted(changes));
         _running = running;
-        _nextPlanAt = Context.Now + s_minPlanInterval;
+        _nextPlanAt = Context.Now + s_minPlanInterval
+            + (s_pausePerAction * Math.Max(0, running.Graph.Actions.Count - LargeGraph));
         _recheckAt = Earliest(running.Graph.RecheckAt, running.Graph.Actions
             .Where(action => action.Kind == ActionKind.Fence)
             .Select(action => FencingNodes.RetryAt(view.Cib, action.Node, Now))
@@ -299,11 +308,17 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
             }
             else
             {
-                foreach (var action in graph.Actions.Where(action => action.Kind != ActionKind.Pseudo))
+                var actions = graph.Actions.Where(action => action.Kind != ActionKind.Pseudo).ToList();
+                foreach (var action in actions.Take(LargeGraph))
                 {
                     _log.Info(
                         $"Scheduled {action.Key} on {action.Node}"
                         + (action.Reason.Length > 0 ? $" ({action.Reason})." : "."));
+                }
+
+                if (actions.Count > LargeGraph)
+                {
+                    _log.Info($"Scheduled {actions.Count - LargeGraph} more actions.");
                 }
             }
         }

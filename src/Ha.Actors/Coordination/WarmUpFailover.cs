@@ -14,6 +14,9 @@ public static class WarmUpFailover
     // code again.
     private const int MaxPlans = 5;
 
+    // In resources times nodes. A larger cluster would spend seconds on this, and its own probes warm up the code.
+    private const int MaxSize = 2000;
+
     /// <summary>Simulates a failover from the given state.</summary>
     /// <param name="view">The current state. This node acts as the coordinator.</param>
     /// <param name="now">The cluster time in Unix seconds.</param>
@@ -21,6 +24,7 @@ public static class WarmUpFailover
     public static int Simulate(ReplicaView view, long now)
     {
         if (view.Epoch is not EpochState.Active epoch
+            || view.Cib.Configuration.Resources.Count * epoch.Members.Count > MaxSize
             || epoch.Members.FirstOrDefault(member => member != view.Self) is not { } lost)
         {
             return 0;

@@ -342,6 +342,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         Must.Hold(next.IsHarmless || (_view is { Epoch: EpochState.Active active } && next.Epoch == active.Number));
         var intent = BeginWithDefinition(queue.Dequeue().Intent);
+        _ = queue.Count == 0 && _queued.Remove(resourceId);
         _running.Add(intent.Id, intent);
         if (intent.Entry.Interval == TimeSpan.Zero && intent.Entry.Operation != OperationName.Monitor)
         {

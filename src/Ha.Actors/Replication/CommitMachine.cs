@@ -203,7 +203,7 @@ internal static class CommitMachine
         }
 
         var next = state with { Phase = working with { Persisted = working.Persisted.SetItem(sender, message) } };
-        if (Agrees(state.Log, message))
+        if (CommitRules.Agrees(state.Log, message))
         {
             // An acknowledgment at or below the commit index cannot commit anything new.
             return message.Index > state.Log.CommitIndex ? Commit(step, next) : next;
@@ -211,15 +211,11 @@ internal static class CommitMachine
 
         step.Log(LogLevel.ErrorLevel, $"{DivergenceErrors.OfLog} {state.NameOf(sender)}.");
         var others = ((ReplicaPhase.Working)next.Phase).Persisted
-            .Where(persisted => !Agrees(state.Log, persisted.Value))
+            .Where(persisted => !CommitRules.Agrees(state.Log, persisted.Value))
             .Select(persisted => persisted.Key);
         return VoteChecks.Votes(state, others) >= VoteChecks.Quorum(state) ? DiscardDivergedLog(
             step, next, working.View) : next;
     }
-
-    /// <summary>Returns true unless this log holds a different entry at the acknowledged index.</summary>
-    private static bool Agrees(ReplicaLog log, ClusterMessage.Persisted persisted) =>
-        log.HashAt(persisted.Index) is not { } own || own.Hex == persisted.Hash;
 
     // A majority holds a different log or CIB, so this node's copy is wrong. Discard the log and rejoin as a learner,
     // which votes again after it has adopted the majority's log.
@@ -307,7 +303,7 @@ internal static class CommitMachine
     private static ReplicaState Commit(StepContext step, ReplicaState state)
     {
         // A committed entry can change the set of voters, so count the acknowledgments again after each advance.
-        for (var reached = QuorumIndex(state); reached > state.Log.CommitIndex; reached = QuorumIndex(state))
+        while (CommitRules.QuorumIndex(state) is var reached && reached > state.Log.CommitIndex)
         {
             state = Advance(step, state, reached);
             if (state.Phase is not ReplicaPhase.Working)
@@ -330,36 +326,6 @@ internal static class CommitMachine
         var meta = state.Log.Meta with { Commit = Math.Min(state.Log.CommitIndex, state.Log.IssuedIndex) };
         step.Write(new StoreWrite.SaveMeta(meta));
         return state with { Log = state.Log with { Meta = meta } };
-    }
-
-    /// <summary>Returns the highest index above the commit index that a quorum has on disk, or 0 if there is
-    /// none.</summary>
-    private static long QuorumIndex(ReplicaState state)
-    {
-        var working = (ReplicaPhase.Working)state.Phase;
-        var reached = 0L;
-        foreach (var (_, candidate) in working.Persisted)
-        {
-            var index = candidate.Index;
-            // An entry that this node has not received yet cannot be applied here, even if a quorum has it.
-            if (index <= state.Log.CommitIndex || index <= reached || index > state.Log.LastIndex)
-            {
-                continue;
-            }
-
-            var holders = new List<uint>(working.Persisted.Count);
-            foreach (var (node, persisted) in working.Persisted)
-            {
-                if (persisted.Index >= index && Agrees(state.Log, persisted))
-                {
-                    holders.Add(node);
-                }
-            }
-
-            reached = VoteChecks.IsCommitted(state, holders, working) ? index : reached;
-        }
-
-        return reached;
     }
 
     /// <summary>Applies the entries up to <paramref name="reached"/> to the CIB, notifies subscribers and answers
@@ -387,7 +353,7 @@ internal static class CommitMachine
             log = log.Commit(change!);
             changes.Add(new CommittedChange(
                 entry.Epoch, index, entry.RequestId, entry.Principal, change!, log.Refusals.GetValueOrDefault(index, "")));
-            if (change is CibChange.CheckDigest || index % step.Config.EntriesBetweenDigests == 0)
+            if (change is CibChange.CheckDigest || CommitRules.IsDigestDue(step.Config, log))
             {
                 compared = new DigestPoint(
                     index, CibCodec.Digest(log.Cib), ImmutableSortedDictionary<uint, string>.Empty);
@@ -474,8 +440,7 @@ internal static class CommitMachine
     private static ReplicaState Compact(StepContext step, ReplicaState state)
     {
         var log = state.Log;
-        if (log.CommitIndex - log.SnapshotIndex < step.Config.EntriesBeforeSnapshot || state.IsAppending
-            || log.DurableIndex < log.CommitIndex)
+        if (!CommitRules.IsSnapshotDue(step.Config, log) || state.IsAppending || log.DurableIndex < log.CommitIndex)
         {
             return state;
         }

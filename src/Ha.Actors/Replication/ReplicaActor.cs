@@ -132,6 +132,9 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 Step(new ReplicaInput.StoreFailed(failed.Reason));
                 ReopenSoon();
                 break;
+            case Internal.WriteDue:
+                WriteNext();
+                break;
             case Internal.Tick:
                 OnTick();
                 break;
@@ -269,7 +272,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             SetUnwritable(_unwritable.Where(node => changed.Members.Any(member => member.NodeId == node)));
         }
 
-        _config = ports.Config.ScaledTo(ports.Link.DetectionTime);
+        _config = ports.Config.ScaledTo(ports.Link.DetectionTime, _state?.Nodes.Count ?? 0);
 
         // Messages that were in flight during a membership change may never be delivered back, so reset the send
         // window.
@@ -442,20 +445,6 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         Hosts = state.Quorum?.Nodes.Select(state.NameOf).ToValueList() ?? [],
     };
 
-    private void WriteNext()
-    {
-        if (_isWriting || _isReopening || !_writes.TryDequeue(out var write))
-        {
-            return;
-        }
-
-        _isWriting = true;
-        Context.Run(
-            () => Perform(write),
-            done => new Internal.Written(done),
-            fault => new Internal.WriteFailed(fault.Message));
-    }
-
     private async Task<StoreWrite> Perform(StoreWrite write)
     {
         var (store, cancel) = (ports.Store, ports.End);
@@ -483,6 +472,8 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         public sealed record Written(StoreWrite Write) : Internal;
 
         public sealed record WriteFailed(string Reason) : Internal;
+
+        public sealed record WriteDue : Internal;
 
         public sealed record Tick : Internal;
 

@@ -18,16 +18,22 @@ public sealed record ReplicaConfig(
     /// <summary>Converts a time on the monotonic clock to Unix seconds.</summary>
     public long WallSeconds(TimeSpan now) => WallStart + (long)now.TotalSeconds;
 
-    /// <summary>Returns these settings with the timeouts adapted to the engine's failure detection time.</summary>
-    public ReplicaConfig ScaledTo(TimeSpan detectionTime) => this with
+    /// <summary>Returns these settings with the timeouts adapted to the engine's failure detection time and to the
+    /// number of nodes.</summary>
+    public ReplicaConfig ScaledTo(TimeSpan detectionTime, int nodes)
     {
-        ColdTimeout = EngineTiming.Scale(ColdTimeout, detectionTime),
-        SilentMemberTimeout = EngineTiming.Scale(SilentMemberTimeout, detectionTime),
-        AbsentDaemonTimeout = EngineTiming.Scale(AbsentDaemonTimeout, detectionTime),
-        SilenceTimeout = EngineTiming.Scale(SilenceTimeout, detectionTime),
-    };
+        var factor = EngineTiming.SizeFactor(nodes);
+        return this with
+        {
+            StatusTimeout = StatusTimeout * factor,
+            ColdTimeout = EngineTiming.Scale(ColdTimeout, detectionTime) * factor,
+            SilentMemberTimeout = EngineTiming.Scale(SilentMemberTimeout, detectionTime) * factor,
+            AbsentDaemonTimeout = EngineTiming.Scale(AbsentDaemonTimeout, detectionTime) * factor,
+            SilenceTimeout = EngineTiming.Scale(SilenceTimeout, detectionTime) * factor,
+        };
+    }
 
-    /// <summary>The number of committed entries after which the log is compacted into a new snapshot.</summary>
+    /// <summary>The number of committed entries after which the log of a small CIB is compacted.</summary>
     public int EntriesBeforeSnapshot { get; init; } = 2000;
 
     /// <summary>The interval, in committed entries, at which all members compare their CIB digests.</summary>

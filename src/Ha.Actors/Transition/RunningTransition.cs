@@ -28,6 +28,9 @@ public sealed record RunningTransition
         action is { Kind: ActionKind.Operation, Hold: "", Task: not (OperationName.Monitor or OperationName.Notify) }
         && !Begun.Contains(action.Id)) && Running.Values.Any(id => Graph.Actions[id].Interval == TimeSpan.Zero);
 
+    /// <summary>True if the last batch left out ready probes because there were too many.</summary>
+    internal bool HasBacklog { get; init; }
+
     /// <summary>True if something happened that the graph does not expect.</summary>
     internal bool IsAborted { get; init; }
 

@@ -24,8 +24,11 @@ namespace Ha.Actors.Transition;
 /// </remarks>
 public static class TransitionMachine
 {
-    /// <summary>Returns the changes that start all ready actions. All operations go into one intent, so that they are
-    /// committed together.</summary>
+    // Keeps an intent well below the size limit of a change.
+    private const int MaxOperationsPerIntent = 1024;
+
+    /// <summary>Returns the changes that start all ready actions. The operations share as few intents as possible, so
+    /// that they are committed together.</summary>
     /// <param name="plan">Returns the plan for exactly this CIB. It is called only if a new plan is needed.</param>
     /// <param name="cib">The committed state.</param>
     /// <param name="transition">The name of the transition, used in keys.</param>
@@ -38,11 +41,8 @@ public static class TransitionMachine
     {
         var pending = new PendingWork(cib);
         var isNew = !running.CanContinue(cib, now);
-        if (isNew)
-        {
-            running = running.ReplaceWith(
-                ResumeProbes.Plan(running.PlannedFor, cib, now) ?? plan().Graph, cib, pending);
-        }
+        var resumed = isNew ? ResumeProbes.Plan(running.PlannedFor, cib, now) : null;
+        running = isNew ? running.ReplaceWith(resumed ?? plan().Graph, cib, pending) : running;
 
         // A lock must be in the log before the stop, after which the history no longer shows where the resource ran.
         var changes = isNew ? ShutdownLocks.Updates(cib, now).ToList() : [];
@@ -70,7 +70,12 @@ public static class TransitionMachine
             }
         }
 
-        AddOperations(changes, ready, cib, (transition, index, now), ref running);
+        // No later plan repeats the probes after maintenance mode, so no limit may hold one back.
+        var operations = OnePerResource(ready);
+        var probed = resumed is null ? LimitStage.WithinProbeLimit(operations, pending) : operations;
+        running = running with { HasBacklog = probed.Count < operations.Count };
+        operations = resumed is null ? LimitStage.Within(probed, running.Graph, cib) : operations;
+        AddOperations(changes, operations, cib, (transition, index, now), ref running);
         foreach (var update in isNew ? FailureStreaks.Updates(cib) : [])
         {
             changes.Add(update);
@@ -80,16 +85,19 @@ public static class TransitionMachine
         return changes.ToValueList();
     }
 
+    // Only one non-recurring operation starts per resource and node. Later batches start the rest.
+    private static List<GraphAction> OnePerResource(List<GraphAction> ready) =>
+    [
+        .. ready.Where(action => action.Kind == ActionKind.Operation).DistinctBy(action =>
+            action.Interval > TimeSpan.Zero ? (action.Key, action.Node) : (action.ResourceId, action.Node)),
+    ];
+
     private static void AddOperations(
-        List<CibChange> changes, List<GraphAction> ready, Cib cib, (string Name, long Index, long Now) batch,
+        List<CibChange> changes, List<GraphAction> operations, Cib cib, (string Name, long Index, long Now) batch,
         ref RunningTransition running)
     {
-        // Start only one non-recurring operation per resource and node. Later batches start the rest.
-        var operations = ready.Where(action => action.Kind == ActionKind.Operation)
-            .DistinctBy(action => action.Interval > TimeSpan.Zero
-                ? (action.Key, action.Node) : (action.ResourceId, action.Node));
         var intents = new List<OperationIntent>();
-        foreach (var action in LimitStage.Within(operations, running.Graph, cib))
+        foreach (var action in operations)
         {
             if (action.Task == OperationName.MigrateTo)
             {
@@ -106,10 +114,8 @@ public static class TransitionMachine
             running = running.Begin(action, intents[^1].Id);
         }
 
-        if (intents.Count > 0)
-        {
-            changes.Add(new CibChange.RecordIntent(batch.Name, intents.ToValueList(), batch.Now));
-        }
+        changes.AddRange(intents.Chunk(MaxOperationsPerIntent)
+            .Select(part => new CibChange.RecordIntent(batch.Name, part.ToValueList(), batch.Now)));
     }
 
     // Returns the actions that can start, by priority. The second step of a live migration comes first.

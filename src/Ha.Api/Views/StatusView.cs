@@ -395,9 +395,7 @@ internal static class StatusView
         var node = resource is { ActiveOn.IsEmpty: false } ? resource.ActiveOn[0] : null;
         var last = cib.Status.Nodes
             .Where(state => node is null || state.Name == node)
-            .SelectMany(state => state.History)
-            .Where(history => history.ResourceId == id)
-            .SelectMany(history => history.Entries)
+            .SelectMany(state => state.HistoryOf(id)?.Entries ?? [])
             .Where(entry => entry.Interval == TimeSpan.Zero && entry.LastChange > 0)
             .Select(entry => entry.Operation == OperationName.Monitor
                 ? Math.Min(entry.LastChange, local.ChangedAt(id, entry.OnNode) ?? long.MaxValue) : entry.LastChange)

@@ -217,15 +217,13 @@ internal static class OperationApply
             (true, false) => [$"{resourceId}_last_failure_0", $"{resourceId}_last_0"],
         };
 
-    private static int NextCallId(NodeState state) =>
-        1 + state.History.SelectMany(history => history.Entries).Select(entry => entry.CallId).DefaultIfEmpty(0).Max();
+    private static int NextCallId(NodeState state) => 1 + (HistoryIndex.Of(state).LastCallId ?? 0);
 
     private static HistoryEntry? PendingOperation(NodeState state, string resourceId) =>
         Find(state, resourceId)?.Entries.FirstOrDefault(entry =>
             entry.Status == OperationStatus.Pending && entry.Interval == TimeSpan.Zero);
 
-    private static ResourceHistory? Find(NodeState state, string resourceId) =>
-        state.History.FirstOrDefault(history => history.ResourceId == resourceId);
+    private static ResourceHistory? Find(NodeState state, string resourceId) => HistoryIndex.Of(state).Find(resourceId);
 
     private static NodeState Put(NodeState state, string resourceId, AgentName agent, HistoryEntry entry)
     {
@@ -236,7 +234,7 @@ internal static class OperationApply
             Agent = agent,
             Entries = history.Entries.Where(item => item.Id != withKey.Id).Append(withKey).ToValueList(),
         };
-        return state with
+        return HistoryIndex.Of(state) is { IsIrregular: false } index ? index.With(state, changed) : state with
         {
             History = state.History.Where(item => item.ResourceId != resourceId).Append(changed)
                 .OrderBy(item => item.ResourceId, StringComparer.Ordinal)
@@ -263,16 +261,21 @@ internal static class OperationApply
 
     // Keeps only the entries of one resource that satisfy the predicate, and removes the resource's history if none
     // remain.
-    private static NodeState FilterEntries(NodeState state, string resourceId, Func<HistoryEntry, bool> keep) =>
-        state with
+    private static NodeState FilterEntries(NodeState state, string resourceId, Func<HistoryEntry, bool> keep)
     {
-        History = state.History
-            .Select(history => history.ResourceId != resourceId
-                ? history
-                : history with { Entries = history.Entries.Where(keep).ToValueList() })
-            .Where(history => !history.Entries.IsEmpty)
-            .ToValueList(),
-    };
+        ResourceHistory Filtered(ResourceHistory history) =>
+            history with { Entries = history.Entries.Where(keep).ToValueList() };
+        if (HistoryIndex.Of(state) is { IsIrregular: false } index)
+        {
+            return index.Find(resourceId) is { } found ? index.With(state, Filtered(found)) : state;
+        }
+
+        return state with
+        {
+            History = state.History.Select(history => history.ResourceId == resourceId ? Filtered(history) : history)
+                .Where(history => !history.Entries.IsEmpty).ToValueList(),
+        };
+    }
 
     private static NodeState CountFailure(
         NodeState state, string resourceId, HistoryEntry entry, OperationFailure failure, long at)

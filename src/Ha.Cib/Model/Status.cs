@@ -41,6 +41,19 @@ public sealed record Status
     /// <summary>The number of most recent fencing records that are kept.</summary>
     public const int FencingHistoryLimit = 200;
 
+    /// <summary>Returns the number of resource histories on all nodes, which dominates the size of a large
+    /// CIB.</summary>
+    public int CountHistories()
+    {
+        var count = 0;
+        foreach (var state in Nodes)
+        {
+            count += state.History.Count;
+        }
+
+        return count;
+    }
+
     /// <summary>Returns the state of the named node, or null if there is none.</summary>
     public NodeState? Find(string node)
     {
@@ -120,6 +133,12 @@ public sealed record NodeState
 
     /// <summary>The operation history on this node, by resource or clone instance.</summary>
     public ValueList<ResourceHistory> History { get; init; }
+
+    /// <summary>Returns the history of a resource or clone instance on this node, or null if it has none.</summary>
+    public ResourceHistory? HistoryOf(string resourceId) => HistoryIndex.Of(this).Find(resourceId);
+
+    /// <summary>A cache; read it through <see cref="HistoryIndex.Of"/>.</summary>
+    internal HistoryIndex Index { get; init; }
 
     /// <summary>The other attributes of the node's state in an imported file, as written.</summary>
     public ValueMap<string> ImportedAttributes { get; init; }

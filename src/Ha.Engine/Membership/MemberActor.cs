@@ -154,9 +154,13 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         var before = _founder;
         _founder ??= isIn ? _asked?.Founder : null;
         DownStaleMembers(state);
+        var known = _members;
         PublishMembers(state);
-        _missesSince = JoinChecks.HasUnknownMember(Own, _others.Values, _members) ? _missesSince ?? Now : null;
-        if (Now - _missesSince > s_gossipTimeout)
+
+        // Gossip that still brings news is working, and it needs more rounds in a larger cluster.
+        _missesSince = !JoinChecks.HasUnknownMember(Own, _others.Values, _members) ? null
+            : known != _members ? Now : _missesSince ?? Now;
+        if (Now - _missesSince > s_gossipTimeout * Math.Max(1, _nodes.Count / 3))
         {
             Restart();
             return;

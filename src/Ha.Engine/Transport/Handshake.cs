@@ -14,6 +14,10 @@ internal static class Handshake
     /// <summary>The maximum duration of a handshake.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>Returns the maximum duration of a handshake between cluster nodes. When a large cluster starts, all of
+    /// them connect to each other at once, and a handshake that is abandoned must be repeated.</summary>
+    public static TimeSpan TimeoutAmong(int peers) => Timeout * Math.Max(1, peers / 4);
+
     // "HaE" followed by the protocol version.
     private const uint Magic = 0x48614501;
     private const int Bytes = 16;

@@ -189,6 +189,7 @@ internal sealed class PeerConnection(
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(Handshake.Timeout);
         await socket.ConnectAsync(address, limit.Token);
+        limit.CancelAfter(Handshake.TimeoutAmong(settings.Peers.Count));
         await using var stream = new SslStream(new NetworkStream(socket));
         var daemon = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token);
         _lastWarning = "";

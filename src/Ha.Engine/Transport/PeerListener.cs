@@ -117,7 +117,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
             var from = ((IPEndPoint)socket.RemoteEndPoint!).Address;
             await using var stream = new SslStream(new NetworkStream(socket));
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            limit.CancelAfter(Handshake.Timeout);
+            limit.CancelAfter(slots == _members ? Handshake.TimeoutAmong(_nodes.Count) : Handshake.Timeout);
             try
             {
                 if (await Handshake.Secure(

@@ -29,6 +29,8 @@ public static class FlapRules
     // Longer than the time that a host without a daemon gets before it is fenced, so that its resources can fail over.
     private static readonly TimeSpan s_shortestExclusion = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan s_startPerNode = TimeSpan.FromSeconds(4);
+
     /// <summary>Returns the length of a first exclusion, which is also how long a break is remembered. It lasts until
     /// every other node has had time to exclude the peer too.</summary>
     public static TimeSpan FirstExclusion(TimeSpan lostAfter, int nodes) =>
@@ -75,7 +77,10 @@ public static class FlapRules
             }
         }
 
-        foreach (var member in state.Mutual)
+        // While a large cluster starts, breaks come from the load and not from the network.
+        var isStarting = state.Nodes.Count > EngineTiming.SmallCluster
+            && now - state.StartedAt < s_startPerNode * state.Nodes.Count;
+        foreach (var member in isStarting ? [] : state.Mutual)
         {
             if (IsBroken(state, member))
             {

@@ -28,12 +28,13 @@ internal static class LeaderChecks
     /// not reach.</param>
     public static LinkMember Choose(ViewState state, bool isAgreed)
     {
-        var best = RankOf(state, state.Self, state.Mutual, state.IsLeading ? state.View : null);
+        var votes = state.Nodes.ToDictionary(node => node.NodeId, node => node.Votes);
+        var best = RankOf(votes, state.Self, state.Mutual, state.IsLeading ? state.View : null);
         foreach (var (_, peer) in state.Peers)
         {
             var heartbeat = peer.Heartbeat;
             if (state.IsMutual(peer) && (isAgreed || heartbeat.LedView is not null)
-                && RankOf(state, heartbeat.Sender, heartbeat.Mutual, heartbeat.LedView) is var rank && rank.CompareTo(
+                && RankOf(votes, heartbeat.Sender, heartbeat.Mutual, heartbeat.LedView) is var rank && rank.CompareTo(
                     best) > 0)
             {
                 best = rank;
@@ -72,9 +73,20 @@ internal static class LeaderChecks
     public static int VotesOf(ViewState state, IEnumerable<uint> nodes) =>
         nodes.Sum(number => state.Nodes.FirstOrDefault(node => node.NodeId == number)?.Votes ?? 0);
 
-    private static Rank RankOf(ViewState state, LinkMember member, ValueList<LinkMember> contacts, View? led) => new(
-        VotesOf(state, contacts.Select(other => other.NodeId)),
-        led is null ? 0 : VotesOf(state, led.Members.Select(other => other.NodeId)), member);
+    private static Rank RankOf(
+        Dictionary<uint, int> votes, LinkMember member, ValueList<LinkMember> contacts, View? led) =>
+        new(VotesOf(votes, contacts), VotesOf(votes, led?.Members ?? []), member);
+
+    private static int VotesOf(Dictionary<uint, int> votes, ValueList<LinkMember> members)
+    {
+        var sum = 0;
+        foreach (var member in members)
+        {
+            sum += votes.GetValueOrDefault(member.NodeId);
+        }
+
+        return sum;
+    }
 
     private readonly record struct Rank(int ContactVotes, int LedVotes, LinkMember Member) : IComparable<Rank>
     {

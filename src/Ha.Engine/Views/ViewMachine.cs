@@ -49,6 +49,15 @@ public static class ViewMachine
         ViewConfig config, ViewState state, ViewInput input, TimeSpan now)
     {
         var effects = new List<ViewEffect>();
+
+        // After a pause, or behind a long queue, the overdue tick comes first. Any other input could expire the peers
+        // whose heartbeats are still unread. A multicast is exempt, because its caller has checked CanSend.
+        if (input is not (ViewInput.TimePassed or ViewInput.Multicast or ViewInput.Leave)
+            && now - state.NextHeartbeatAt >= config.HeartbeatInterval / 2)
+        {
+            state = OnTime(config, state, now, effects);
+        }
+
         var next = input switch
         {
             ViewInput.Received { Message: EngineMessage.Heartbeat heartbeat } received =>
@@ -255,6 +264,16 @@ public static class ViewMachine
             return state;
         }
 
+        // Nodes that join a large cluster at about the same time share one view. A loss takes effect at once, and so
+        // does the last missing node.
+        if (state.IsLeading && state.Nodes.Count > EngineTiming.SmallCluster && state.View!.Ring != state.Broken
+            && state.Mutual.Count < state.Nodes.Count
+            && now - state.MadeAt < config.HeartbeatInterval * (state.Nodes.Count / 4)
+            && state.View.Members.All(state.Mutual.Contains) && state.View.Hosts.All(hosts.Contains))
+        {
+            return state;
+        }
+
         var count = state.ViewsMade + 1;
         return Install(
             state with { ViewsMade = count, MadeAt = now },
@@ -315,7 +334,7 @@ public static class ViewMachine
 
             // A silent peer may have a hung daemon or a failed host. Probe the host's kernel to distinguish the two.
             if (isDue && !(state.Peers.TryGetValue(node.NodeId, out var peer) && state.IsMutual(peer)
-                && now - peer.At < config.ProbeAfter))
+                && now - peer.At < config.ProbeAfter) && !HasJustAnswered(config, state, node.NodeId, now))
             {
                 effects.Add(new ViewEffect.ProbeHost(node.NodeId));
             }
@@ -328,6 +347,11 @@ public static class ViewMachine
             NextHeartbeatAt = isDue ? now + config.HeartbeatInterval : state.NextHeartbeatAt,
         };
     }
+
+    // While a large cluster starts, a probe of every host at every heartbeat would open thousands of connections.
+    private static bool HasJustAnswered(ViewConfig config, ViewState state, uint node, TimeSpan now) =>
+        state.Nodes.Count > EngineTiming.SmallCluster && state.Alive.TryGetValue(node, out var answeredAt)
+        && now - answeredAt < config.LostAfter / 3;
 
     private static EngineMessage.Heartbeat HeartbeatOf(ViewState state) => new(
         state.Self, state.HeartbeatNumber + 1,

@@ -1,3 +1,4 @@
+using Ha.Actors.Coordination;
 using Ha.Actors.Replication;
 using Ha.Policy;
 
@@ -7,6 +8,8 @@ namespace Ha.Node.Api;
 /// cluster state and the time in seconds are unchanged.</summary>
 internal sealed class PlanCache
 {
+    private const int LargePlan = 200;
+
     private readonly Lock _gate = new();
     private (ReplicaView View, long At, Plan Plan)? _last;
 
@@ -18,7 +21,7 @@ internal sealed class PlanCache
     {
         lock (_gate)
         {
-            if (_last is not { } last || !ReferenceEquals(last.View, view) || last.At != now)
+            if (_last is not { } last || !ReferenceEquals(last.View, view) || !IsCurrent(last.Plan, last.At, now))
             {
                 var began = TimeProvider.System.GetTimestamp();
                 _last = last = (view, now, PolicyEngine.Plan(view.Cib, now));
@@ -28,4 +31,8 @@ internal sealed class PlanCache
             return last.Plan;
         }
     }
+
+    // An expensive plan of an idle cluster is kept until it can change, although the ages in its texts then lag.
+    private static bool IsCurrent(Plan plan, long plannedAt, long now) => plannedAt == now
+        || (plan.Resources.Count > LargePlan && CoordinatorRules.IsStillValid(plan, plannedAt, now));
 }

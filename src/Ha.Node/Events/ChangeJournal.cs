@@ -13,7 +13,7 @@ internal sealed class ChangeJournal
 
     // The maximum number of buffered records. If the history writer falls this far behind, the buffer is discarded and
     // a CIB snapshot takes its place.
-    private const int Limit = 4000;
+    private const int Limit = 16_000;
 
     private readonly Lock _gate = new();
     private readonly EventTimes _times = new();
@@ -47,7 +47,7 @@ internal sealed class ChangeJournal
 
             _last = view.CommitIndex;
             _sinceSnapshot += changes.Count;
-            if (isGap || _sinceSnapshot >= ChangesBetweenSnapshots)
+            if (isGap || _sinceSnapshot >= SnapshotInterval(view.Cib))
             {
                 _sinceSnapshot = 0;
                 _steps.Enqueue(new Step((view.CommitIndex * 2) + 1, at, null, view.Cib));
@@ -82,6 +82,10 @@ internal sealed class ChangeJournal
             }),
         ];
     }
+
+    // A large CIB is stored less often, so that the cost per change stays about constant.
+    private static int SnapshotInterval(Cib cib) =>
+        Math.Clamp(cib.Status.CountHistories() / 4, ChangesBetweenSnapshots, Limit / 2);
 
     // One buffered record: either a change or a CIB snapshot. A change is numbered 2 * its log index, and a snapshot
     // taken after it 2 * index + 1.

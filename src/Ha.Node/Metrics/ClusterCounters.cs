@@ -11,6 +11,8 @@ namespace Ha.Node.Metrics;
 /// <param name="meter">Receives the duration histograms.</param>
 internal sealed class ClusterCounters(string incarnation, Meter meter)
 {
+    private const int MaxSeriesWithProbes = 5000;
+
     private const string Admin = "admin";
     private const string NodeLost = "node-lost";
     private const string Failure = "failure";
@@ -240,7 +242,14 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
         var (entry, resource) = (result.Entry, InstanceId.ResourceOf(result.ResourceId));
         var took = TimeSpan.FromMilliseconds(entry.ExecTimeMs);
         var outcome = result.Failure is null ? "ok" : entry.Status == OperationStatus.Timeout ? "timeout" : "failed";
-        Add(_operations, (resource, result.Node, entry.Operation, outcome));
+
+        // A large cluster would otherwise have a series for every resource on every node.
+        if (_operations.Count < MaxSeriesWithProbes || result.Failure is not null
+            || entry is not { Operation: OperationName.Monitor, Interval.Ticks: 0, ExitCode: OcfExit.NotRunning })
+        {
+            Add(_operations, (resource, result.Node, entry.Operation, outcome));
+        }
+
         _operationTimes.Record(took.TotalSeconds, new("op", entry.Operation), new("result", outcome));
         if (_timeouts.Remove(entry.TransitionKey, out var timeout))
         {

@@ -73,9 +73,12 @@ internal static class ExporterSamples
             AddNode(snapshot, node, cib);
         }
 
+        var nodesOf = cib.Status.Nodes.SelectMany(state => state.History
+                .Select(history => InstanceId.ResourceOf(history.ResourceId)).Distinct().Select(id => (id, state)))
+            .ToLookup(pair => pair.id, pair => pair.state, StringComparer.Ordinal);
         foreach (var resource in cib.Configuration.Resources)
         {
-            AddResource(snapshot, resource, plan, cib);
+            AddResource(snapshot, resource, plan, cib, nodesOf);
         }
 
         foreach (var location in cib.Configuration.Constraints.OfType<LocationConstraint>())
@@ -137,7 +140,8 @@ internal static class ExporterSamples
         }
     }
 
-    private static void AddResource(MetricsSnapshot snapshot, Resource top, Plan plan, Cib cib)
+    private static void AddResource(
+        MetricsSnapshot snapshot, Resource top, Plan plan, Cib cib, ILookup<string, NodeState> nodesOf)
     {
         var all = ResourceTree.Of(top).ToList();
         var threshold = all.Select(one => one.Meta.EffectiveValue("migration-threshold"))
@@ -155,8 +159,7 @@ internal static class ExporterSamples
                 AddStates(snapshot, primitive, known, node, (top is Group ? top.Id : "", top is Clone ? top.Id : ""));
             }
 
-            foreach (var state in cib.Status.Nodes.Where(state => state.History.Any(history =>
-                InstanceId.ResourceOf(history.ResourceId) == primitive.Id)))
+            foreach (var state in nodesOf[primitive.Id])
             {
                 snapshot.Add(
                     s_thresholds, Score.TryParse(threshold, out var limit) ? limit.Value : 0, ("node", state.Name),
