@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Resources.Agents.Vip.Bgp;
 
 namespace Ha.Api.Views;
 
@@ -132,7 +133,7 @@ internal static class HealthRules
         {
             return resource.IsWanted && (LacksPromotion(resource) || serving.All(name => IsLost(plan, name)
                     || resource.FailedOn.Contains(name) || view.Cib.Status.Find(name) is { IsMember: false }
-                    || IsChangingRole(resource, name))
+                    || IsChangingRole(resource, name) || RoutedAddressRules.IsUnadvertised(view.Cib, resource.Id, name))
                 || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
         }
 

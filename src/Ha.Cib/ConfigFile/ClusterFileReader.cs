@@ -56,7 +56,8 @@ public static class ClusterFileReader
             ? configuration : cluster.Complete(configuration);
         ConfigurationChecks.Check(configuration, context, cluster?.Members);
         SupportChecks.Check(configuration, context.Diagnostics);
-        foreach (var check in (ConfigurationCheck[])[FencingChecks.Check, AddressChecks.Check, .. agents?.Checks ?? []])
+        ConfigurationCheck[] checks = [FencingChecks.Check, AddressChecks.Check, AddressServiceChecks.Check];
+        foreach (var check in checks.Concat(agents?.Checks ?? []))
         {
             check(configuration, context.Diagnostics);
         }

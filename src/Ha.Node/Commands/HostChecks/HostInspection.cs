@@ -2,12 +2,14 @@ using System.Text.RegularExpressions;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Agents.Vip;
+using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
 
 namespace Ha.Node.Commands.HostChecks;
 
-/// <summary>Compares a configuration with the host's own settings for storage, SBD and corosync.</summary>
+/// <summary>Compares a configuration with the host's own settings for storage, addresses, SBD and corosync.</summary>
 internal static partial class HostInspection
 {
     /// <summary>Returns warnings about the resources and fence devices. They apply only to a node that runs
@@ -23,6 +25,7 @@ internal static partial class HostInspection
     {
         var diagnostics = new DiagnosticList();
         var cloned = configuration.Resources.OfType<Clone>().SelectMany(ResourceTree.Of).Select(one => one.Id).ToList();
+        var (routing, bgp) = (new RoutingDaemon(), (BgpState?)null);
         foreach (var primitive in primitives)
         {
             var parameters = FencingDevices.ParametersOf(primitive);
@@ -32,6 +35,13 @@ internal static partial class HostInspection
                     await SbdInspection.Of(configuration, primitive, self, host, cancel),
                 { Class: "ocf", Type: "drbd" } =>
                     DrbdInspection.Of(parameters, host).Concat(BootActivation.OfUnits(host, "drbd.service")),
+
+                { Class: "ha", Type: "vip" } when VipParameters.Read(parameters).Parameters is { IsRouted: true } vip =>
+                    AddressInspection.OfRouted(
+                        vip.Address, cloned.Contains(primitive.Id), bgp ??= await routing.State(cancel),
+                        AddressInspection.Subnets()),
+                { Class: "ha", Type: "vip" or "virtual-router" } or { Class: "ocf", Type: "IPaddr2" or "IPaddr" } =>
+                    AddressInspection.OfCloud(configuration, host),
 
                 // Cloned storage is meant to be active on several nodes.
                 { Class: "ocf" } agent when !cloned.Contains(primitive.Id) =>

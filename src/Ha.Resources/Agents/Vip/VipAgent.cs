@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
@@ -8,6 +7,7 @@ using System.Runtime.InteropServices;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Resources.Agents.Vip;
@@ -19,7 +19,7 @@ namespace Ha.Resources.Agents.Vip;
 /// unknown.</param>
 public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses = null) : IResourceAgents, IDisposable
 {
-    /// <summary>The time after which the kernel removes a virtual IP that has not been renewed.</summary>
+    /// <summary>The default and longest time after which the kernel removes a virtual IP that is not renewed.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(120);
 
     /// <summary>The lifetime of a virtual IP that the daemon leaves running on purpose when it exits.</summary>
@@ -34,7 +34,13 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         [
             new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, ShortDescription = "The IPv4 or IPv6 address" },
             new AgentParameter { Name = "cidr_netmask", Type = "integer", ShortDescription = "The prefix length, such as 24. Defaults to that of the interface's subnet" },
-            new AgentParameter { Name = "nic", ShortDescription = "The network interface. Defaults to the one whose subnet contains the address" },
+            new AgentParameter { Name = "nic", ShortDescription = "The network interface. Defaults to the one whose subnet contains the address, or to ha0 with announce = bgp" },
+            new AgentParameter
+            {
+                Name = "announce", Type = "select", Default = "arp", Words = ["arp", "bgp"],
+                ShortDescription = "How the network learns where the address is: by ARP and neighbor discovery, or by a route that the host's FRR or BIRD advertises",
+            },
+            new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long the address stays if the daemon hangs or is down, from 5s to 120s" },
         ],
         Actions =
         [
@@ -49,13 +55,15 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     public static readonly BuiltInAgent Registration = new()
     {
         Metadata = Metadata,
-        Create = around => new VipAgent(around.RingAddresses) { MonitorNow = around.ServerEnded },
-        CheckFile = AddressChecks.ForAgent(Metadata.Agent, "ip"),
+        Create = around => new VipAgent(around.RingAddresses)
+        {
+            MonitorNow = around.ServerEnded,
+            Routed = new RoutedAddresses(around.Facts, around.Committed, around.Time, new RoutingDaemon()),
+        },
+        CheckFile = AddressChecks.ForAgent(Metadata.Agent, "ip") + VipFileChecks.Check,
     };
 
     private const int MaxStopAttempts = 3;
-
-    private static readonly TimeSpan s_renewInterval = TimeSpan.FromSeconds(15);
 
     // How long a start waits for a bond, VLAN or bridge that a restart of the network has deleted.
     private static readonly TimeSpan s_interfaceWait = TimeSpan.FromSeconds(10);
@@ -68,6 +76,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
     /// <summary>Called with a resource's ID to run its monitor now. It must not block.</summary>
     public Action<string> MonitorNow { get; init; } = _ => { };
+
+    /// <summary>Verifies the addresses that are announced by BGP; null if there is no cluster.</summary>
+    internal RoutedAddresses? Routed { get; init; }
 
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
@@ -84,6 +95,13 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         {
             await Task.Delay(s_interfaceWait / 100, TimeProvider.System, cancel);
             (code, reason) = Dispatch(request);
+        }
+
+        Routed?.WatchSessions();
+        if (code == 0 && Routed is not null && VipParameters.Read(request.Parameters).Parameters is
+            { IsRouted: true, Address: var routed })
+        {
+            (code, reason) = await Routed.Verify(request, routed, cancel);
         }
 
         var status = code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done;
@@ -105,6 +123,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     /// <summary>Stops renewing the addresses. They stay assigned until their leases expire.</summary>
     public void Dispose()
     {
+        Routed?.Dispose();
         lock (_gate)
         {
             foreach (var held in _held.Values)
@@ -122,19 +141,10 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
     private (int Code, string Reason) Dispatch(AgentRequest request)
     {
-        if (!IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address))
+        var (parameters, invalid) = VipParameters.Read(request.Parameters);
+        if (parameters is null)
         {
-            return (6, $"parameter ip is '{SafeText.Of(request.Parameters.GetValueOrDefault("ip") ?? "")}', which is not an IP address");
-        }
-
-        var maxPrefix = address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
-        var prefixText = request.Parameters.GetValueOrDefault("cidr_netmask");
-        var prefix = maxPrefix;
-        if (prefixText is not null
-            && (!int.TryParse(prefixText, NumberStyles.None, CultureInfo.InvariantCulture, out prefix) || prefix < 1
-                || prefix > maxPrefix))
-        {
-            return (6, $"parameter cidr_netmask is '{SafeText.Of(prefixText)}'; expected 1 to {maxPrefix}");
+            return (6, invalid);
         }
 
         if (request.Action is "validate-all")
@@ -147,7 +157,13 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             return (3, $"ha:vip does not support the action {SafeText.Of(request.Action)}");
         }
 
-        var nic = request.Parameters.GetValueOrDefault("nic");
+        var (address, nic) = (parameters.Address, parameters.Nic);
+        if (request.Action == OperationName.Start && parameters is { IsRouted: true, Nic: VipParameters.RoutedDevice }
+            && Netlink.EnsureDummy(VipParameters.RoutedDevice) is not 0 and var failure)
+        {
+            return (1, $"cannot create the interface {nic}: {Marshal.GetPInvokeErrorMessage(failure)}");
+        }
+
         var place = new VipTarget(
             VipChecks.WithoutScope(address), nic is null ? (int)ScopeOf(address) : Netlink.IndexOf(nic),
             Netlink.IndexOf("lo"), _ringAddresses);
@@ -164,19 +180,20 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             // The address belongs to the host and not to the cluster, so a stop succeeds without removing it.
             Release(request.ResourceId);
             return (request.Action == OperationName.Stop ? 0 : 6,
-                $"{own.Address} is this host's own address on {NameOf(own.Device)}; set parameter ip to an unused address");
+                $"{own.Address} is this host's own address on {LeasedAddress.NameOf(own.Device)}; set parameter ip to an unused address");
         }
 
         return request.Action switch
         {
-            OperationName.Start => Start(request, place, nic, prefixText is null ? null : prefix),
+            OperationName.Start => Start(request, place, parameters),
             OperationName.Stop => Stop(request, place, forms),
-            _ => Monitor(request, place, forms),
+            _ => Monitor(request, place, parameters, forms),
         };
     }
 
-    private (int Code, string Reason) Start(AgentRequest request, VipTarget place, string? nic, int? prefix)
+    private (int Code, string Reason) Start(AgentRequest request, VipTarget place, VipParameters parameters)
     {
+        var (nic, prefix) = (parameters.Nic, parameters.Prefix);
         if (place is { Address.IsIPv6LinkLocal: true, Device: 0 } && nic is null)
         {
             return (6, $"{place.Address} is a link-local address, so it needs an interface; set parameter nic");
@@ -202,7 +219,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         var index = Netlink.IndexOf(device.Name);
-        var held = new LeasedAddress(place with { Device = index }, device.Name, prefix ?? connected);
+        var held = new LeasedAddress(
+            place with { Device = index }, device.Name, prefix ?? connected, parameters.Lease,
+            parameters.IsRouted ? Routed?.MetricOf(request) ?? 0 : 0);
         var result = held.Assign();
         if (result != 0)
         {
@@ -212,7 +231,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         Hold(request.ResourceId, held);
         _lastPlaces[place.Address] = (device.Name, prefix ?? connected);
-        if (device.GetPhysicalAddress() is var mac && mac.GetAddressBytes().Length == 6)
+        if (!parameters.IsRouted && device.GetPhysicalAddress() is var mac && mac.GetAddressBytes().Length == 6)
         {
             _ = AddressAnnouncer.Announce(place.Address, index, mac, held.Ended);
         }
@@ -231,7 +250,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         {
             foreach (var form in forms)
             {
-                result = Remove(form);
+                result = LeasedAddress.Remove(form);
             }
 
             forms = VipChecks.MatchingEntries(place, Netlink.List(out var error));
@@ -245,7 +264,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     }
 
     private (int Code, string Reason) Monitor(
-        AgentRequest request, VipTarget place, IReadOnlyList<AddressMessage> forms)
+        AgentRequest request, VipTarget place, VipParameters parameters, IReadOnlyList<AddressMessage> forms)
     {
         if (forms.Count == 0)
         {
@@ -253,13 +272,13 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         var found = forms.FirstOrDefault(form => place.Device == 0 || form.Device == place.Device);
-        if (found is null || (place.Device == 0 && request.Parameters.ContainsKey("nic")))
+        if (found is null || (place.Device == 0 && parameters.Nic is not null))
         {
-            return (1, $"the address is on {NameOf(forms[0].Device)}, but parameter nic is {SafeText.Of(request.Parameters["nic"])}");
+            return (1, $"the address is on {LeasedAddress.NameOf(forms[0].Device)}, but parameter nic is {SafeText.Of(parameters.Nic ?? "")}");
         }
 
         // After a daemon restart the address is still assigned, so adopt it and resume renewing its lease.
-        var device = NameOf(found.Device);
+        var device = LeasedAddress.NameOf(found.Device);
         _lastPlaces[place.Address] = (device, found.Prefix);
         lock (_gate)
         {
@@ -267,7 +286,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             {
                 held?.Dispose();
                 _held[request.ResourceId] = held = new LeasedAddress(
-                    place with { Device = found.Device }, device, found.Prefix);
+                    place with { Device = found.Device }, device, found.Prefix, parameters.Lease, found.Metric);
                 _ = VipChecks.IsPermanent(found) ? held.Assign() : 0;
                 held.Renew(isLast: false);
             }
@@ -324,110 +343,4 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
     private static long ScopeOf(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetworkV6 ? address.ScopeId : 0;
-
-    private static string NameOf(int device) =>
-        NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => Netlink.IndexOf(one.Name) == device)?.Name
-        ?? $"interface {device}";
-
-    // Enables promote_secondaries first. Otherwise, removing a primary IPv4 address would also remove all secondary
-    // addresses in its subnet.
-    private static int Remove(AddressMessage form)
-    {
-        EnablePromoteSecondaries(NameOf(form.Device));
-        return Netlink.Delete(form.Device, form.Address, form.Prefix) is var result
-            and not (Netlink.Absent or Netlink.NoDevice) ? result : 0;
-    }
-
-    // Source: promote_secondaries in the kernel's ip-sysctl.
-    private static void EnablePromoteSecondaries(string device)
-    {
-        try
-        {
-            var path = $"/proc/sys/net/ipv4/conf/{device}/promote_secondaries";
-            if (File.Exists(path) && File.ReadAllText(path).Trim() == "0")
-            {
-                File.WriteAllText(path, "1");
-            }
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // /proc/sys may be read-only in a container. If other resources lose their addresses as a result, their
-            // monitors trigger recovery.
-        }
-    }
-
-    /// <summary>A virtual IP that this node holds, with the timer that renews its lease.</summary>
-    private sealed class LeasedAddress : IDisposable
-    {
-        private readonly Lock _gate = new();
-        private readonly CancellationTokenSource _end = new();
-        private readonly VipTarget _place;
-        private readonly string _name;
-        private readonly int _prefix;
-        private readonly Timer _renewal;
-
-        public LeasedAddress(VipTarget place, string name, int prefix)
-        {
-            _place = place;
-            _name = name;
-            _prefix = prefix;
-            _renewal = new Timer(_ => Renew(isLast: false), null, s_renewInterval, s_renewInterval);
-        }
-
-        public int Device => _place.Device;
-
-        public CancellationToken Ended => _end.Token;
-
-        /// <summary>Assigns the address. Existing entries for it are removed first if they are permanent, or have
-        /// another interface or prefix length. Renewing a permanent entry would not work: the address would outlive the
-        /// lease, while its route would expire.</summary>
-        /// <returns>0 on success, otherwise an errno value.</returns>
-        public int Assign()
-        {
-            EnablePromoteSecondaries(_name);
-            foreach (var form in VipChecks.MatchingEntries(_place, Netlink.List(out _)))
-            {
-                if (form.Device != Device || form.Prefix != _prefix || VipChecks.IsPermanent(form))
-                {
-                    _ = Remove(form);
-                }
-            }
-
-            return Set(Lease) is var result and not Netlink.Exists ? result : 0;
-        }
-
-        // The lock makes this wait for a renewal in progress, so that the address cannot reappear after a stop.
-        public void Dispose()
-        {
-            lock (_gate)
-            {
-                _end.Cancel();
-                _renewal.Dispose();
-            }
-        }
-
-        // Renews only an address that is still assigned, so that one that was removed externally is not added back.
-        public void Renew(bool isLast)
-        {
-            lock (_gate)
-            {
-                if (!_end.IsCancellationRequested && Netlink.List(out _).Any(one => one.Device == Device
-                    && one.Prefix == _prefix && one.Address.Equals(_place.Address) && !VipChecks.IsPermanent(one)))
-                {
-                    _ = Set(isLast ? UnmanagedLease : Lease);
-                }
-
-                if (isLast)
-                {
-                    _end.Cancel();
-                }
-            }
-        }
-
-        private int Set(TimeSpan lifetime) => Netlink.Add(
-            new AddressMessage(true, Device, _place.Address, _prefix, (uint)lifetime.TotalSeconds)
-            {
-                NoPrefixRoute = NetworkRoutes.IsHostsOwn(_name, _place.Address, _prefix),
-            });
-    }
 }

@@ -20,6 +20,10 @@ internal sealed record AddressMessage(bool IsNew, int Device, IPAddress Address,
 
     /// <summary>IPv4 only: the label of a new address, of at most 15 bytes; empty for none.</summary>
     public string Label { get; init; } = "";
+
+    /// <summary>The metric of the address's prefix route (IFA_RT_PRIORITY); 0 for the default. A renewal must repeat
+    /// it.</summary>
+    public uint Metric { get; init; }
 }
 
 /// <summary>Encodes and decodes rtnetlink address messages, assuming a little-endian host. Sources: rtnetlink(7),
@@ -42,6 +46,7 @@ internal static class AddressMessageCodec
     private const ushort LabelAttribute = 3;
     private const ushort LeaseAttribute = 6;
     private const ushort FlagsAttribute = 8;
+    private const ushort MetricAttribute = 9;
     private const uint Secondary = 0x01;
     private const uint NoDuplicateDetection = 0x02;
     private const uint NoPrefixRoute = 0x200;
@@ -82,6 +87,12 @@ internal static class AddressMessageCodec
                 number,
                 !isV6 ? 0 : request.NoPrefixRoute ? NoDuplicateDetection | NoPrefixRoute : NoDuplicateDetection);
             at = Put(message, at, FlagsAttribute, number);
+            if (request.Metric > 0)
+            {
+                BinaryPrimitives.WriteUInt32LittleEndian(number, request.Metric);
+                at = Put(message, at, MetricAttribute, number);
+            }
+
             if (request.LeaseSeconds > 0)
             {
                 // ifa_cacheinfo holds the preferred lifetime, the valid lifetime and two timestamps. An IPv6 address
@@ -120,7 +131,7 @@ internal static class AddressMessageCodec
         }
 
         IPAddress? address = null;
-        uint lease = 0;
+        uint lease = 0, metric = 0;
         uint flags = message[HeaderBytes + 2];
         for (var at = HeaderBytes + AddressHeaderBytes; at < message.Length;)
         {
@@ -145,6 +156,9 @@ internal static class AddressMessageCodec
                 case FlagsAttribute when value.Length == 4:
                     flags = BinaryPrimitives.ReadUInt32LittleEndian(value);
                     break;
+                case MetricAttribute when value.Length == 4:
+                    metric = BinaryPrimitives.ReadUInt32LittleEndian(value);
+                    break;
             }
 
             at += (length + 3) & ~3;
@@ -160,6 +174,7 @@ internal static class AddressMessageCodec
                 // For IPv6, the same flag bit means a temporary address instead.
                 IsSecondary = size == 4 && (flags & Secondary) != 0,
                 NoPrefixRoute = size == 16 && (flags & NoPrefixRoute) != 0,
+                Metric = metric,
             };
         return request is not null;
     }

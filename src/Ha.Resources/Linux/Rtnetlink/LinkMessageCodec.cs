@@ -68,6 +68,19 @@ internal static class LinkMessageCodec
         return End(message, at);
     }
 
+    /// <summary>Encodes a request to create an interface of a kind that needs no settings, such as "dummy".</summary>
+    /// <returns>The message length in bytes.</returns>
+    public static int EncodeCreate(string name, string kind, Span<byte> message)
+    {
+        Must.Hold(name.Length <= MaxName);
+        var info = Put(
+            message, Begin(message, New, RequestWithAck | CreateOnly, 0, 0, 0), Name,
+            Encoding.ASCII.GetBytes($"{name}\0"));
+        var at = Put(message, Put(message, info, Info, []), InfoKind, Encoding.ASCII.GetBytes(kind));
+        BinaryPrimitives.WriteUInt16LittleEndian(message[info..], (ushort)(at - info));
+        return End(message, at);
+    }
+
     /// <summary>Encodes a request to set an interface up or down.</summary>
     public static int EncodeSetUp(int device, bool isUp, Span<byte> message) =>
         End(message, Begin(message, New, RequestWithAck, device, isUp ? Up : 0, Up));

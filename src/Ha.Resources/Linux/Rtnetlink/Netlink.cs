@@ -50,6 +50,25 @@ internal static class Netlink
     /// <summary>Returns an interface's index, or 0 if there is no interface with that name.</summary>
     public static int IndexOf(string device) => (int)Libc.if_nametoindex(device);
 
+    /// <summary>Creates an interface that only holds addresses, unless it exists, and sets it up. It is a dummy
+    /// interface, or a bridge without ports if the kernel has no dummy driver.</summary>
+    /// <returns>0 on success, otherwise an errno value.</returns>
+    public static int EnsureDummy(string name)
+    {
+        Span<byte> message = stackalloc byte[LinkMessageCodec.MaxBytes];
+        var result = 0;
+        foreach (var kind in (ReadOnlySpan<string>)["dummy", "bridge"])
+        {
+            if (IndexOf(name) == 0)
+            {
+                result = SendRequest(message[..LinkMessageCodec.EncodeCreate(name, kind, message)]);
+            }
+        }
+
+        return IndexOf(name) is > 0 and var device
+            ? SendRequest(message[..LinkMessageCodec.EncodeSetUp(device, true, message)]) : result;
+    }
+
     private static int Change(AddressMessage request, ushort flags)
     {
         Span<byte> message = stackalloc byte[AddressMessageCodec.MaxBytes];

@@ -1,0 +1,65 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>Warns about harmful defaults of the OCF agents that move an address through DNS or a cloud's API. The
+/// behavior is that of resource-agents 4.12.</summary>
+internal static class AddressServiceChecks
+{
+    public static void Check(Configuration configuration, DiagnosticList diagnostics)
+    {
+        var primitives = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .Select(configuration.WithTemplate)
+            .Where(one => one.Agent is { Class: "ocf", Type: "dnsupdate" or "awsvip" or "awseip" });
+        foreach (var primitive in primitives)
+        {
+            var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
+            var isDns = primitive.Agent!.Type == "dnsupdate";
+            if (!IgnoresMonitorFailures(configuration, primitive))
+            {
+                diagnostics.Warning(
+                    "HA2188", at,
+                    $"'{primitive.Id}': if {(isDns ? "the DNS server" : "the AWS API")} does not answer, the cluster restarts this resource and those that depend on it",
+                    "set op.monitor.on-fail = ignore");
+            }
+
+            foreach (var (code, text, fix) in isDns ? DnsProblems(configuration, primitive) : [])
+            {
+                diagnostics.Warning(code, at, $"'{primitive.Id}': {text}", fix);
+            }
+        }
+    }
+
+    private static IEnumerable<(string Code, string Text, string Fix)> DnsProblems(
+        Configuration configuration, Primitive primitive)
+    {
+        if (!primitive.Operations.Any(one => one.Name == OperationName.Stop && one.Attributes.ContainsKey("on-fail")))
+        {
+            yield return ("HA2188", "the agent's stop fails on a node that lacks the key file or an address, and that node would be fenced", "set op.stop.on-fail = ignore");
+        }
+
+        if (primitive.Parameters.FindFirst("ttl") is null)
+        {
+            yield return ("HA2189", "after a failover, clients may use the old address for 300 s", "set params.ttl = 5");
+        }
+
+        var group = configuration.Resources.SelectMany(ResourceTree.Of).OfType<Group>()
+            .FirstOrDefault(one => one.Members.Count > 1 && one.Members.Any(member => member.Id == primitive.Id));
+        if (group is not null && group.Members[^1].Id != primitive.Id)
+        {
+            yield return ("HA2189", $"each restart of the ha daemon would restart the later members of group '{group.Id}'", $"make '{primitive.Id}' the last member");
+        }
+        else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))
+        {
+            yield return ("HA2189", $"if the DNS server does not answer during a start, the cluster moves all of group '{group.Id}'", "set meta.critical = false");
+        }
+    }
+
+    private static bool IgnoresMonitorFailures(Configuration configuration, Primitive primitive) =>
+        primitive.Operations.Where(one => one.Name == OperationName.Monitor).Select(one => one.Attributes)
+            .DefaultIfEmpty(ValueMap<string>.Empty).All(monitor =>
+                BooleanText.IsFalse(monitor.GetValueOrDefault("enabled"))
+                || (monitor.GetValueOrDefault("on-fail") ?? configuration.OperationDefaults.FindFirst("on-fail")?.Value)
+                    is "ignore" or "block");
+}

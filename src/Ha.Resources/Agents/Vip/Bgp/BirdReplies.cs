@@ -1,0 +1,52 @@
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+
+namespace Ha.Resources.Agents.Vip.Bgp;
+
+/// <summary>Parses the replies of BIRD 2 and 3. A line starts with a four-digit code and a minus sign, or with a space
+/// if the code is unchanged. The last line has a space after its code. Source: "Remote control" in the BIRD User's
+/// Guide.</summary>
+internal static partial class BirdReplies
+{
+    /// <summary>True if the text ends with the last line of a reply. BIRD's greeting, code 0001, is not one.</summary>
+    public static bool IsComplete(string text) => LastLine().IsMatch(text);
+
+    /// <summary>Parses the replies to <c>show protocols all</c> and <c>show bfd sessions</c>.</summary>
+    public static IReadOnlyList<BgpSession> Sessions(string protocols, string bfd)
+    {
+        var withBfd = bfd.Split('\n').Select(line => BfdNeighbor().Match(line).Groups[1].Value).ToHashSet();
+        return
+        [
+            .. from protocol in protocols.Split("\n1002-").Skip(1)
+               let words = protocol.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries)
+               where words is [_, "BGP", _]
+               let neighbor = Neighbor().Match(protocol)
+               select new BgpSession(
+                   words[0],
+                   [
+                       .. ChannelUp().Matches(protocol).Select(channel => channel.Groups[1].Value == "4"
+                           ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6),
+                   ],
+                   neighbor.Success && withBfd.Contains(neighbor.Groups[1].Value),
+                   protocol.Split("Neighbor capabilities")[0].Contains("Restart time:", StringComparison.Ordinal)),
+        ];
+    }
+
+    /// <summary>True if a reply to <c>show route</c> lists a route without a gateway, as the host's own is.</summary>
+    public static bool HasOwnRoute(string routes) => DeviceRoute().IsMatch(routes);
+
+    [GeneratedRegex(@"\n(?!0001)\d{4}( [^\n]*)?\n\z")]
+    private static partial Regex LastLine();
+
+    [GeneratedRegex(@"^(?:\d{4}-| )([\da-f.:]+)\s+\S+\s+Up\b")]
+    private static partial Regex BfdNeighbor();
+
+    [GeneratedRegex(@"Neighbor address: +([\da-f.:]+)")]
+    private static partial Regex Neighbor();
+
+    [GeneratedRegex(@"Channel ipv([46])\n +State: +UP")]
+    private static partial Regex ChannelUp();
+
+    [GeneratedRegex(@"\tdev \S")]
+    private static partial Regex DeviceRoute();
+}

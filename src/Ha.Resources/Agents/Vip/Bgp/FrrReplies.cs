@@ -1,0 +1,66 @@
+using System.Net.Sockets;
+using System.Text.Json;
+
+namespace Ha.Resources.Agents.Vip.Bgp;
+
+/// <summary>Parses the JSON of FRR's show commands. Text that is not the expected JSON gives an empty result.</summary>
+internal static class FrrReplies
+{
+    /// <summary>Parses the reply to <c>show bgp neighbors json</c>.</summary>
+    public static IReadOnlyList<BgpSession> Sessions(string json) =>
+    [
+        .. from neighbor in Properties(Parse(json))
+           let state = Find(neighbor.Value, "bgpState")
+           where state.ValueKind == JsonValueKind.String
+           let isUp = state.ValueEquals("Established")
+           let bfd = Find(neighbor.Value, "peerBfdInfo", "status")
+           let mode = Find(neighbor.Value, "gracefulRestartInfo", "localGrMode")
+           select new BgpSession(
+               neighbor.Name, isUp ? Families(neighbor.Value) : [],
+               bfd.ValueKind == JsonValueKind.String && bfd.ValueEquals("Up"),
+               mode.ValueKind == JsonValueKind.String
+                   && mode.GetString()!.StartsWith("Restart", StringComparison.Ordinal)),
+    ];
+
+    /// <summary>Parses the reply to <c>show bgp FAMILY unicast PREFIX json</c>. The best path must be the host's own,
+    /// because FRR also passes on a route that it has learned from another holder.</summary>
+    public static bool IsAdvertised(string json)
+    {
+        var route = Parse(json);
+        return Find(route, "paths") is { ValueKind: JsonValueKind.Array } paths && paths.EnumerateArray().Any(path =>
+            Find(path, "sourced").ValueKind == JsonValueKind.True
+            && Find(path, "bestpath", "overall").ValueKind == JsonValueKind.True
+
+            // The list of peers belongs to the route or to the path, depending on FRR's version.
+            && (Properties(Find(route, "advertisedTo")).Any() || Properties(Find(path, "advertisedTo")).Any()));
+    }
+
+    // A family that is activated locally has an update group only if the peer has negotiated it too.
+    private static List<AddressFamily> Families(JsonElement neighbor) =>
+    [
+        .. from family in Properties(Find(neighbor, "addressFamilyInfo"))
+           where family.Name is "ipv4Unicast" or "ipv6Unicast"
+               && Find(family.Value, "updateGroupId").ValueKind == JsonValueKind.Number
+           select family.Name == "ipv4Unicast" ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6,
+    ];
+
+    private static JsonElement Parse(string json)
+    {
+        try
+        {
+            return JsonElement.Parse(json);
+        }
+        catch (JsonException)
+        {
+            return default;
+        }
+    }
+
+    private static JsonElement Find(JsonElement element, params string[] path) => path.Aggregate(
+        element,
+        (outer, name) => outer.ValueKind == JsonValueKind.Object && outer.TryGetProperty(name, out var inner)
+            ? inner : default);
+
+    private static IEnumerable<JsonProperty> Properties(JsonElement element) =>
+        element.ValueKind == JsonValueKind.Object ? element.EnumerateObject() : Enumerable.Empty<JsonProperty>();
+}

@@ -1,0 +1,48 @@
+using System.Net;
+using System.Net.Sockets;
+using Ha.InformationBase.Model;
+
+namespace Ha.Resources.Agents.Vip.Bgp;
+
+/// <summary>The decisions about virtual IPs that are announced by BGP.</summary>
+public static class RoutedAddressRules
+{
+    /// <summary>The node attribute that lists the address families for which the node has had a BGP session for at
+    /// least <see cref="Grace"/>, or is "none". The scheduler and other releases read it.</summary>
+    public const string SessionAttribute = "vip-bgp";
+
+    /// <summary>How long an address may go unadvertised before it fails over. A restart of the routing daemon must fit
+    /// into it, and BIRD waits 5 s before it connects.</summary>
+    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
+    // A metric and a MED are unsigned 32-bit numbers.
+    private const long HighestMetric = 4_000_000_000;
+
+    /// <summary>Returns the metric of a new holder's address. FRR sends it as the MED, and routers prefer the lowest.
+    /// A later start therefore wins at once over the route of a fenced host, which lasts until BFD or the hold time
+    /// removes it. The instances of a clone have equal metrics, so that routers use all of them.</summary>
+    /// <param name="intendedAt">The log index of the start's intent.</param>
+    /// <param name="isCloned">True for anycast.</param>
+    public static uint Metric(long intendedAt, bool isCloned) =>
+        (uint)(isCloned ? HighestMetric : Math.Max(1, HighestMetric - intendedAt));
+
+    /// <summary>Returns the exit code of a monitor that finds the address unadvertised.</summary>
+    /// <remarks>It fails only if a failover would help. If the routers themselves are down, a failure would stop the
+    /// address and its dependents, and the failed starts would ban it from every node.</remarks>
+    public static int MonitorCode(TimeSpan unadvertisedFor, bool isCloned, bool hasBetterNode) =>
+        unadvertisedFor >= Grace && !isCloned && hasBetterNode ? OcfExit.Failed : OcfExit.Degraded;
+
+    /// <summary>True if the node holds a routed address that its last monitor found unadvertised.</summary>
+    public static bool IsUnadvertised(Cib cib, string resource, string node) =>
+        cib.Status.Find(node) is { } state && state.Attributes.FindFirst(SessionAttribute) is not null
+        && state.History.Any(history => history.Agent == VipAgent.Metadata.Agent
+            && InstanceId.ResourceOf(history.ResourceId) == resource
+            && history.Entries.Where(entry => entry.Status == OperationStatus.Done).MaxBy(entry => entry.CallId)
+                is { ExitCode: OcfExit.Degraded });
+
+    internal static string NameOf(AddressFamily family) => family == AddressFamily.InterNetwork ? "ipv4" : "ipv6";
+
+    internal static string WhyUnadvertised(BgpState state, IPAddress address) =>
+        $"{address} is not advertised, because " + (state.Problem(address.AddressFamily) is { Length: > 0 } problem
+            ? problem : $"{state.Daemon} exports it to no peer; configure it as in docs/routed-addresses.md");
+}

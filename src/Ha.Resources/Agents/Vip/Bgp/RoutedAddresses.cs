@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Ha.InformationBase.Model;
+
+namespace Ha.Resources.Agents.Vip.Bgp;
+
+/// <summary>The part of <c>ha:vip</c> for <c>announce = bgp</c>. The agent puts the address on an interface, and the
+/// host's routing daemon advertises it from there. This class verifies that it does.</summary>
+internal sealed class RoutedAddresses(
+    IClusterFacts facts, Func<Cib> committed, TimeProvider time, IRoutingDaemon daemon) : IDisposable
+{
+    private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(250);
+
+    private readonly SessionWatch _sessions = new(facts, committed, time, daemon);
+
+    // The timestamp at which a monitor first found each resource's address unadvertised.
+    private readonly ConcurrentDictionary<string, long> _unadvertisedSince = new(StringComparer.Ordinal);
+
+    public void WatchSessions() => _sessions.Start();
+
+    public uint MetricOf(AgentRequest request) => RoutedAddressRules.Metric(request.IntendedAt, IsCloned(request));
+
+    /// <summary>Returns the result of an operation that has succeeded as far as the kernel is concerned.</summary>
+    public async Task<(int Code, string Reason)> Verify(
+        AgentRequest request, IPAddress address, CancellationToken cancel)
+    {
+        var reason = request.Action switch
+        {
+            OperationName.Start => await WaitForAdvertisement(request, address, cancel),
+            OperationName.Monitor => await WhyUnadvertised(address, cancel),
+            _ => "",
+        };
+        if (reason.Length == 0 || request.Action == OperationName.Start)
+        {
+            _unadvertisedSince.TryRemove(request.ResourceId, out _);
+            return (reason.Length == 0 ? OcfExit.Ok : OcfExit.Failed, reason);
+        }
+
+        var duration = time.GetElapsedTime(_unadvertisedSince.GetOrAdd(request.ResourceId, time.GetTimestamp()));
+        var code = RoutedAddressRules.MonitorCode(duration, IsCloned(request), HasBetterNode(request, address));
+        return (code, reason);
+    }
+
+    public void Dispose() => _sessions.Dispose();
+
+    // It ends before the operation's timeout, so that the result has a reason. It does not wait for a session that has
+    // been down for a while if another node has one.
+    private async Task<string> WaitForAdvertisement(AgentRequest request, IPAddress address, CancellationToken cancel)
+    {
+        var began = time.GetTimestamp();
+        for (var pause = s_firstPause; ; pause = pause * 1.5 < s_longestPause ? pause * 1.5 : s_longestPause)
+        {
+            var reason = await WhyUnadvertised(address, cancel);
+            if (reason.Length == 0 || time.GetElapsedTime(began) >= request.Timeout * 0.9
+                || (_sessions.WasLostLongAgo(address.AddressFamily) && !IsCloned(request)
+                    && HasBetterNode(request, address)))
+            {
+                return reason;
+            }
+
+            await Task.Delay(pause, time, cancel);
+        }
+    }
+
+    private async Task<string> WhyUnadvertised(IPAddress address, CancellationToken cancel)
+    {
+        var state = await daemon.State(cancel);
+        return state.Problem(address.AddressFamily).Length == 0 && await daemon.IsAdvertised(state, address, cancel)
+            ? "" : RoutedAddressRules.WhyUnadvertised(state, address);
+    }
+
+    private bool IsCloned(AgentRequest request) =>
+        VipParameters.IsCloned(committed().Configuration, InstanceId.ResourceOf(request.ResourceId));
+
+    private bool HasBetterNode(AgentRequest request, IPAddress address) => facts.Members.Any(node => node != facts.Self
+        && !facts.IsUnmanaged(InstanceId.ResourceOf(request.ResourceId), node)
+        && !BooleanText.IsTrue(facts.PermanentAttribute(node, "standby"))
+        && facts.Attribute(node, RoutedAddressRules.SessionAttribute) is { } families
+        && families.Contains(RoutedAddressRules.NameOf(address.AddressFamily), StringComparison.Ordinal));
+}

@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using Ha.InformationBase.Model;
+
+namespace Ha.Resources.Agents.Vip.Bgp;
+
+/// <summary>Publishes whether this node could advertise the cluster's routed addresses. Their holders use that to
+/// decide whether a failover would help, and a node without a session makes the status DEGRADED.</summary>
+/// <remarks>A session counts as lost at once, but as established only after a grace period. When a router fails or
+/// returns, the nodes notice it at slightly different times, and that must not move an address.</remarks>
+internal sealed class SessionWatch(
+    IClusterFacts facts, Func<Cib> committed, TimeProvider time, IRoutingDaemon daemon) : IDisposable
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _end = new();
+    private readonly ConcurrentDictionary<AddressFamily, (bool IsUp, long Since)> _sessions = new();
+    private readonly HashSet<string> _published = new(StringComparer.Ordinal);
+    private int _isStarted;
+
+    public void Start()
+    {
+        if (Interlocked.Exchange(ref _isStarted, 1) == 0)
+        {
+            _ = Task.Run(Watch);
+        }
+    }
+
+    public bool WasLostLongAgo(AddressFamily family) => HasLasted(family, isUp: false);
+
+    public void Dispose() => _end.Cancel();
+
+    private bool HasLasted(AddressFamily family, bool isUp) => _sessions.TryGetValue(family, out var session)
+        && session.IsUp == isUp && time.GetElapsedTime(session.Since) >= RoutedAddressRules.Grace;
+
+    private async Task Watch()
+    {
+        Configuration? seen = null;
+
+        // The first resource of each family, under whose name a problem is shown.
+        var routed = new List<(string Id, AddressFamily Family)>();
+        while (!_end.IsCancellationRequested)
+        {
+            var changed = routed.Count == 0 && _published.Count == 0 ? facts.NextChange(_end.Token) : null;
+            if (committed().Configuration is var now && !ReferenceEquals(now, seen))
+            {
+                seen = now;
+                routed = [.. VipParameters.RoutedOf(now).Select(one => (one.Resource.Id, one.Address.AddressFamily))
+                    .DistinctBy(one => one.AddressFamily)];
+            }
+
+            await Publish(routed.Count == 0 ? [] : Attributes(routed, await daemon.State(_end.Token)));
+            await Task.Delay(s_interval, time, _end.Token);
+            await (routed.Count == 0 && changed is not null ? changed : Task.CompletedTask);
+        }
+    }
+
+    private Dictionary<string, string> Attributes(List<(string Id, AddressFamily Family)> routed, BgpState state)
+    {
+        var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (id, family) in routed)
+        {
+            var problem = state.Problem(family);
+            if (!_sessions.TryGetValue(family, out var session) || session.IsUp != (problem.Length == 0))
+            {
+                _sessions[family] = (problem.Length == 0, time.GetTimestamp());
+            }
+
+            // A node without a routing daemon is presumably not meant to hold the address. ha check warns about it.
+            if (problem.Length > 0 && daemon.IsInstalled)
+            {
+                attributes[$"vip-note-{id}"] = $"this node cannot advertise routed addresses, because {problem}";
+            }
+        }
+
+        var stable = routed.Where(one => HasLasted(one.Family, isUp: true))
+            .Select(one => RoutedAddressRules.NameOf(one.Family));
+        attributes[RoutedAddressRules.SessionAttribute] = string.Join(' ', stable.DefaultIfEmpty("none"));
+        return attributes;
+    }
+
+    // A change that fails is repeated in the next round, because the committed value still differs.
+    private async Task Publish(Dictionary<string, string> attributes)
+    {
+        _published.UnionWith(attributes.Keys);
+        foreach (var name in facts.IsActive ? _published.ToList() : [])
+        {
+            var value = attributes.GetValueOrDefault(name);
+            if (facts.Attribute(facts.Self, name) != value)
+            {
+                await facts.SetAttribute(name, value, _end.Token);
+            }
+            else if (value is null)
+            {
+                _published.Remove(name);
+            }
+        }
+    }
+}

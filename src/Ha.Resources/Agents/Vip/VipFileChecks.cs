@@ -1,0 +1,41 @@
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+
+namespace Ha.Resources.Agents.Vip;
+
+/// <summary>Checks the parameters <c>announce</c> and <c>lease</c> of <c>ha:vip</c> in a configuration file.</summary>
+internal static class VipFileChecks
+{
+    public static void Check(Configuration configuration, DiagnosticList diagnostics)
+    {
+        foreach (var primitive in VipParameters.PrimitivesOf(configuration))
+        {
+            var values = primitive.Parameters.EffectiveValues();
+            if (!values.ContainsKey("ip") || (!values.ContainsKey("announce") && !values.ContainsKey("lease")))
+            {
+                continue;
+            }
+
+            var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
+            var (parameters, error) = VipParameters.Read(values);
+            if (parameters is null)
+            {
+                var parts = error.Split("; ", 2);
+                diagnostics.Error("HA2184", at, $"'{primitive.Id}': {parts[0]}", parts.ElementAtOrDefault(1) ?? "");
+            }
+            else if (parameters.IsRouted && !HasFailureTimeout(configuration, primitive.Id))
+            {
+                diagnostics.Warning(
+                    "HA2185", at,
+                    $"'{primitive.Id}' has no failure-timeout; if it has to start while the routers are unreachable, it stays stopped after they return",
+                    "set meta.failure-timeout = 1m");
+            }
+        }
+    }
+
+    private static bool HasFailureTimeout(Configuration configuration, string id) =>
+        configuration.Resources.SelectMany(ResourceTree.Of)
+            .Where(resource => ResourceTree.Of(resource).Any(one => one.Id == id))
+            .Select(resource => resource.Meta).Append(configuration.ResourceDefaults)
+            .Any(meta => meta.FindFirst("failure-timeout") is not null);
+}

@@ -1,0 +1,72 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+
+namespace Ha.Resources.Agents.Vip;
+
+/// <summary>The validated parameters of an <c>ha:vip</c> resource.</summary>
+/// <param name="Prefix">The prefix length; null for that of the interface's subnet.</param>
+/// <param name="Nic">The interface; null for the one whose subnet contains the address.</param>
+/// <param name="IsRouted">True if the address is announced by BGP.</param>
+internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic, bool IsRouted, TimeSpan Lease)
+{
+    /// <summary>The interface whose addresses the routing daemon is configured to advertise.</summary>
+    public const string RoutedDevice = "ha0";
+
+    // The kernel expires addresses at whole seconds, and a daemon restart takes about two.
+    private static readonly TimeSpan s_shortestLease = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns the parameters, or else an error message.</summary>
+    public static (VipParameters? Parameters, string Error) Read(ValueMap<string> values)
+    {
+        if (!IPAddress.TryParse(values.GetValueOrDefault("ip"), out var address))
+        {
+            return (null, $"parameter ip is '{SafeText.Of(values.GetValueOrDefault("ip") ?? "")}', which is not an IP address");
+        }
+
+        var maxPrefix = address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
+        var prefixText = values.GetValueOrDefault("cidr_netmask");
+        var prefix = maxPrefix;
+        if (prefixText is not null
+            && (!int.TryParse(prefixText, NumberStyles.None, CultureInfo.InvariantCulture, out prefix) || prefix < 1
+                || prefix > maxPrefix))
+        {
+            return (null, $"parameter cidr_netmask is '{SafeText.Of(prefixText)}'; expected 1 to {maxPrefix}");
+        }
+
+        var lease = VipAgent.Lease;
+        if (values.GetValueOrDefault("lease") is { } leaseText
+            && (!IntervalText.TryParse(leaseText, out lease) || lease < s_shortestLease || lease > VipAgent.Lease))
+        {
+            return (null, $"parameter lease is '{SafeText.Of(leaseText)}'; expected 5s to 120s");
+        }
+
+        var nic = values.GetValueOrDefault("nic");
+        return values.GetValueOrDefault("announce")?.ToLowerInvariant() switch
+        {
+            null or "arp" => (new VipParameters(address, prefixText is null ? null : prefix, nic, false, lease), ""),
+            "bgp" when prefix != maxPrefix => (null, $"parameter cidr_netmask is {prefix}, but announce = bgp advertises a single address; remove cidr_netmask"),
+            "bgp" when address.IsIPv6LinkLocal => (null, $"{address} is a link-local address, which cannot be routed; use a global address"),
+            "bgp" => (new VipParameters(address, maxPrefix, nic ?? RoutedDevice, true, lease), ""),
+            var other => (null, $"parameter announce is '{SafeText.Of(other)}'; expected arp or bgp"),
+        };
+    }
+
+    /// <summary>Returns the <c>ha:vip</c> resources of a configuration, with their templates applied.</summary>
+    public static IEnumerable<Primitive> PrimitivesOf(Configuration configuration) =>
+        configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(configuration.WithTemplate)
+            .Where(primitive => primitive.Agent == VipAgent.Metadata.Agent);
+
+    /// <summary>Returns the addresses that are announced by BGP, with their resources.</summary>
+    public static IEnumerable<(Primitive Resource, IPAddress Address)> RoutedOf(Configuration configuration) =>
+        from primitive in PrimitivesOf(configuration)
+        let parameters = Read(primitive.Parameters.EffectiveValues()).Parameters
+        where parameters is { IsRouted: true }
+        select (primitive, parameters.Address);
+
+    /// <summary>True if the resource is part of a clone. For a routed address, that is anycast.</summary>
+    public static bool IsCloned(Configuration configuration, string resource) =>
+        configuration.Resources.OfType<Clone>().SelectMany(ResourceTree.Of).Any(one => one.Id == resource);
+}

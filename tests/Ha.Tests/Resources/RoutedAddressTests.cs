@@ -1,0 +1,149 @@
+using System.Net;
+using System.Net.Sockets;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Node;
+using Ha.Node.Commands.HostChecks;
+using Ha.Policy.Live;
+using Ha.Resources.Agents.Vip.Bgp;
+
+namespace Ha.Tests.Resources;
+
+/// <summary>The decisions, parsers and checks for addresses that leave their subnet.</summary>
+public sealed class RoutedAddressTests
+{
+    private const string BirdProtocols = """
+        0001 BIRD 2.0.12 ready.
+        2002-Name       Proto      Table      State  Since         Info
+        1002-direct1    Direct     ---        up     10:00:00.000
+        1006-  Channel ipv4
+             State:          UP
+        1002-router4    BGP        ---        up     10:00:05.000  Established
+        1006-  BGP state:          Established
+             Neighbor address: 10.1.0.1
+             Local capabilities
+               Graceful restart
+             Neighbor capabilities
+               Graceful restart
+                 Restart time: 120
+           Channel ipv4
+             State:          UP
+        1002-router6    BGP        ---        start  10:00:00.000  Active
+        1006-  BGP state:          Active
+             Neighbor address: fd00:1::1
+           Channel ipv6
+             State:          DOWN
+        0000
+
+        """;
+
+    private static readonly IPAddress s_address = IPAddress.Parse("192.0.2.100");
+
+    [Fact]
+    public void A_later_holder_has_a_lower_metric_and_clone_instances_have_equal_ones()
+    {
+        Assert.True(RoutedAddressRules.Metric(8, false) < RoutedAddressRules.Metric(7, false));
+        Assert.Equal(1u, RoutedAddressRules.Metric(long.MaxValue, false));
+        Assert.Equal(RoutedAddressRules.Metric(8, true), RoutedAddressRules.Metric(7, true));
+    }
+
+    [Theory]
+    [InlineData(9, false, true, OcfExit.Degraded)]
+    [InlineData(10, false, true, OcfExit.Failed)]
+    [InlineData(3600, false, false, OcfExit.Degraded)]
+    [InlineData(3600, true, true, OcfExit.Degraded)]
+    public void A_monitor_fails_only_if_a_failover_would_help(int seconds, bool isCloned, bool hasBetter, int code) =>
+        Assert.Equal(code, RoutedAddressRules.MonitorCode(TimeSpan.FromSeconds(seconds), isCloned, hasBetter));
+
+    [Theory]
+    [InlineData("""{"advertisedTo":{"10.1.0.1":{}},"paths":[{"sourced":true,"bestpath":{"overall":true}}]}""", true)]
+    [InlineData("""{"paths":[{"sourced":true,"bestpath":{"overall":true},"advertisedTo":{"10.1.0.1":{}}}]}""", true)]
+    [InlineData("""{"advertisedTo":{"10.1.0.1":{}},"paths":[{"bestpath":{"overall":true}},{"sourced":true}]}""", false)]
+    [InlineData("""{"paths":[{"sourced":true,"bestpath":{"overall":true}}]}""", false)]
+    [InlineData("""{"paths":[1],"advertisedTo":7}""", false)]
+    [InlineData("% No BGP process is configured", false)]
+    [InlineData("", false)]
+    public void Only_the_hosts_own_route_counts_as_advertised_by_FRR(string reply, bool isAdvertised)
+    {
+        Assert.Equal(isAdvertised, FrrReplies.IsAdvertised(reply));
+        Assert.Empty(FrrReplies.Sessions(reply));
+    }
+
+    // Each node is SESSIONS/EXIT-CODE-OF-ITS-PROBE.
+    [Theory]
+    [InlineData("none/7 ipv4/0", "n1")]
+    [InlineData("ipv6/7 ipv4/7", "n1")]
+    [InlineData("none/0 ipv4/7", "")]
+    [InlineData("none/7 none/0", "")]
+    [InlineData("none/ ipv4/0", "n1")]
+    [InlineData("none/ ipv4/7", "")]
+    public void A_node_without_a_session_is_banned_unless_it_may_hold_the_address(string nodes, string banned)
+    {
+        var configuration = ClusterFileReader.ReadText(
+            """resources.a { agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp } }""" + "\ncluster.name = c");
+        var states = nodes.Split(' ').Select(node => node.Split('/')).Select((parts, at) => new NodeState
+        {
+            Name = $"n{at + 1}",
+            Id = $"{at + 1}",
+            IsMember = true,
+            IsProcessUp = true,
+            Attributes = [new AttributeSet { Id = "s", Values = [new(RoutedAddressRules.SessionAttribute, parts[0])] }],
+            History = parts[1].Length == 0 ? [] : [new ResourceHistory
+            {
+                ResourceId = "a",
+                Agent = new AgentName("ha", null, "vip"),
+                Entries = [new HistoryEntry { Id = "a_last_0", Operation = "monitor", ExitCode = int.Parse(parts[1]) }],
+            }],
+        });
+        var cib = Cib.Empty with
+        {
+            Configuration = configuration.Configuration!,
+            Status = new Status { Nodes = states.ToValueList() },
+        };
+        Assert.Equal(banned, string.Join(' ', RoutedAddressBans.Of(cib).Select(ban => ban.Node)));
+    }
+
+    [Fact]
+    public void BIRD_sessions_carry_the_families_whose_channels_are_up()
+    {
+        Assert.True(BirdReplies.IsComplete(BirdProtocols));
+        Assert.False(BirdReplies.IsComplete("0001 BIRD 2.0.12 ready.\n"));
+        Assert.Equal(
+            ["router4 InterNetwork True False", "router6  False False"],
+            BirdReplies.Sessions(BirdProtocols, "1020-bfd1:\n IP address  Interface\n 10.1.0.1    eth0   Up\n fd00:1::1   eth0   Down\n0000 \n")
+                .Select(one => $"{one.Name} {string.Join(',', one.Families)} {one.HasBfd} {one.HasGracefulRestart}"));
+    }
+
+    [Theory]
+    [InlineData("FRR", false, false, false, "10.1.0.0/24", "")]
+    [InlineData("FRR", true, false, false, "10.1.0.0/24", "has no working BFD")]
+    [InlineData("BIRD", false, false, false, "10.1.0.0/24", "has no working BFD")]
+    [InlineData("BIRD", false, true, true, "10.1.0.0/24", "graceful restart")]
+    [InlineData("FRR", false, true, false, "192.0.2.0/24", "would not follow the route")]
+    [InlineData("", false, true, false, "10.1.0.0/24", "neither FRR's bgpd nor BIRD")]
+    public void The_host_check_names_what_would_delay_a_failover(
+        string daemon, bool isCloned, bool hasBfd, bool restarts, string subnet, string expected)
+    {
+        var state = new BgpState(daemon, [new BgpSession("r", [AddressFamily.InterNetwork], hasBfd, restarts)]);
+        var findings = AddressInspection.OfRouted(s_address, isCloned, state, [IPNetwork.Parse(subnet)]).ToList();
+        Assert.Equal(expected.Length == 0 ? 0 : 1, findings.Count);
+        Assert.All(findings, one => Assert.Contains(expected, one.Text, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp }, meta.failure-timeout = 1m""", "")]
+    [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp }""", "HA2185")]
+    [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp, cidr_netmask = 24 }""", "HA2184")]
+    [InlineData("""agent = "ha:vip", params { ip = "fe80::1", announce = bgp }""", "HA2184")]
+    [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, lease = 1s }""", "HA2184")]
+    [InlineData("""agent = "ocf:heartbeat:awsvip" """, "HA2188")]
+    [InlineData("""agent = "ocf:heartbeat:awsvip", op.monitor { interval = 20s, on-fail = ignore }""", "")]
+    [InlineData("""agent = "ocf:heartbeat:dnsupdate" """, "HA2188 HA2188 HA2189")]
+    public void A_file_is_checked_for_harmful_settings(string resource, string codes)
+    {
+        var file = ClusterFileReader.ReadText(
+            $"cluster.name = c\nresources.a {{ {resource} }}", agents: BuiltInAgents.Catalog.Validation);
+        Assert.Equal(codes, string.Join(' ', file.Diagnostics.Select(one => one.Code)
+            .Where(code => code.StartsWith("HA218", StringComparison.Ordinal))));
+    }
+}
