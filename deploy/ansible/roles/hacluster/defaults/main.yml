@@ -1,0 +1,24 @@
+# The inventory hosts that form the cluster. Set this if one play manages several clusters.
+hacluster_hosts: "{{ groups['hacluster'] }}"
+
+# The URL of the repository that "deploy/package repo" made, and the text of its ha.asc.
+# Without a URL, the package must be available from the hosts' existing sources.
+hacluster_repository: ""
+hacluster_repository_key: ""
+
+# This host's node name and cluster address.
+hacluster_name: "{{ inventory_hostname_short }}"
+hacluster_address: "{{ ansible_facts['default_ipv4']['address'] }}"
+
+# Set this to true on a host that only votes.
+hacluster_witness: false
+
+# The values of secret://NAME, by name. Keep them in Ansible Vault.
+hacluster_secrets: {}
+
+# The text of cluster.conf. If it is empty, the role leaves the configuration alone.
+hacluster_config: ""
+
+# For tasks_from: patch
+hacluster_patch_command: [sh, -c, "apt-get update && DEBIAN_FRONTEND=noninteractive apt-get -y -o Dpkg::Options::=--force-confold dist-upgrade"]
+hacluster_patch_reboot: false

@@ -1,0 +1,93 @@
+- name: Set the secrets and the configuration (check mode, before the cluster exists)
+  ansible.builtin.debug:
+    msg: Would set {{ hacluster_secrets | length }} secrets{{ ' and apply the configuration' if hacluster_config else '' }}.
+  changed_when: hacluster_secrets | length > 0 or hacluster_config | length > 0
+  when: ansible_check_mode and not hacluster_first.is_member and inventory_hostname == hacluster_first.host
+
+- name: Change the cluster
+  when:
+    - inventory_hostname == hacluster_first.host and not hacluster_witness | bool
+    - hacluster_first.is_member or not ansible_check_mode
+  check_mode: false
+  block:
+    # Without the daemon, a secret would be stored on this host only.
+    - name: Check that the daemon responds
+      ansible.builtin.command: ha status --json
+      changed_when: false
+
+    - name: List the secrets
+      ansible.builtin.command: ha secret list --json
+      register: hacluster_listed
+      changed_when: false
+
+    - name: Set the secrets
+      vars:
+        hacluster_local: "{{ (hacluster_listed.stdout | from_json).names | difference((hacluster_listed.stdout | from_json).shared) }}"
+      ansible.builtin.command:
+        argv: >-
+          {{ ['ha', 'secret', 'set', item, '--json'] + ['--dry-run'] * (ansible_check_mode | int)
+             + ['--all-nodes'] * ((item in hacluster_local) | int) }}
+        stdin: "{{ hacluster_secrets[item] }}"
+      loop: "{{ hacluster_secrets | list }}"
+      register: hacluster_secret
+      changed_when: hacluster_secret.rc == 0 and (hacluster_secret.stdout | from_json).nodes | selectattr('changed') | list | length > 0
+      no_log: true
+
+    # The copy is beside cluster.conf, so that conf.d and includes apply to it. An invalid file replaces nothing.
+    - name: Preview the configuration
+      when: hacluster_config | length > 0
+      block:
+        - name: Write a copy of the configuration
+          ansible.builtin.copy:
+            content: "{{ hacluster_config }}"
+            dest: /etc/ha/.ansible.conf
+            mode: "0600"
+          changed_when: false
+          diff: false
+
+        - name: Compare the copy with the cluster's configuration
+          ansible.builtin.command: ha apply /etc/ha/.ansible.conf --dry-run --exit-code --json
+          register: hacluster_preview
+          # HA2047 is an unknown node, which check mode has not added.
+          failed_when: >-
+            hacluster_preview.rc not in [0, 10]
+            and not (ansible_check_mode and hacluster_newcomers | length > 0 and 'HA2047' in hacluster_preview.stdout)
+          changed_when: false
+      always:
+        - name: Remove the copy
+          ansible.builtin.file:
+            path: /etc/ha/.ansible.conf
+            state: absent
+          changed_when: false
+          diff: false
+
+- name: Stop if the cluster rejected a secret or the configuration
+  ansible.builtin.assert:
+    that: hacluster_first.host in ansible_play_batch
+    fail_msg: A task failed on {{ hacluster_first.host }}, so cluster.conf is not replaced.
+    quiet: true
+
+- name: Write cluster.conf
+  ansible.builtin.copy:
+    content: "{{ hacluster_config }}"
+    dest: /etc/ha/cluster.conf
+    mode: "0600"
+  register: hacluster_file
+  when: hacluster_config | length > 0
+
+- name: Apply the configuration
+  when: hacluster_preview.rc | default(-1) == 10 or (hacluster_preview.rc | default(-1) == 0 and hacluster_file is changed)
+  vars:
+    hacluster_plan: "{{ hacluster_preview.stdout | from_json }}"
+  block:
+    - name: Show the changes and their effects
+      ansible.builtin.debug:
+        msg: "{{ hacluster_plan.changes + hacluster_plan.actions }}"
+      changed_when: ansible_check_mode
+
+    - name: Run ha apply
+      ansible.builtin.command:
+        argv: [ha, apply, --reason, Ansible, --yes, --wait, 10m, --json]
+      register: hacluster_applied
+      changed_when: hacluster_applied.rc == 0 and (hacluster_applied.stdout | from_json).changed
+      when: not ansible_check_mode

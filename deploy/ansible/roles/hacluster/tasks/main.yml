@@ -1,0 +1,15 @@
+- name: Install the package
+  ansible.builtin.import_tasks: install.yml
+
+- name: Create or join the cluster
+  ansible.builtin.import_tasks: membership.yml
+
+- name: Set the secrets and the configuration
+  ansible.builtin.import_tasks: configure.yml
+
+# The role does not start it, because an administrator may have stopped it on purpose.
+- name: Check that the daemon is running
+  ansible.builtin.command: systemctl is-active ha
+  changed_when: false
+  check_mode: false
+  when: hacluster_node.is_member

@@ -1,0 +1,28 @@
+- name: Check that the host is reachable
+  ansible.builtin.ping:
+
+# The cluster itself lets only one node patch at a time, and stops at the first failure.
+- name: Drain the node, patch it and return it to service
+  ansible.builtin.command:
+    argv: >-
+      {{ ['ha', 'node', 'patch'] + ['--dry-run'] * (ansible_check_mode | int)
+         + ['--reboot'] * (hacluster_patch_reboot | bool | int) + ['--'] + hacluster_patch_command }}
+  check_mode: false
+  changed_when: true
+  ignore_unreachable: "{{ hacluster_patch_reboot | bool }}"
+  throttle: 1
+
+- name: Wait until the host is back
+  ansible.builtin.wait_for_connection:
+    delay: 30
+    timeout: 3600
+  when: not ansible_check_mode and hacluster_patch_reboot | bool
+
+- name: Wait until the cluster is healthy
+  ansible.builtin.command: ha status --exit-code
+  register: hacluster_health
+  changed_when: false
+  until: hacluster_health.rc == 0
+  retries: 360
+  delay: 5
+  when: not ansible_check_mode
