@@ -4,7 +4,7 @@ Version: %{version}
 Release: 1
 Summary: High-availability cluster manager
 License: Apache-2.0
-Requires: glibc >= 2.31, openssl-libs, shadow-utils
+Requires: glibc >= %{glibc}, openssl-libs, shadow-utils
 Recommends: resource-agents, fence-agents-all, nftables
 Suggests: corosync
 AutoReqProv: no
@@ -21,6 +21,7 @@ cp -a %{tree}/. %{buildroot}/
 %defattr(-,root,root,-)
 /usr/bin/ha
 /usr/lib/ha
+/usr/lib/firewalld/services/ha.xml
 /usr/lib/systemd/system/*
 /usr/lib/systemd/system-generators/ha-engine
 /usr/lib/systemd/system-generators/ha-sbd
