@@ -12,6 +12,7 @@ public sealed class HistoryExchangeTests : IDisposable
     private readonly ConcurrentDictionary<string, Node> _nodes = new(StringComparer.Ordinal);
     private string[] _others = ["a", "b", "c"];
     private int _letters;
+    private TimeSpan _answerTimeout = TimeSpan.FromMilliseconds(300);
 
     public void Dispose()
     {
@@ -43,7 +44,10 @@ public sealed class HistoryExchangeTests : IDisposable
     [Fact]
     public async Task A_lost_history_comes_back_page_by_page()
     {
-        Start("a", [.. Enumerable.Range(1, 2000)]);
+        // A request that timed out would be sent again, and change the count.
+        _answerTimeout = Eventually.Limit;
+        var a = Start("a", [.. Enumerable.Range(1, 2000)]);
+        Eventually.True(() => a.History.IsReady);
         var b = Start("b", [1999, 2000], keepInterval: TimeSpan.Zero);
         await Until(b, Enumerable.Range(1, 2000));
         Assert.InRange(_letters, 10, 40);
@@ -105,7 +109,7 @@ public sealed class HistoryExchangeTests : IDisposable
         string name, int[] seen, bool isAlone = false, long limit = 100_000, TimeSpan? keepInterval = null)
     {
         var node = new Node(
-            Path.Combine(_folder, name, "history.db"), seen, limit, keepInterval ?? TimeSpan.FromDays(1),
+            Path.Combine(_folder, name, "history.db"), seen, limit, keepInterval ?? TimeSpan.FromDays(1), _answerTimeout,
             () => isAlone ? new HistoryPeers([], ["x"]) : new HistoryPeers(
                 [.. _nodes.Keys.Where(other => other != name).Order(StringComparer.Ordinal)],
                 [.. _others.Where(other => other != name)]),
@@ -131,8 +135,8 @@ public sealed class HistoryExchangeTests : IDisposable
     private sealed class Node : IDisposable
     {
         public Node(
-            string path, int[] seen, long limit, TimeSpan keepInterval, Func<HistoryPeers> peers,
-            Action<string, byte[]> post)
+            string path, int[] seen, long limit, TimeSpan keepInterval, TimeSpan answerTimeout,
+            Func<HistoryPeers> peers, Action<string, byte[]> post)
         {
             var items = seen.Select(number => new PastEvent
             {
@@ -153,7 +157,7 @@ public sealed class HistoryExchangeTests : IDisposable
             {
                 SettleDelay = TimeSpan.Zero,
                 PageDelay = TimeSpan.Zero,
-                AnswerTimeout = TimeSpan.FromMilliseconds(300),
+                AnswerTimeout = answerTimeout,
                 RetryInterval = TimeSpan.FromMilliseconds(50),
             };
             Exchange = new HistoryExchange(History, pace, peers, post);
