@@ -6,6 +6,13 @@ namespace Ha.Lab.Tests;
 [Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/benchmarks")]
 public sealed class BenchmarkTests
 {
+    [Fact, Requires(Need.Pacemaker)]
+    public void Scale_runs_beside_Pacemaker()
+    {
+        var (code, output) = Lab.Script("scale", "--prefix", Lab.NewPrefix(), "--pacemaker", "3", "40");
+        Assert.True(code == 0, output);
+    }
+
     [Theory, Requires(Need.Postgres, Need.Patroni)]
     [InlineData("patroni")]
     [InlineData("patroni-default")]

@@ -38,6 +38,10 @@ internal sealed class Lab : IDisposable
     public static (int Code, string Output) Sequences(params string[] words) =>
         Run(Path.Combine(Root, "deploy/lab/sequences"), ["--prefix", NewPrefix(), .. words]);
 
+    /// <summary>Runs a script of deploy/lab.</summary>
+    public static (int Code, string Output) Script(string name, params string[] words) =>
+        Run(Path.Combine(Root, "deploy/lab", name), words);
+
     /// <summary>Boots the hosts, and returns once all of them have joined one cluster.</summary>
     public static Lab Up(int hosts, Engine engine)
     {

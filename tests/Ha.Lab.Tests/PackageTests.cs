@@ -11,6 +11,13 @@ public sealed class PackageTests
     [Fact, Requires(Need.Debian13Hosts)]
     public void Two_empty_hosts_with_Debian_13_become_a_cluster_and_empty_again() => Judge("trixie");
 
+    [Fact, Requires(Need.Ansible)]
+    public void The_Ansible_role_builds_a_cluster_from_the_apt_repository()
+    {
+        var (code, output) = Lab.Script("fleet", "--name", Lab.NewPrefix());
+        Assert.True(code == 0 && output.Contains("all checks passed", StringComparison.Ordinal), output);
+    }
+
     private static void Judge(string release)
     {
         var (code, output) = Lab.Packages(release);

@@ -32,6 +32,9 @@ internal enum Need
     Cibadmin,
     Keepalived,
     Frr,
+    Bird,
+    Knot,
+    AwsCli,
     FenceDevices,
     Promtool,
 
@@ -41,6 +44,9 @@ internal enum Need
     Debian13Hosts,
     ManualHosts,
     GuestHosts,
+
+    /// <summary>Ansible, and Debian hosts with an SSH server.</summary>
+    Ansible,
 
     /// <summary>Pacemaker's recorded scheduler cases in ../shared.</summary>
     RecordedCases,

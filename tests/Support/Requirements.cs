@@ -49,6 +49,9 @@ internal static class Requirements
         Need.Cibadmin => Package("pacemaker-cli-utils", "/usr/sbin/cibadmin"),
         Need.Keepalived => Package("keepalived", "/usr/sbin/keepalived"),
         Need.Frr => Package("frr", "/usr/lib/frr/vrrpd"),
+        Need.Bird => Package("bird2", "/usr/sbin/bird"),
+        Need.Knot => Package("knot bind9-dnsutils", "/usr/sbin/knotd", "/usr/bin/nsupdate"),
+        Need.AwsCli => Package("awscli curl", "/usr/bin/aws", "/usr/bin/curl"),
         Need.FenceDevices => Package(
             "openipmi ipmitool fence-agents snmpd snmp sbd", "/usr/bin/ipmi_sim", "/usr/bin/ipmitool",
             "/usr/sbin/fence_ipmilan", "/usr/sbin/snmpd", "/usr/bin/snmpget", "/usr/sbin/sbd"),
@@ -63,6 +66,8 @@ internal static class Requirements
         Need.Debian13Hosts => DebianRoot("trixie", "./test full packages"),
         Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy", "deploy/lab/manual root"),
         Need.GuestHosts => DebianRoot("trixie-podman_*_curl", "deploy/lab/manual guest-root"),
+        Need.Ansible => Package("ansible-core openssh-client curl", "/usr/bin/ansible-playbook", "/usr/bin/ssh")
+            ?? DebianRoot("bookworm-openssh-server_*", "deploy/lab/fleet root"),
 
         Need.RecordedCases => Shared("pacemaker-scheduler"),
         Need.RecordedCasesGrader => Shared("tools/scheduler-parity"),

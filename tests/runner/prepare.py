@@ -19,8 +19,9 @@ DEBIAN_PACKAGES = {
     "full/pacemaker": f"{LAB} {PACEMAKER}",
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd",
     "full/vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
+    "full/routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
     "full/databases": f"{LAB} {DATABASES}",
-    "full/packages": f"{LAB} debootstrap",
+    "full/packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
     "full/manual": f"{LAB} debootstrap",
     "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",
 }
@@ -32,6 +33,8 @@ def install(stage: Stage, tier: str) -> None:
     stage.check("deploy/need", *DEBIAN_PACKAGES[tier].split())
     for release in DEBIAN_RELEASES.get(tier, ()):
         stage.check("deploy/lab/debian", "root", env={"HA_DEBIAN_RELEASE": release})
+    if tier == "full/packages":
+        stage.check("deploy/lab/fleet", "root")
     if tier == "full/manual":
         stage.check("deploy/lab/manual", "root")
         stage.check("deploy/lab/manual", "guest-root")
