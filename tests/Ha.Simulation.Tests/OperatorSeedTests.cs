@@ -66,7 +66,11 @@ public sealed class OperatorSeedTests
         run.Calls.Clear();
         run.Do("agent db");
         run.Finish();
-        Assert.Equal("demote db, stop db, stop db, start db, start db, promote db", string.Join(", ", run.Calls));
+
+        // With this seed, the group depends on the promoted instance.
+        Assert.Equal(
+            "stop app, stop fs, demote db, stop db, stop db, start db, start db, promote db, start fs, start app",
+            string.Join(", ", run.Calls));
     }
 
     // 183: a cleanup of the promotable clone. 317: a reloadable change during a migration.

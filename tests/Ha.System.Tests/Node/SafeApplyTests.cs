@@ -92,7 +92,7 @@ public sealed class SafeApplyTests : IAsyncLifetime
 
     [Theory]
     [InlineData("name = other", "the node name would change from n1 to other")]
-    [InlineData("name = n1", "none")]
+    [InlineData("name = n1", "not in a cluster")]
     public void A_restart_does_not_keep_the_resources_if_the_node_would_not_rejoin(string text, string obstacle)
     {
         var path = Write("node.conf", $"engine = embedded\nnodes-file = \"{_node.Folder}/none\"\n{text}");

@@ -90,13 +90,13 @@ public sealed class WhyThenTests : IAsyncLifetime
     [Fact]
     public void Steps_that_nobody_fetches_make_way_for_a_whole_state()
     {
-        for (var count = 0; count < 10_000; count++)
+        for (var count = 0; count < 40_000; count++)
         {
             Commit(new CibChange.SetMeta("a", "target-role", count % 2 == 0 ? "Stopped" : null, ""), s_three);
         }
 
         var kept = _steps.After(-1);
-        Assert.InRange(kept.Count, 1, 4100);
+        Assert.InRange(kept.Count, 1, 16_100);
         Assert.True(kept.SkipWhile(step => !step.IsWhole).Any());
     }
 
