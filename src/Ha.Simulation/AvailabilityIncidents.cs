@@ -1,3 +1,4 @@
+using Ha.Actors.Fencing;
 using Ha.Actors.Replication;
 using Ha.Engine.Views;
 using Ha.InformationBase.Model;
@@ -25,6 +26,9 @@ public sealed partial class AvailabilityRun
         {
             case 0 or 1 when hasMajority:
                 Lose(host, () => Isolate(host));
+                break;
+            case 0 or 1:
+                SplitPair(host);
                 break;
             case 2 when hasMajority:
                 return Flap(host);
@@ -104,6 +108,24 @@ public sealed partial class AvailabilityRun
             () => (!host.Truth.IsPowered || host.Truth.Boots > boots) && IsServed());
         Expect("S40: the fencing is not in the log", FailoverTime, () => LoggedFencings(host.Name) > before
             || (IsFormed() && UnloggedFencings(host.Name) > unlogged));
+        Isolate(null);
+    }
+
+    // Either node may win the fence race, but only one may be fenced. A slow device must have been used before.
+    private void SplitPair(SimulatedHost host)
+    {
+        if (_timings.Fencing >= FenceRaceRules.UnmeasuredDelay - TimeSpan.FromSeconds(1))
+        {
+            Lose(host, () => Cluster.PowerOff(host.Name));
+            Recover(TimeSpan.Zero);
+        }
+
+        _witness.Allow(_hosts, fencings: 1);
+        var boots = Cluster.Hosts.Sum(one => one.Truth.Boots);
+        Isolate(host);
+        Expect(
+            "L5: the failover takes longer than detection and fencing", FailoverTime + _timings.Detection,
+            () => Cluster.Hosts.Sum(one => one.Truth.Boots + (one.Truth.IsPowered ? 0 : 1)) > boots && IsServed());
         Isolate(null);
     }
 

@@ -13,7 +13,7 @@ public sealed partial class AvailabilityRun : IDisposable
 {
     private const int Incidents = 2;
 
-    // The time that a failover may take beyond detection and fencing. It includes the 2 s that one node of two waits.
+    // The time that a failover may take beyond detection and fencing.
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_monitorInterval = TimeSpan.FromSeconds(10);

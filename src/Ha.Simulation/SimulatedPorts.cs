@@ -111,6 +111,8 @@ public sealed partial class SimulatedCluster
 
         public void On(string target) => cluster.Boot(target);
 
+        public bool IsOn(string target) => cluster[target].Truth.IsPowered;
+
         public void FencingEnds(string by, FenceRequest request, FenceResult result)
         {
             cluster.Record(by, $"fence agent for {request.Target} exits: {(result.Succeeded ? "done" : result.Text)}");

@@ -7,6 +7,7 @@ public abstract class FaultMatrixTests(Engine engine)
 {
     [Theory]
     [InlineData(2, 3000, 0)]
+    [InlineData(2, 3000, 20)]
     [InlineData(5, 3000, 0)]
     [InlineData(3, 3000, 20)]
     [InlineData(3, 10_000, 0)]
@@ -15,16 +16,6 @@ public abstract class FaultMatrixTests(Engine engine)
         var (code, output) = Lab.Tool(
             "faults", engine, "--runs", "1", "--hosts", $"{hosts}", "--token", $"{tokenMs}",
             "--fence-delay", $"{fenceSeconds}");
-        Assert.True(code == 0, output);
-    }
-
-    // Not the network faults: in a partition of two hosts, both would send their command to so slow a switch.
-    [Fact]
-    public void The_survivor_of_a_pair_waits_for_a_slow_power_switch()
-    {
-        var (code, output) = Lab.Tool(
-            "faults", engine, "--runs", "1", "--hosts", "2", "--token", "3000", "--fence-delay", "20", "host-killed",
-            "coordinator-killed");
         Assert.True(code == 0, output);
     }
 }

@@ -99,7 +99,10 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
                 BeginFormationFencing();
                 break;
             case StartJob again when _jobs.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
-                Advance(repeated, FencingMachine.Begin(repeated.Progress));
+                BeginAttempt(repeated);
+                break;
+            case PowerChecked answer:
+                OnPowerChecked(answer);
                 break;
             case DelayOver over when !_busy.Contains(over.Target)
                 && _jobs.TryGetValue(over.Target, out var delayed) && delayed.Id == over.Id:
@@ -311,18 +314,23 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         if (_notBefore.Remove(work.Target, out var notBefore) && notBefore - Context.Now > delay)
         {
             delay = notBefore - Context.Now;
-            _jobs[work.Target] = work = work with { WaitedForBoot = true };
+            _jobs[work.Target] = work = work with { WaitedForBoot = true, IsInRace = false };
         }
 
         if (delay == TimeSpan.Zero || work.Progress.Steps.IsEmpty)
         {
-            Advance(work, FencingMachine.Begin(work.Progress));
+            BeginAttempt(work);
             return;
         }
 
         _log.Info($"Delaying the fencing of {work.Target} by {delay.TotalSeconds:0.###} s {DelayReason(_view!, work)}.");
         After(delay, new StartJob(work.Target, work.Id));
     }
+
+    // The record's time excludes delays and earlier attempts, because FenceRaceRules takes the device's speed from it.
+    private void BeginAttempt(FencingJob work) => Advance(
+        work with { IsInRace = false, Record = work.IsForEpoch ? work.Record with { RequestedAt = Now } : work.Record },
+        FencingMachine.Begin(work.Progress));
 
     private void Advance(FencingJob work, FencingNext next)
     {
@@ -462,6 +470,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
         /// <summary>True if the target's daemon was not connected when the job started.</summary>
         public bool WasAbsent { get; init; }
+
+        /// <summary>True while the job waits for the delay of <see cref="FenceRaceRules"/>.</summary>
+        public bool IsInRace { get; init; }
 
         /// <summary>True if the job was delayed to let its target boot.</summary>
         public bool WaitedForBoot { get; init; }

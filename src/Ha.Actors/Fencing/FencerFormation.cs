@@ -3,7 +3,6 @@ using Akka.Event;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
-using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
@@ -11,10 +10,6 @@ namespace Ha.Actors.Fencing;
 // The part of the fencer that runs without an active epoch, when half of the votes must fence the other half.
 public sealed partial class FencerActor
 {
-    /// <summary>How long the node with fewer active resources waits in a fence race, so that the other node
-    /// wins.</summary>
-    private static readonly TimeSpan s_yieldDelay = TimeSpan.FromSeconds(2);
-
     private static readonly TimeSpan s_formationRetryInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>For each node that this daemon has fenced, the log epoch in which the fencing began.</summary>
@@ -61,12 +56,16 @@ public sealed partial class FencerActor
         record = record with { Executor = _self };
         _log.Warning($"Fencing {target} ({record.Action}): {record.Reason}");
         SetUnlogged(_unlogged.With(record));
+        var id = $"epoch-{_requests++}";
+        var configured = FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now);
         Start(
-            new FencingJob($"epoch-{_requests++}", record, IsForEpoch: true, PlanForEpoch(view.Cib, record))
+            new FencingJob(id, record, IsForEpoch: true, PlanForEpoch(view.Cib, target, record.Action))
             {
                 WasAbsent = !view.LinkMembers.Contains(target),
+                IsInRace = configured is null,
             },
-            DelayFor(view, target));
+            configured ?? FenceRaceRules.Delay(view, target, ports.HasCarrier()));
+        CheckPower(target, id, FencingMachine.Begin(PlanForEpoch(view.Cib, target, StatusAction)));
     }
 
     private static string ActionOf(Configuration configuration) =>
@@ -78,7 +77,7 @@ public sealed partial class FencerActor
         var again = failed with
         {
             Id = $"epoch-{_requests++}",
-            Progress = PlanForEpoch(_view!.Cib, failed.Record),
+            Progress = PlanForEpoch(_view!.Cib, failed.Target, failed.Record.Action),
             LogEpoch = _view.LogEpoch,
         };
         _jobs[again.Target] = again;
@@ -199,37 +198,16 @@ public sealed partial class FencerActor
 
     // Returns the steps for fencing that must precede a new epoch. Watchdog devices are excluded, because each side of
     // a partition would assume that the other had lost quorum and reset itself.
-    private FencingProgress PlanForEpoch(Cib cib, FencingRecord record) => FencingMachine.Plan(
-        cib.Configuration, record.Target, record.Action, FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(
-            FencingDevices.Attempts(cib.Configuration, record.Target).SelectMany(devices => devices)
+    private FencingProgress PlanForEpoch(Cib cib, string target, string action) => FencingMachine.Plan(
+        cib.Configuration, target, action, FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(
+            FencingDevices.Attempts(cib.Configuration, target).SelectMany(devices => devices)
                 .Where(FencingDevices.IsWatchdog).Select(device => device.Id)));
 
-    // Returns the delay that decides a fence race. It is priority-fencing-delay if that applies, and zero if the
-    // devices' own delays, which are added later, differ. Otherwise the node with fewer resources waits. A node whose
-    // cables are unplugged waits longer still, because it could serve no client.
-    private TimeSpan DelayFor(ReplicaView view, string target) =>
-        FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now)
-            ?? (FencingDevices.DelaysBreakTie(view.Cib.Configuration, _self, target) ? TimeSpan.Zero
-                : s_yieldDelay * ((ShouldLoseFenceRace(view.Cib, target) ? 1 : 0) + (ports.HasCarrier() ? 0 : 2)));
-
-    // Explains a job's delay for the journal. The cases follow Start and DelayFor.
+    // Explains a job's delay for the journal.
     private string DelayReason(ReplicaView view, FencingJob work) =>
         work.WaitedForBoot ? "because it was just fenced and may still be booting"
-        : FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, work.Target, Now) is not null
-            ? "because of priority-fencing-delay"
-        : ShouldLoseFenceRace(view.Cib, work.Target)
+        : !work.IsInRace ? "because of priority-fencing-delay"
+        : FenceRaceRules.Loses(view.Cib, _self, work.Target)
             ? "to avoid a fence race, because the other node runs at least as many resources as this one"
         : "to avoid a fence race, because this node's network links are down";
-
-    // Returns true if this node should lose a fence race: it runs fewer resources than the target, or equally many and
-    // its name sorts later.
-    private bool ShouldLoseFenceRace(Cib cib, string target)
-    {
-        int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
-            .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending)
-            .OrderBy(entry => entry.CallId)
-            .LastOrDefault() is { ExitCode: 0, Operation: not OperationName.Stop }) ?? 0;
-        var (own, other) = (Active(_self), Active(target));
-        return own != other ? own < other : string.CompareOrdinal(_self, target) > 0;
-    }
 }

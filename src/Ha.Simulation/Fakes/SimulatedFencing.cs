@@ -8,10 +8,18 @@ internal sealed class SimulatedFencing(
         string host)
     : IFenceAgents
 {
+    private static readonly TimeSpan s_statusTime = TimeSpan.FromMilliseconds(100);
+
     /// <inheritdoc/>
     public async Task<FenceResult> Run(FenceRequest request, CancellationToken cancel)
     {
         var now = faults(request);
+        if (request.Action == "status")
+        {
+            await scheduler.Delay(s_statusTime, CancellationToken.None);
+            return new FenceResult(!now.IsDead, power.IsOn(request.Target) ? "" : "off", "", s_statusTime);
+        }
+
         var isCut = request.Action is "off" or "reboot";
         if (isCut)
         {
@@ -52,6 +60,8 @@ internal interface IPowerSwitch
     void Cut(string by, FenceRequest request);
 
     void On(string target);
+
+    bool IsOn(string target);
 
     void FencingEnds(string by, FenceRequest request, FenceResult result);
 }

@@ -1,0 +1,55 @@
+using Akka.Event;
+using Ha.Actors.Runtime;
+using Ha.Resources.Agents;
+using Ha.Resources.Fencing;
+
+namespace Ha.Actors.Fencing;
+
+// The part of the fencer that ends the delay of a fence race early. A target that is powered off cannot fence this
+// node. It is still fenced, so a wrong answer from a device is harmless.
+public sealed partial class FencerActor
+{
+    private const string StatusAction = "status";
+
+    // Short, so that the next fencing level is queried if a BMC has lost power together with its host.
+    private static readonly TimeSpan s_statusTimeout = TimeSpan.FromSeconds(5);
+
+    private void CheckPower(string target, string id, FencingNext next)
+    {
+        if (!_jobs.TryGetValue(target, out var work) || work.Id != id || !work.IsInRace)
+        {
+            return;
+        }
+
+        switch (next)
+        {
+            case FencingNext.Do step:
+                var parameters = FencingDevices.ParametersOf(step.Step.Device);
+                var request = new FenceRequest
+                {
+                    DeviceId = step.Step.Device.Id,
+                    Agent = step.Step.Device.Agent!,
+                    Action = StatusAction,
+                    Target = target,
+                    Parameters = parameters,
+                    Timeout = FencingDevices.TimeoutOf(StatusAction, parameters, s_statusTimeout),
+                };
+                Context.Run(
+                    () => ports.FenceAgents.Run(request, ports.End),
+                    result => new PowerChecked(target, id, step.Progress, result is { Succeeded: true, Text: "off" }),
+                    _ => new PowerChecked(target, id, step.Progress, IsOff: false));
+                break;
+            case FencingNext.Succeeded off:
+                _log.Info($"Fencing {target} without further delay, because {off.Devices} reports that it is powered off.");
+
+                // The new ID discards the timer of the delay.
+                BeginAttempt(work with { Id = $"epoch-{_requests++}" });
+                break;
+        }
+    }
+
+    private void OnPowerChecked(PowerChecked answer) => CheckPower(
+        answer.Target, answer.Id, FencingMachine.After(answer.Progress, answer.IsOff, "", isTimeOver: true));
+
+    private sealed record PowerChecked(string Target, string Id, FencingProgress Progress, bool IsOff);
+}
