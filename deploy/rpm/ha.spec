@@ -58,6 +58,6 @@ if [ -d /run/systemd/system ]; then
   # ha.service starts after this target. The other nodes would fence a host that waits for it without a daemon.
   if systemctl is-active -q ha; then systemctl start network-online.target || true; fi
   for unit in ha ha-vrrp; do
-    if systemctl is-active -q $unit; then systemctl restart $unit; fi
+    if systemctl is-active -q $unit; then systemctl restart $unit || echo "Run 'journalctl -u $unit' to see why $unit did not start." >&2; fi
   done
 fi

@@ -59,6 +59,7 @@ public sealed class NodeActor : UntypedActor
     private readonly NodePorts _ports;
     private readonly IActorRef _replica;
     private readonly IActorRef _executor;
+    private readonly IActorRef? _watchdog;
 
     /// <summary>Creates and starts all of the node's actors.</summary>
     public NodeActor(NodePorts ports)
@@ -76,7 +77,8 @@ public sealed class NodeActor : UntypedActor
         Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, actorPorts)), "fencer");
         if (ports.Watchdog is { } watchdog)
         {
-            Context.ActorOf(Props.Create(() => new WatchdogActor(replica, actorPorts, watchdog)), "watchdog");
+            _watchdog = Context.ActorOf(
+                Props.Create(() => new WatchdogActor(replica, actorPorts, watchdog)), "watchdog");
         }
 
         Context.ActorOf(Props.Create(() => new SbdActor(replica, actorPorts)), "sbd");
@@ -98,6 +100,9 @@ public sealed class NodeActor : UntypedActor
                 break;
             case ExecutorMessage:
                 _executor.Forward(message);
+                break;
+            case ExecutorIdle:
+                _watchdog?.Forward(message);
                 break;
             default:
                 Unhandled(message);

@@ -353,9 +353,14 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         _polledAt = Now;
         PeerLinks? LinksOf(uint node) => _mesh!.LinksOf(node) is { } links
-            ? links with { IsInView = state.View?.Members.Any(member => member.NodeId == node) is true } : null;
+            ? links with
+            {
+                IsRelayed = state.View?.Members.Except(state.Mutual).Any(member => member.NodeId == node) is true,
+            }
+            : null;
         _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node.Id))), _list.Port, Now);
-        var problems = _linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)).AddRange(AddressProblems(state));
+        var problems = _linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)).AddRange(AddressProblems(state))
+            .AddRange(SilenceRules.ProblemsOf(new ViewConfig(_list.Heartbeat, _list.LostAfter), state, Now));
         if (problems != _problems)
         {
             _onEvent(new LinkEvent.ProblemsChanged(_problems = problems));

@@ -100,8 +100,7 @@ public sealed partial class AvailabilityRun : IDisposable
     // One independent resource per host. None moves back, so every stop on a healthy host is needless.
     private Configuration Configure()
     {
-        var usesWatchdogs = Cluster.WatchdogTimeout is not null && _hosts.Count > 2
-            && _timings.Detection.TotalSeconds < 3;
+        var usesWatchdogs = Cluster.WatchdogTimeout is not null && _hosts.Count > 2;
         var scenario = Scenario.Configuration(_random, _hosts.Count);
         var template = scenario.Resources.OfType<Primitive>().First(resource => resource.Id == "queue");
         return scenario with

@@ -82,9 +82,61 @@ public sealed class MaintenanceTests
         Assert.Equal("1", scene.Cib.Status.Find("n1")!.Attributes.EffectiveValue("ready"));
     }
 
-    private static Scene Started(string more, TimeSpan? watchdog = null)
+    [Fact]
+    public void One_node_of_two_with_a_paused_resource_stops_only_when_its_other_resources_have_moved()
     {
-        var scene = new Scene(3, isEmbedded: true, watchdog);
+        using var scene = Started(Device, nodes: 2);
+        scene.Apply(Resources + Device + """
+            resources { a.agent = "ocf:lab:c", b.agent = "ocf:lab:c", c.agent = "ocf:lab:c" }
+            groups.web.members = [a, b, c]
+            constraints.location.three { rsc = web, node = n1, score = 10 }
+            """);
+        scene.Until(() => scene.Where("c") == "n1");
+        scene.Commit(new CibChange.SetMeta("db", "maintenance", "true", ""));
+        scene.Cluster.Leave("n1", keepsResources: false, TimeSpan.FromHours(1));
+        scene.Until(() => scene.Cluster["n1"].Daemon is null, seconds: 20);
+        scene.Stays(() => (scene.Where("db"), scene.Where("c")) == ("n1", "n2"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_finds_a_resource_that_was_started_by_hand_before_it_shuts_down(bool isWholeCluster)
+    {
+        using var scene = Started(Device);
+        scene.Commit(isWholeCluster
+            ? new CibChange.SetProperty("maintenance-mode", "true", "")
+            : new CibChange.SetMeta("db", "maintenance", "true", ""));
+        scene.Stays(() => true, seconds: 5);
+        scene.Cluster["n1"].Truth.Stop("db");
+        scene.Cluster["n3"].Truth.Start("db");
+        scene.Cluster.Leave("n3", keepsResources: false, TimeSpan.FromHours(1));
+        scene.Until(() => scene.Cluster["n3"].Daemon is null, seconds: 20);
+        Assert.Equal(["db"], ActivityChecks.PossiblyRunning(scene.Cib.Status.Find("n3")!));
+    }
+
+    [Fact]
+    public void A_host_that_is_cut_off_right_after_maintenance_mode_began_is_not_reset()
+    {
+        using var scene = Started("cluster.properties.fencing-watchdog-timeout = 20s", TimeSpan.FromSeconds(10));
+        scene.Commit(new CibChange.SetProperty("maintenance-mode", "true", ""));
+        scene.Cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(50));
+        scene.Cluster.Network.Split([1, 0, 0]);
+        scene.Stays(() => scene.Where("db") == "n1");
+    }
+
+    [Fact]
+    public void A_slow_restart_in_maintenance_mode_does_not_reset_the_host()
+    {
+        using var scene = Started(Device, TimeSpan.FromSeconds(10));
+        scene.Commit(new CibChange.SetProperty("maintenance-mode", "true", ""));
+        scene.Cluster.Leave("n1", keepsResources: true, TimeSpan.FromSeconds(30));
+        scene.Stays(() => scene.Where("db") == "n1");
+    }
+
+    private static Scene Started(string more, TimeSpan? watchdog = null, int nodes = 3)
+    {
+        var scene = new Scene(nodes, isEmbedded: true, watchdog);
         scene.Apply(Resources + more);
         scene.Until(() => scene.Where("db") == "n1" && scene.Where("app") == "n2");
         scene.Stays(() => true, seconds: 5);

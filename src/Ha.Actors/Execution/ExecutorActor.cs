@@ -37,10 +37,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private const string LeavingReason = "the node is stopping";
 
-    /// <summary>How long a newly started daemon leaves running resources alone without quorum, because corosync may
-    /// still be starting too.</summary>
-    private static readonly TimeSpan s_startGrace = TimeSpan.FromSeconds(20);
-
     /// <summary>The running operations, by operation ID. Invariant: there is at most one per resource.</summary>
     private readonly Dictionary<string, OperationIntent> _running = new(StringComparer.Ordinal);
     /// <summary>The operations that wait for their resource to become free, by resource ID, in order.</summary>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
@@ -31,6 +30,9 @@ public sealed partial class ExecutorActor
             case LeaveStep.EnterMaintenance:
                 Propose(new CibChange.SetAttribute(
                     _self, "maintenance", "true", IsPermanent: false, "ha is stopping, and resources keep running on this node because they or their dependents are unmanaged"));
+                break;
+            case LeaveStep.ProbeAgain again:
+                Propose(new CibChange.ForgetHistory(_self, again.ResourceId, OperationKey: null));
                 break;
             case LeaveStep.StopLocally:
                 _stopReason = LeavingReason;
@@ -87,6 +89,12 @@ public sealed partial class ExecutorActor
                 new EverythingStopped(_stopReason, LeaveMachine.Remaining(_localCib, _self).ToValueList()));
         }
 
+        if (stops.IsEmpty && _running.Count == 0 && _queued.Count == 0 && !_view.IsActive
+            && _ports.Watchdog is not null)
+        {
+            Context.Parent.Tell(new ExecutorIdle(_view.CommitIndex));
+        }
+
         // Once this node runs no resources, notify the replica. If this node's disk has failed, the peers can then
         // continue without fencing it.
         if (stops.IsEmpty && _running.Count == 0 && _wasActive && !ReferenceEquals(_reportedEmptyFor, _localCib)
@@ -113,7 +121,7 @@ public sealed partial class ExecutorActor
             return true;
         }
 
-        if (view.Epoch is not EpochState.Inactive inactive || !LocalStopRules.MustStop(view.Cib))
+        if (view.IsActive || !LocalStopRules.MustStop(view.Cib))
         {
             return false;
         }
@@ -125,18 +133,10 @@ public sealed partial class ExecutorActor
             return false;
         }
 
-        if (!inactive.IsQuorate)
-        {
-            var keepsInherited = _ports is { InheritsResources: true, Watchdog: null }
-                && LocalStopRules.MayWaitAfterRestart(view);
-            return _wasActive
-                || (!keepsInherited && Context.Now > EngineTiming.Scale(s_startGrace, view.DetectionTime));
-        }
-
-        return _wasActive && !LocalStopRules.MayWaitForEpoch(view, Context.Now);
+        return !LocalStopRules.MayKeepRunning(view, _wasActive, _ports.InheritsResources, Context.Now);
     }
 
-    // Reports a local stop, or a monitor's new failure, that cannot be committed because there is no epoch.
+    // Reports a local stop, or a monitor's new failure, which the log does not have.
     private void ReportIfUnlogged(OperationIntent intent, CibChange.RecordResult change)
     {
         var isNews = intent.Entry.Interval == TimeSpan.Zero
@@ -146,6 +146,10 @@ public sealed partial class ExecutorActor
         if (isNews && _view is { IsActive: false })
         {
             _ports.Watcher.Tell(new ReplicaEvent.Observed(new LocalEvent.OperationEnded(change)));
+        }
+        else if (isNews && intent.Entry.Interval > TimeSpan.Zero)
+        {
+            _ports.Watcher.Tell(new ReplicaEvent.MonitorFailed(change));
         }
     }
 }

@@ -36,6 +36,10 @@ public abstract record ExecutorMessage
 /// <param name="Remaining">The resources that may still be running.</param>
 public sealed record EverythingStopped(string Reason, ValueList<string> Remaining);
 
+/// <summary>The executor has no active epoch, and has finished or dropped every operation that was committed up to
+/// this index. The CIB may still show them as pending.</summary>
+internal sealed record ExecutorIdle(long CommitIndex);
+
 /// <summary>Published when the shutdown has finished and the daemon may exit.</summary>
 /// <param name="IsClean">True if the shutdown completed as requested.</param>
 /// <param name="Text">A message about resources that are left running; empty if there are none.</param>

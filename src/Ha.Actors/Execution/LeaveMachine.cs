@@ -20,7 +20,11 @@ public sealed record LeaveRequest(bool KeepsResources, TimeSpan Timeout, TimeSpa
 /// <param name="Now">The current time on the monotonic clock.</param>
 /// <param name="Seconds">The cluster time in Unix seconds.</param>
 public sealed record LeaveInputs(
-    ReplicaView View, Cib? LocalCib, bool IsBusy, TimeSpan BusyAt, TimeSpan Now, long Seconds);
+    ReplicaView View, Cib? LocalCib, bool IsBusy, TimeSpan BusyAt, TimeSpan Now, long Seconds)
+{
+    /// <summary>True if this shutdown has taken a <see cref="LeaveStep.ProbeAgain"/> step.</summary>
+    public bool HasProbedAgain { get; init; }
+}
 
 /// <summary>The next step of a shutdown.</summary>
 public abstract record LeaveStep
@@ -37,6 +41,9 @@ public abstract record LeaveStep
 
     /// <summary>Put the node in maintenance mode until its next daemon joins.</summary>
     public sealed record EnterMaintenance : LeaveStep;
+
+    /// <summary>Delete the history of an unmanaged resource on this node, so that the scheduler probes it.</summary>
+    public sealed record ProbeAgain(string ResourceId) : LeaveStep;
 
     /// <summary>Stop the resources locally, because there is no epoch in which they could be moved.</summary>
     public sealed record StopLocally : LeaveStep;
@@ -61,7 +68,8 @@ public abstract record LeaveStep
 /// <para>A node records its clean shutdown with a <c>LeaveNode</c> change, which it proposes only when all its
 /// resources are known to be stopped. Other nodes then start those resources without fencing it, so a premature
 /// <c>LeaveNode</c> would run a resource twice.</para>
-/// <para>A resource whose stop failed, or that has not been probed yet, counts as running.</para>
+/// <para>A resource whose stop failed, or that has not been probed yet, counts as running. Unmanaged resources
+/// that are recorded as stopped are probed again, because an administrator may have started them by hand.</para>
 /// <para>If the timeout expires, the daemon exits without <c>LeaveNode</c>. The node is then unclean, and its resources
 /// start elsewhere only after it is fenced or the daemon has returned. The timeout counts only idle time, so a slow
 /// stop does not cause fencing.</para>
@@ -95,7 +103,11 @@ public static class LeaveMachine
         {
             return isFencing || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace)
                 ? new LeaveStep.Wait()
-                : new LeaveStep.End(IsClean: true, "");
+                : new LeaveStep.End(IsClean: true, "")
+                {
+                    MayDisarm = MaintenanceRules.IsNodeInMaintenance(view.Cib, view.Self)
+                        && WatchdogPromise.Of(view.Cib.Status.Find(view.Self)) is null,
+                };
         }
 
         var cib = inputs.LocalCib ?? view.Cib;
@@ -106,14 +118,21 @@ public static class LeaveMachine
             return new LeaveStep.Wait();
         }
 
+        var isTimeOver = inputs.Now - request.At >= request.Timeout;
+        if (view.IsActive && inputs.LocalCib is null && !isTimeOver && ProbeOfUnmanaged(request, inputs) is { } probe)
+        {
+            return probe;
+        }
+
         // Only unmanaged resources are left. They keep running, and the next incarnation of the daemon takes them over.
         // Unless the shutdown is recorded or the whole cluster is in maintenance mode, the exit would count as a crash.
         if (managed.Count == 0 && remaining.Count > 0)
         {
-            var isTimeOver = inputs.Now - request.At >= request.Timeout;
-            return view.IsActive && !isTimeOver && !IsShutdownRequested(view)
-                && !BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
-                    ? new LeaveStep.RequestShutdown() : EndWithUnmanaged(view, Names(remaining), isTimeOver);
+            var mayAct = view.IsActive && !isTimeOver
+                && !BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"));
+            return mayAct && !IsShutdownRequested(view) ? new LeaveStep.RequestShutdown()
+                : mayAct && IsVoteNeeded(view, inputs.Seconds) ? new LeaveStep.Wait()
+                : EndWithUnmanaged(view, Names(remaining), isTimeOver);
         }
 
         if (inputs.Now - Latest(request.At, inputs.BusyAt) >= request.Timeout)
@@ -143,6 +162,35 @@ public static class LeaveMachine
             _ => new LeaveStep.ProposeLeave(),
         };
     }
+
+    // Returns null once every unmanaged resource is known to be active here, or has been probed since the request.
+    private static LeaveStep? ProbeOfUnmanaged(LeaveRequest request, LeaveInputs inputs)
+    {
+        var (cib, self) = (inputs.View.Cib, inputs.View.Self);
+        var requestedAt = inputs.Seconds - (long)(inputs.Now - request.At).TotalSeconds - 1;
+        var unmanaged = (cib.Status.Find(self)?.History ?? [])
+            .Where(one => !one.Agent.IsFencing && MaintenanceRules.IsUnmanaged(cib, one.ResourceId, self)).ToList();
+        if (unmanaged.Find(history => ActivityChecks.Of(history) == Activity.Stopped
+            && history.Entries.All(entry => entry.LastChange < requestedAt)) is { } stale)
+        {
+            return new LeaveStep.ProbeAgain(stale.ResourceId);
+        }
+
+        return unmanaged.Exists(history => history.Entries.Any(entry =>
+                entry is { Operation: OperationName.Monitor, Interval.Ticks: 0, Status: OperationStatus.Pending }))
+            || (inputs.HasProbedAgain && PolicyEngine.Plan(cib, inputs.Seconds, withReasons: false).Graph.Actions.Any(
+                action => action is { Task: OperationName.Monitor, Interval.Ticks: 0 } && action.Node == self))
+            ? new LeaveStep.Wait() : null;
+    }
+
+    // Without LeaveNode, the other nodes have no quorum after this daemon exits unless they have a majority. The
+    // resources that have left this node must be running again by then.
+    private static bool IsVoteNeeded(ReplicaView view, long seconds) =>
+        view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member)
+            .Sum(node => node.Name != view.Self && view.LinkMembers.Contains(node.Name) ? node.Votes : -node.Votes) <= 0
+        && PolicyEngine.Plan(view.Cib, seconds) is var plan
+        && (plan.Resources.Any(resource => resource.InFlight.Length > 0)
+            || plan.Graph.Ready().Any(action => action.Kind == ActionKind.Operation && action.Node != view.Self));
 
     // Ignores later requests, so that the retries of a failing device do not prolong the shutdown.
     private static bool IsFencing(LeaveRequest request, LeaveInputs inputs)

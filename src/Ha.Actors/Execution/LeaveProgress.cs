@@ -9,6 +9,7 @@ internal sealed class LeaveProgress(LeaveRequest request)
 {
     private TimeSpan _busyAt = request.At;
     private bool _isProposing;
+    private bool _hasProbedAgain;
 
     /// <summary>True if the node must not start any operation, even a committed one. Either the daemon is restarting,
     /// or the node has proposed <c>LeaveNode</c>, which declares that it runs no resources.</summary>
@@ -42,10 +43,12 @@ internal sealed class LeaveProgress(LeaveRequest request)
         // fails.
         var step = IsClosed && !request.KeepsResources
             ? new LeaveStep.ProposeLeave()
-            : LeaveMachine.Next(request, inputs with { BusyAt = _busyAt });
+            : LeaveMachine.Next(request, inputs with { BusyAt = _busyAt, HasProbedAgain = _hasProbedAgain });
+        _hasProbedAgain |= step is LeaveStep.ProbeAgain;
         IsClosed |= step is LeaveStep.ProposeLeave;
         IsOver = step is LeaveStep.End;
-        _isProposing = step is LeaveStep.ProposeLeave or LeaveStep.RequestShutdown or LeaveStep.EnterMaintenance;
+        _isProposing = step is LeaveStep.ProposeLeave or LeaveStep.RequestShutdown or LeaveStep.EnterMaintenance
+            or LeaveStep.ProbeAgain;
         return step;
     }
 

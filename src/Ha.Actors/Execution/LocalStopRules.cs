@@ -32,6 +32,10 @@ public static class LocalStopRules
     /// start the resources without waiting.</summary>
     private static readonly TimeSpan s_unsafeFormationLimit = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a newly started daemon leaves running resources alone without quorum, because corosync may
+    /// still be starting too.</summary>
+    private static readonly TimeSpan s_startGrace = TimeSpan.FromSeconds(20);
+
     /// <summary>Returns a private CIB in which this node has no quorum and all other nodes are cleanly down.</summary>
     /// <param name="cib">The committed state.</param>
     /// <param name="self">The name of this node.</param>
@@ -114,15 +118,36 @@ public static class LocalStopRules
         !cib.Configuration.IsFencingEnabled
         && Witnesses.OtherNodes(cib.Configuration).Any(node => !reachableHosts.Contains(node.Name));
 
+    /// <summary>Returns true if a node without an epoch may keep its resources running. The executor and the watchdog
+    /// must agree on this.</summary>
+    /// <param name="view">This node's view.</param>
+    /// <param name="wasActive">True if this daemon has been in an epoch.</param>
+    /// <param name="hasInherited">True if an earlier daemon may have left resources running.</param>
+    /// <param name="now">The time since the daemon started.</param>
+    public static bool MayKeepRunning(ReplicaView view, bool wasActive, bool hasInherited, TimeSpan now) =>
+        wasActive ? MayWaitForEpoch(view, now)
+        : view.Epoch is EpochState.Inactive inactive
+            && (inactive.IsQuorate || now <= EngineTiming.Scale(s_startGrace, view.DetectionTime)
+                || (hasInherited && PromiseOf(view) is null && MayWaitAfterRestart(view)));
+
     /// <summary>Returns true if a node that has left its epoch may keep its resources running, because a new epoch may
-    /// still form. The executor and the watchdog must agree on this.</summary>
+    /// still form.</summary>
     /// <remarks>With half of the votes or more, the next epoch waits only for fencing or for a slow member, which can
     /// take any time. Stopping would gain nothing: no other node starts these resources before it has fenced this
     /// one.</remarks>
     public static bool MayWaitForEpoch(ReplicaView view, TimeSpan now) =>
         view.Epoch is EpochState.Inactive { IsQuorate: true } inactive
         && (MayOthersTakeOver(view.Cib, view.Hosts) ? now - inactive.Since <= s_unsafeFormationLimit
-            : inactive.HasVotes || now - inactive.Since <= EngineTiming.Scale(s_formationLimit, view.DetectionTime));
+            : inactive.HasVotes || now - inactive.Since <= FormationLimit(view));
+
+    // With watchdog fencing, the stops must end before the host resets, so half of the promised time is left for them.
+    private static TimeSpan FormationLimit(ReplicaView view)
+    {
+        var limit = EngineTiming.Scale(s_formationLimit, view.DetectionTime);
+        return PromiseOf(view) / 2 is { } half && half < limit ? half : limit;
+    }
+
+    private static TimeSpan? PromiseOf(ReplicaView view) => WatchdogPromise.Of(view.Cib.Status.Find(view.Self));
 
     /// <summary>Returns true if a restarted daemon without quorum may keep the resources that it found running. With
     /// half of the votes, the previous daemon would have kept them too; see <see cref="MayWaitForEpoch"/>.</summary>

@@ -72,6 +72,9 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     /// decreases.</summary>
     private TimeSpan? _lastContactAt;
     private TimeSpan _activeAt;
+    private bool _wasActive;
+    /// <summary>The commit index at which the executor last reported that it has no work.</summary>
+    private long _executorIdleAt = -1;
     private bool _isProposing;
     private bool _isStarving;
     private string _whyNot = "";
@@ -113,6 +116,9 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
                 break;
             case ReplicaEvent.NeedsFencing:
                 break;
+            case ExecutorIdle idle:
+                _executorIdleAt = idle.CommitIndex;
+                break;
             case QuorumContact contact:
                 _lastContactAt = _lastContactAt is { } before && before > contact.At ? before : contact.At;
                 SavePromise();
@@ -147,6 +153,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
 
         var before = Promised;
         _view = view;
+        _wasActive |= view.IsActive;
         _proposed.RemoveAll(promise => promise == Promised);
         if (before is not null && Promised is null)
         {
@@ -158,6 +165,12 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             // Joining as a new incarnation has removed the previous incarnation's watchdog promise from the CIB.
             _inherited = null;
             SavePromise();
+        }
+
+        // The administrator may take the network down right after entering maintenance mode.
+        if (Promised is not null && MaintenanceRules.IsNodeInMaintenance(view.Cib, _self))
+        {
+            UpdatePromise(null);
         }
     }
 
@@ -178,8 +191,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         {
             Promise = promise,
             SinceContact = _lastContactAt is { } at ? Context.Now - at : TimeSpan.MaxValue / 2,
-            IsBeingFenced = _view?.Cib.Status.Fencing.Any(record =>
-                record.Target == _self && record is { State: FencingState.Pending, Action: not "on" }) ?? false,
+            IsBeingFenced = IsBeingFenced(),
         };
         Feed(view);
         var wanted = _view is null ? null : DesiredPromise(_view.Cib);
@@ -192,17 +204,26 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         Timers.After("round", new TickDue(), Interval);
     }
 
+    // A request from before the host booted does not count. The host runs nothing, and would otherwise reset after
+    // every boot until it had rejoined.
+    private bool IsBeingFenced() => _view?.Cib.Status is { } status
+        && (_inherited is not null || (status.Find(_self) is { } state && IsOwn(state)))
+        && status.Fencing.Any(
+            record => record.Target == _self && record is { State: FencingState.Pending, Action: not "on" });
+
     // Returns true if the executor keeps the resources running without an epoch on purpose: in maintenance mode, or
     // while a new epoch may still form. A reset would then only cause an outage.
     private bool MayKeepRunning() => _view is { } view
-        && (MaintenanceRules.IsNodeInMaintenance(view.Cib, _self) || LocalStopRules.MayWaitForEpoch(view, Context.Now));
+        && (MaintenanceRules.IsNodeInMaintenance(view.Cib, _self)
+            || LocalStopRules.MayKeepRunning(view, _wasActive, ports.InheritsResources, Context.Now));
 
     // Returns true if resources may be running on this host. While a watchdog promise is in force, that includes
     // resources that could start at any moment, because the executor may still be processing an intent.
     private bool MayRunResources(TimeSpan? promise) => _view is not { } view
         ? promise is not null
         : (watchdog.MayRunResources(view.Cib)
-        || (promise is not null && (view.IsActive || (view.Cib.Status.Find(_self) is { } state && IsOwn(state)
+        || (promise is not null && (view.IsActive || (_executorIdleAt != view.CommitIndex
+            && view.Cib.Status.Find(_self) is { } state && IsOwn(state)
             && state.History.Any(history => history.Entries.Any(entry => entry.Status == OperationStatus.Pending))))));
 
     private bool IsOwn(NodeState state) =>
@@ -222,7 +243,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
 
         _whyNot = whyNot;
-        return MaintenanceRules.IsNodeInMaintenance(cib, _self) ? null : wanted;
+        var shortest = WatchdogChecks.ShortestPromise(watchdog.Feeder.Timeout, _view!.DetectionTime);
+        return MaintenanceRules.IsNodeInMaintenance(cib, _self) ? null : wanted < shortest ? shortest : wanted;
     }
 
     private void Feed(WatchdogView view)

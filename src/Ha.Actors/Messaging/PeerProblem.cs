@@ -35,4 +35,8 @@ public enum PeerProblemKind
     /// <summary>The peer's daemon is running with a different cluster key. Either node may have the wrong
     /// one.</summary>
     KeyMismatch,
+
+    /// <summary>The peer's heartbeats are overdue, but it does not count as failed yet. This causes no event or alert,
+    /// because a long failure detection time is chosen to tolerate pauses.</summary>
+    NoHeartbeat,
 }

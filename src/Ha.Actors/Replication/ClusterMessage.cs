@@ -17,7 +17,8 @@ public abstract record ClusterMessage
     /// <param name="ClusterId">The cluster's ID; empty if the sender has never promised an epoch.</param>
     /// <param name="Promised">The highest epoch that the sender has promised.</param>
     /// <param name="Log">The end of the sender's log.</param>
-    /// <param name="WasActive">True if this incarnation has been a member of an epoch.</param>
+    /// <param name="WasActive">True if this incarnation has been a member of an epoch, and has no reason to wait
+    /// for late nodes. If it is false on all members, they wait as after a cold start.</param>
     /// <param name="Disk">The state of the sender's log storage, which decides whether its vote counts.</param>
     /// <param name="FenceBasis">The nodes that the sender has recorded as fenced or confirmed off.</param>
     /// <param name="IsQuestion">True if members that have already sent their status should send it again.</param>

@@ -15,11 +15,25 @@ internal static class FormationChecks
     public static ClusterMessage.Status StatusOf(
         StepContext step, ReplicaState state, LinkView view, bool isQuestion) => new(
         view.Key, step.Config.Incarnation, state.Log.Meta.ClusterId, state.Log.Meta.Promised, state.Log.Position,
-        state.WasActive, state.Disk,
+        state.WasActive && !ExpectsLateNodes(state, view), state.Disk,
         state is { Disk: DiskState.Failed, HasStoppedAll: true }
             ? state.Log.Meta.FenceBasis.Add(step.Config.Self) : state.Log.Meta.FenceBasis,
         isQuestion,
         state.Clock is { } clock ? (long)(clock + step.Now).TotalSeconds : 0);
+
+    // Returns true if quorum has just returned, but some nodes have not. They are probably only a little later, as
+    // after the reboot of a switch, so this node waits for them as it would after a cold start.
+    private static bool ExpectsLateNodes(ReplicaState state, LinkView view)
+    {
+        if (!state.WasInMinority)
+        {
+            return false;
+        }
+
+        var present = view.Members.Select(member => member.NodeId).Distinct().ToList();
+        return VoteChecks.Votes(state, present) >= VoteChecks.Quorum(state) && !VoteChecks.Missing(
+            state, present, state.Log.Meta.FenceBasis.AddRange(VoteChecks.CleanlyLeft(state))).IsEmpty;
+    }
 
     // Returns true if the sender belongs to a different cluster. A node that has never adopted an epoch's base belongs
     // to no cluster yet, even if it has promised one.

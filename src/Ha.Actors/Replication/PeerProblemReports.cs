@@ -21,7 +21,8 @@ public sealed record PeerProblemReports(ValueList<(PeerProblem Problem, TimeSpan
                 view.PeerProblems.Contains(open.Problem) || !view.LinkMembers.Contains(open.Problem.Node)
                     ? (TimeSpan?)null : open.ClearSince ?? now))
             .ToLookup(open => now - open.ClearSince >= ResolvedAfter);
-        var added = view.PeerProblems.Except(Open.Select(open => open.Problem)).ToList();
+        var added = view.PeerProblems.Where(problem => problem.Kind != PeerProblemKind.NoHeartbeat)
+            .Except(Open.Select(open => open.Problem)).ToList();
         return (
             new PeerProblemReports([.. known[false], .. added.Select(problem => (problem, (TimeSpan?)null))]),
             [

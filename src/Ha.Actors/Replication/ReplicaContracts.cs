@@ -205,6 +205,11 @@ public abstract record ReplicaEvent
     /// <summary>Something happened that is not in the log. Only <c>NodePorts.Watcher</c> receives this event.</summary>
     public sealed record Observed(LocalEvent Event) : ReplicaEvent;
 
+    /// <summary>A monitor has failed, and its result is about to be proposed. The commit can take as long as failure
+    /// detection, and the status must show the failure meanwhile. Only <c>NodePorts.Watcher</c> receives this
+    /// event.</summary>
+    public sealed record MonitorFailed(CibChange.RecordResult Result) : ReplicaEvent;
+
     /// <summary>A direct message arrived from another node's daemon. Only <c>NodePorts.Watcher</c> receives this
     /// event.</summary>
     public sealed record DirectMessageReceived(string From, ReadOnlyMemory<byte> Content) : ReplicaEvent;

@@ -205,7 +205,7 @@ public static class ReplicaMachine
 
         return isQuorate
             ? FormationMachine.Gather(step, state, view)
-            : state with { Phase = new ReplicaPhase.Minority(view, step.Now) };
+            : state with { Phase = new ReplicaPhase.Minority(view, step.Now), WasInMinority = true };
     }
 
     private static ReplicaState OnMessage(StepContext step, ReplicaState state, ReplicaInput.Received received)

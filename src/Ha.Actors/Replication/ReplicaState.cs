@@ -258,6 +258,9 @@ public sealed record ReplicaState
     /// to form an epoch.</summary>
     public bool WasActive { get; init; }
 
+    /// <summary>True if the engine has reported no quorum since this node's last epoch.</summary>
+    public bool WasInMinority { get; init; }
+
     /// <summary>The state of the log storage. Invariant: the node's promise counts toward a majority only while it is
     /// <see cref="DiskState.Sound"/>, and the node promises nothing while it is
     /// <see cref="DiskState.Failed"/>.</summary>

@@ -56,6 +56,7 @@ internal static class OutageEvents
         PeerProblemKind.PortClosed => "port-closed",
         PeerProblemKind.AddressMissing => "address-missing",
         PeerProblemKind.KeyMismatch => "key-mismatch",
+        PeerProblemKind.NoHeartbeat => "no-heartbeat",
         _ => "peer-problem",
     };
 

@@ -121,7 +121,8 @@ internal static class HealthRules
 
     /// <summary>True if the resource was last known to be active on a node that cannot confirm this.</summary>
     public static bool IsUnconfirmed(ReplicaView view, Plan plan, ResourcePlan resource, LocalFacts local) =>
-        resource.ActiveOn.Any(name => view.IsActive ? IsLost(plan, name) : name != view.Self || !local.WasActive);
+        resource.ActiveOn.Any(name => !view.IsActive ? name != view.Self || !local.WasActive
+            : IsLost(plan, name) || view.Cib.Status.Find(name) is { IsMember: false });
 
     /// <summary>True if the resource should run and is not serving clients.</summary>
     /// <remarks>Without an epoch, that is a resource that this node had to stop, or one that cannot fail over because

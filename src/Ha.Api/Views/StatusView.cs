@@ -69,7 +69,7 @@ internal static class StatusView
     }
         + string.Concat(view.PeerProblems.Select(problem => $"-{problem.Node}{problem.Kind}{problem.Address}"))
         + (view.UnloggedFencing is [.., var last] ? $"-{last.Id}{last.State}" : "")
-        + (view.IsActive ? "" : $"-{view.LinkMembers.Count}-{view.Hosts.Count}-{local?.Results.Sum(one => one.At) ?? 0}-{local?.LostAt.Count ?? 0}");
+        + (view.IsActive ? local?.Results is [.., var failure] ? $"-{failure.ResourceId}" : "" : $"-{view.LinkMembers.Count}-{view.Hosts.Count}-{local?.Results.Sum(one => one.At) ?? 0}-{local?.LostAt.Count ?? 0}");
 
     /// <summary>Filters a status to the named nodes and resources. An empty list keeps everything.</summary>
     public static StatusReply Filter(StatusReply status, IReadOnlyList<string> names) => names.Count == 0
@@ -176,7 +176,8 @@ internal static class StatusView
                     $"{(state.IsMember == true ? $"ha is not running on {node.Name}" : $"{node.Name} is offline")}."
                         + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " Its resources are unmanaged until ha is started there."
                             : state.Expected == "member" ? " It will be fenced when maintenance mode ends." : ""),
-                    $"Run 'systemctl start ha' on {node.Name}.")
+                    state.IsMember == true ? $"Run 'systemctl start ha' on {node.Name}."
+                        : $"Power on {node.Name} or repair its network, and check that ha is running there.")
                 : new AttentionReply(
                     $"{node.Name} is {(node.IsMaintenance ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}",
                     SuggestedCommand(view, node));

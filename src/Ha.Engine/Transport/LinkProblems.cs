@@ -10,8 +10,8 @@ namespace Ha.Engine.Transport;
 /// <param name="Down">The peer's endpoints to which no connection is open.</param>
 internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint> Down)
 {
-    /// <summary>True if the peer is in this node's view, which it can be through a third node.</summary>
-    public bool IsInView { get; init; }
+    /// <summary>True if the peer is in this node's view only through a third node.</summary>
+    public bool IsRelayed { get; init; }
 
     /// <summary>True if the last attempt to connect failed because the peer has a different cluster key.</summary>
     public bool HasOtherKey { get; init; }
@@ -49,7 +49,7 @@ internal sealed class LinkProblems
     {
         { Outbound: 0, HasOtherKey: true } => [new PeerProblem(
             node, PeerProblemKind.KeyMismatch, $"{node} and this node have different cluster keys. {KeyAdvice}")],
-        { Outbound: 0, Inbound: 0, IsInView: true } => [new PeerProblem(
+        { Outbound: 0, Inbound: 0, IsRelayed: true } => [new PeerProblem(
             node, PeerProblemKind.LinkDown,
             $"This node cannot reach {node} directly, and another node relays the messages. Repair the network between them.")],
         { Outbound: 0, Inbound: 0 } => [],

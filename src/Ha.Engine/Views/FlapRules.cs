@@ -9,7 +9,11 @@ namespace Ha.Engine.Views;
 /// <param name="Breaks">The number of breaks.</param>
 /// <param name="IsExcluded">True if the daemon's heartbeats do not count as contact.</param>
 /// <param name="Until">The end of the exclusion or, if there is none, the time at which this record expires.</param>
-public sealed record Flap(LinkMember Daemon, int Breaks, bool IsExcluded, TimeSpan Until);
+public sealed record Flap(LinkMember Daemon, int Breaks, bool IsExcluded, TimeSpan Until)
+{
+    /// <summary>The time since which the excluded daemon has been outside this node's view, or null.</summary>
+    public TimeSpan? AbsentSince { get; init; }
+}
 
 /// <summary>Excludes a peer for a while if the contact with it keeps breaking, like BGP's route flap damping.</summary>
 /// <remarks>
@@ -17,6 +21,8 @@ public sealed record Flap(LinkMember Daemon, int Breaks, bool IsExcluded, TimeSp
 /// whenever a log is transferred, so no epoch would ever finish forming.</para>
 /// <para>The exclusion applies to one link. If another member still has contact with the peer, that member leads the
 /// view and relays the messages.</para>
+/// <para>When one member readmits a peer after a long absence, the others do too. Their exclusions may have begun
+/// later, and the peer would be lost again if that one member failed.</para>
 /// <para>A daemon excludes peers only while its remaining contacts have a majority of the votes. Otherwise it deletes
 /// all records: the fault is probably on its own side, and an unreliable peer is better than no quorum.</para>
 /// <para>One node of two never excludes the other. It keeps the record, to report the problem.</para>
@@ -65,15 +71,20 @@ public static class FlapRules
         var flaps = state.Flaps;
         foreach (var (node, flap) in state.Flaps)
         {
+            var isInView = state.View?.Members.Contains(flap.Daemon) is true;
             if (state.Peers.TryGetValue(node, out var peer) && peer.Heartbeat.Sender != flap.Daemon)
             {
                 flaps = flaps.Remove(node);
             }
-            else if (now >= flap.Until)
+            else if (now >= flap.Until || (isInView && now - flap.AbsentSince >= PeriodOf(config, state) / 2))
             {
                 flaps = flap.IsExcluded
-                    ? flaps.SetItem(node, flap with { IsExcluded = false, Until = now + PeriodOf(config, state) })
+                    ? flaps.SetItem(node, new Flap(flap.Daemon, flap.Breaks, false, now + PeriodOf(config, state)))
                     : flaps.Remove(node);
+            }
+            else if (flap.IsExcluded && isInView == flap.AbsentSince.HasValue)
+            {
+                flaps = flaps.SetItem(node, flap with { AbsentSince = isInView ? null : now });
             }
         }
 

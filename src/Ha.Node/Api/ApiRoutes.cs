@@ -36,7 +36,11 @@ internal sealed class ApiRoutes
         _log = log ?? AccessLog.None;
         _changes = new ApiChanges(node, Now, _log);
         _rehearsals = new ApiRehearsal(node, _changes);
+        Pending = new PendingAttributes(node, _changes);
     }
+
+    /// <summary>The attributes that agents have set without quorum.</summary>
+    public PendingAttributes Pending { get; }
 
     /// <summary>The valid paths, listed in the response to an unknown path.</summary>
     public static IReadOnlyList<string> Paths { get; } =
@@ -64,7 +68,7 @@ internal sealed class ApiRoutes
                 "Metrics are disabled on this node. Set metrics.listen in node.conf to enable them.")));
         app.MapPost("/v1/change", _changes.Change);
         app.MapPost("/v1/configuration", _changes.Configuration);
-        app.MapPost("/v1/tool", RequireViewer(new ApiTools(_node, _changes).Run));
+        app.MapPost("/v1/tool", RequireViewer(new ApiTools(_node, _changes, Pending).Run));
         app.MapPost("/v1/command", RequireViewer(ApiCommands.Run));
         app.MapGet("/v1/access", RequireViewer(context => ApiServer.Write(
             context,

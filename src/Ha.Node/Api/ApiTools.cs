@@ -11,10 +11,8 @@ namespace Ha.Node.Api;
 /// inside the daemon. The body holds the tool name, the calling resource instance and the arguments, separated by NUL
 /// bytes. The response is a line with the exit code and the length of stdout in bytes, then stdout, then
 /// stderr.</summary>
-internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
+internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAttributes pending)
 {
-    private readonly PendingAttributes _pending = new(node, changes);
-
     public Task Run(HttpContext context) => ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, Run);
 
     private async Task Run(HttpContext context, byte[] body)
@@ -53,7 +51,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
         {
             var view = node.View;
             var toolContext = new ToolContext(
-                EncodedCibCache.For(ApiServer.RoleOf(context, view.Cib.Configuration), _pending.ApplyTo(view.Cib)),
+                EncodedCibCache.For(ApiServer.RoleOf(context, view.Cib.Configuration), pending.ApplyTo(view.Cib)),
                 view.Self,
                 view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true },
                 resource.Length > 0 ? resource : null)
@@ -147,9 +145,9 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes)
 
     private async Task<ToolOutcome> Commit(CibChange wanted, string principal, CancellationToken cancel)
     {
-        if (_pending.ShouldBuffer(wanted))
+        if (pending.ShouldBuffer(wanted))
         {
-            _pending.Add((CibChange.SetAttribute)wanted, principal);
+            pending.Add((CibChange.SetAttribute)wanted, principal);
             return new ToolOutcome.Print("");
         }
 

@@ -15,17 +15,15 @@ internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
     /// <summary>True if the change must be buffered: it sets an attribute of this node, and either there is no quorum
     /// or an older value is still buffered. In the second case, bypassing the buffer would let the older value be
     /// committed last and win.</summary>
-    public bool ShouldBuffer(CibChange change)
-    {
-        if (change is not CibChange.SetAttribute set || set.Node != node.View.Self)
-        {
-            return false;
-        }
+    public bool ShouldBuffer(CibChange change) => change is CibChange.SetAttribute set && set.Node == node.View.Self
+        && (node.View.Epoch is EpochState.Inactive { IsQuorate: false } || Contains(set));
 
+    /// <summary>True if a value of the same attribute is buffered.</summary>
+    public bool Contains(CibChange.SetAttribute set)
+    {
         lock (_lock)
         {
-            return node.View.Epoch is EpochState.Inactive { IsQuorate: false } || _pending.Any(
-                old => old.IsSameAttribute(set));
+            return _pending.Any(old => old.IsSameAttribute(set));
         }
     }
 

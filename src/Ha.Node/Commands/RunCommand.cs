@@ -6,6 +6,7 @@ using Ha.Cli;
 using Ha.Cli.Text;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
+using Ha.Resources.Agents.Systemd;
 
 namespace Ha.Node.Commands;
 
@@ -76,10 +77,12 @@ internal static class RunCommand
     {
         try
         {
+            var systemd = ReadyNotice.TakeSocket();
             await using var host = new NodeHost(settings) { NodeFilePath = nodeFile, GivenName = givenName };
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Leave(context, host));
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Leave(context, host));
             await host.Start(CancellationToken.None);
+            ReadyNotice.Send(systemd);
             return await host.End;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SocketException)

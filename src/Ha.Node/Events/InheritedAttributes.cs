@@ -4,8 +4,9 @@ using Ha.Policy.Live;
 
 namespace Ha.Node.Events;
 
-/// <summary>Restores the transient attributes that agents set on this node, after a restart of the daemon.</summary>
-/// <remarks>A new daemon's node report deletes all transient attributes, but its resources keep running, and many
+/// <summary>Restores the transient attributes that agents set on this node, after a restart of the daemon or a
+/// loss of quorum.</summary>
+/// <remarks>The node report then deletes all transient attributes, but resources may have kept running, and many
 /// agents set an attribute only when they start. The names are kept in a file under /run, so nothing is restored after
 /// a reboot. The daemon and its built-in agents publish their own attributes again. The order of removed resources
 /// (<see cref="FormerOrders"/>) is restored too.</remarks>
@@ -18,6 +19,7 @@ internal sealed class InheritedAttributes
     private readonly string _incarnation;
     private readonly HashSet<string> _names;
     private HashSet<string> _inherited;
+    private string? _reported;
 
     public InheritedAttributes(string directory, string incarnation, Action<string> warn)
     {
@@ -45,8 +47,10 @@ internal sealed class InheritedAttributes
             else if (change is CibChange.ReportNode report
                 && report.Incarnation.StartsWith($"{_incarnation}.", StringComparison.Ordinal))
             {
+                var isAfterLocalStops = _reported is not null && _reported != report.Incarnation;
+                _reported = report.Incarnation;
                 restored.AddRange((before.Status.Find(self)?.Attributes ?? []).SelectMany(one => one.Values)
-                    .Where(pair => _inherited.Contains(pair.Name))
+                    .Where(pair => (isAfterLocalStops ? _names : _inherited).Contains(pair.Name))
                     .Select(pair => new CibChange.SetAttribute(
                         self, pair.Name, pair.Value, IsPermanent: false, CibChange.AgentReason)));
                 _inherited = [];
@@ -86,6 +90,6 @@ internal sealed class InheritedAttributes
             }
         }
 
-        warn($"The node attribute {change.Name} could not be restored after the restart of the ha daemon, because the cluster accepted no changes. It stays unset until its agent sets it again.");
+        warn($"The node attribute {change.Name} could not be restored after this node rejoined, because the cluster accepted no changes. It stays unset until its agent sets it again.");
     }
 }

@@ -87,11 +87,7 @@ internal sealed class LocalEventLog : IDisposable
         {
             if (observed is LocalEvent.OperationEnded { Result: var result } && !view.IsActive)
             {
-                Facts = Facts with
-                {
-                    Results = Facts.Results.Where(one => one.ResourceId != result.ResourceId).Append(result)
-                        .ToValueList(),
-                };
+                AddUncommitted(result);
             }
 
             if (observed is LocalEvent.NodeLost lost && !view.IsActive)
@@ -122,6 +118,18 @@ internal sealed class LocalEventLog : IDisposable
                     .Select(to => to.Key)]));
             SaveSoon();
             StartLoops(view);
+        }
+    }
+
+    /// <summary>Shows a result in this node's status until it is committed.</summary>
+    public void AddUncommitted(CibChange.RecordResult result)
+    {
+        lock (_gate)
+        {
+            Facts = Facts with
+            {
+                Results = Facts.Results.Where(one => one.ResourceId != result.ResourceId).Append(result).ToValueList(),
+            };
         }
     }
 

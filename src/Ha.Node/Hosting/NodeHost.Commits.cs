@@ -16,7 +16,8 @@ internal sealed partial class NodeHost
         [
             // Creating cgroups in advance comes first, because a resource cannot start until its cgroup exists.
             batch => prefetch.OnCommitted(batch.Changes),
-            batch => attributes.OnCommitted(batch.Before, _settings.Name, batch.Changes).ForEach(Restore),
+            batch => attributes.OnCommitted(batch.Before, _settings.Name, batch.Changes)
+                .FindAll(set => _routes?.Pending.Contains(set) is not true).ForEach(Restore),
             _ => MarkOutdatedRecords(),
             _history.OnCommitted,
             batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),

@@ -26,6 +26,11 @@ internal sealed partial class NodeHost
             {
                 Warn($"The ha daemon could not start again, because {obstacle}. It shuts down cleanly instead, so that this host is not fenced.");
             }
+            else if (RestartCheck.DropsWatchdog(NodeFilePath, _settings))
+            {
+                // A watchdog that other nodes rely on may be disarmed only once this node runs nothing.
+                keepsResources = _dropsWatchdog = _watchdog?.Record.Read() is null;
+            }
         }
 
         _log.Info(keepsResources
@@ -52,12 +57,12 @@ internal sealed partial class NodeHost
         {
             // Disarm the watchdog only if no managed resource can still be running. Otherwise it stays armed, and
             // resets the host unless the next daemon feeds it in time.
-            if (_mayDisarm || !_mayRunResources(View.Cib))
+            if (_mayDisarm || _dropsWatchdog || !_mayRunResources(View.Cib))
             {
-                _watchdog?.DisarmOnExit();
+                _watchdog?.Feeder.DisarmOnExit();
             }
 
-            _watchdog?.Dispose();
+            _watchdog?.Feeder.Dispose();
             return Task.FromResult(Done.Instance);
         });
     }

@@ -31,7 +31,6 @@ using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Secrets;
-using Ha.Resources.Watchdog;
 using Ha.Vrrp.Balancing;
 
 namespace Ha.Node.Hosting;
@@ -81,15 +80,17 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly IActorRef _node;
     private readonly string _incarnation = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
     private readonly string _version = NodeBuild.Version;
-    private readonly WatchdogFeeder? _watchdog;
+    private readonly NodeWatchdog? _watchdog;
     // The monotonic timestamp since which the node has been without an active epoch; 0 while it is in one.
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
     private volatile bool _isAllStopped;
     private volatile bool _mayDisarm;
+    private volatile bool _dropsWatchdog;
     private bool _isLeaveRequested;
     private readonly Func<Cib, bool> _mayRunResources;
     private bool _isPublishingVersion;
     private TaskCompletionSource _stateChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ApiRoutes? _routes;
     private ApiServer? _api;
     private WebUiServer? _webUi;
     private long _requests;
@@ -105,8 +106,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
         // The CIB lacks the stops that a node without quorum ran on its own, but the start record has them.
         _mayRunResources = cib => !_isAllStopped && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun);
-        var watchdog = HostWatchdog.Of(settings, started.Boot, _mayRunResources);
-        _watchdog = watchdog?.Feeder;
+        _watchdog = HostWatchdog.Of(settings, started.Boot, _mayRunResources);
         _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db")) { Boot = started.Boot };
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
         _link = EngineChoice.LinkOf(settings, this, Log);
@@ -157,7 +157,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         Subscribe<EverythingStopped>(OnEverythingStopped);
         Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
         Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}."));
-        var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, watchdog, started);
+        var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, started);
         _node = _system.ActorOf(Props.Create(() => new NodeActor(ports)), Uri.EscapeDataString(settings.Name));
         _ = ExitWithActors();
         RegisterShutdownTasks();
@@ -185,7 +185,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Logging.GetLogger(_system.EventStream, "api").Write, TimeProvider.System);
         _ = _engine?.Supervise(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
         HostService.FollowPatches();
-        var routes = new ApiRoutes(this, access, _plans, _metrics);
+        var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);
         _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), LogInfoOrWarning);
         _health = _settings.HealthListen is { } address
@@ -267,8 +267,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     }
 
     private NodePorts PortsOf(
-        ReplicaConfig config, IResourceAgents agents, FenceAgents fenceAgents, NodeWatchdog? watchdog,
-        StartRecord started)
+        ReplicaConfig config, IResourceAgents agents, FenceAgents fenceAgents, StartRecord started)
     {
         var sbd = new SbdGuard(agents, new HostReader(), () => View.Cib.Configuration);
         return new NodePorts(config, _link, _store, sbd, fenceAgents)
@@ -276,7 +275,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Watcher = new CallbackRef(_system, OnReplica),
             Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
             Fail = Exit,
-            Watchdog = watchdog,
+            Watchdog = _watchdog,
             SbdProblem = devices => Task.Run(() => sbd.Problem(devices)),
             InheritsResources = started.MayRunAny,
             Started = _definitions,
@@ -357,6 +356,12 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         if (happened is ReplicaEvent.Observed observed)
         {
             OnObserved(observed.Event);
+        }
+
+        if (happened is ReplicaEvent.MonitorFailed failed)
+        {
+            _localEvents.AddUncommitted(failed.Result);
+            SignalChange();
         }
 
         if (happened is ReplicaEvent.LogReplayed past)

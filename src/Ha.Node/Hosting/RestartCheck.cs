@@ -29,6 +29,12 @@ internal static class RestartCheck
             : null;
     }
 
+    /// <summary>Returns true if the next daemon would not feed the watchdog that this one has opened.</summary>
+    public static bool DropsWatchdog(string nodeFile, NodeSettings running) => running.Watchdog is not null
+        && (ClusterFileInput.ReadBytes(nodeFile) is not ({ } bytes, _)
+            || NodeFile.Read(Path.GetFileName(nodeFile), bytes, new NodeSettings()).Settings?.Watchdog
+                != running.Watchdog);
+
     private static string? ObstacleOfEngine(NodeSettings settings)
     {
         var files = EngineFiles.Of(settings);

@@ -37,7 +37,7 @@ public sealed class LinkProblemTests
     public void A_member_that_is_reached_only_through_a_third_node_is_reported()
     {
         var problems = new LinkProblems();
-        var links = new PeerLinks(0, 0, []) { IsInView = true };
+        var links = new PeerLinks(0, 0, []) { IsRelayed = true };
         problems.Update([("n2", links)], 5490, TimeSpan.Zero);
         problems.Update([("n2", links)], 5490, TimeSpan.FromSeconds(4));
         Assert.Contains("cannot reach n2 directly", Assert.Single(problems.Current).Text, StringComparison.Ordinal);

@@ -30,6 +30,18 @@ public sealed class FlapTests
     }
 
     [Fact]
+    public void A_silent_node_is_named_before_it_counts_as_failed()
+    {
+        var world = ViewWorld.Together(3);
+        world.CutOff(3);
+        var slow = ViewWorld.Config with { LostAfter = s_second * 30 };
+        world.Run(s_second * 0.7);
+        Assert.Empty(SilenceRules.ProblemsOf(slow, world[1].State!, world.Now));
+        var problem = Assert.Single(SilenceRules.ProblemsOf(slow, world[1].State!, world.Now + (s_second * 1.5)));
+        Assert.Equal(("n3", PeerProblemKind.NoHeartbeat), (problem.Node, problem.Kind));
+    }
+
+    [Fact]
     public void A_restart_ends_the_exclusion()
     {
         var world = ViewWorld.Together(3);

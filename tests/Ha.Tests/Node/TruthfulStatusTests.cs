@@ -287,6 +287,9 @@ public sealed class TruthfulStatusTests : IDisposable
         var afterRestart = new InheritedAttributes(_folder, "new", Assert.Fail);
         Assert.Equal([set[0]], afterRestart.OnCommitted(_world.Cib, "n1", report));
         Assert.Empty(afterRestart.OnCommitted(_world.Cib, "n1", report));
+
+        var afterLocalStops = Committed(new CibChange.ReportNode("n1", "new.7", [], 0, 0));
+        Assert.Equal([set[0]], afterRestart.OnCommitted(_world.Cib, "n1", afterLocalStops));
     }
 
     [Fact]

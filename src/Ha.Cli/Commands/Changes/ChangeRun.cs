@@ -126,6 +126,7 @@ internal static class ChangeRun
             OutdatedFile.Record(call, file, reply.Revision);
         }
 
+        await WatchdogSuspension.Await(call, client, cib, change, cancel);
         var shouldWait = mustWait
             || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait));
         return await Report(

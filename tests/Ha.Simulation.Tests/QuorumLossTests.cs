@@ -1,0 +1,138 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Api.Alerts;
+using Ha.InformationBase.Model;
+using Ha.Simulation.Fakes;
+using Ha.Simulation.Invariants;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary>A node that loses quorum stops its resources and sends alerts, but is not reset or fenced without
+/// need.</summary>
+[Collection("one world at a time")]
+public sealed class QuorumLossTests
+{
+    private const string Device = "fencing.power.agent = fence_lab\n";
+    private const string Watchdogs = "cluster.properties.fencing-watchdog-timeout = -1\n";
+
+    private static readonly TimeSpan s_watchdog = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_long = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_that_returns_a_few_seconds_after_quorum_is_not_fenced(bool isEmbedded)
+    {
+        using var scene = Serving(new Scene(3, isEmbedded), Device);
+        scene.Cluster.Network.Split([0, 1, 2]);
+        scene.Stays(() => true, seconds: 30);
+        scene.Cluster.Network.Split([0, 0, 1]);
+        scene.Stays(() => true, seconds: 5);
+        scene.Cluster.Network.Split([0, 0, 0]);
+        scene.Until(() => scene.Where("web") == "n1");
+        Assert.Empty(scene.Cib.Status.Fencing);
+    }
+
+    [Theory]
+    [InlineData("n1")]
+    [InlineData("n2")]
+    public void The_last_node_stops_its_resources_before_its_watchdog_resets_it(string home)
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true, s_watchdog), Watchdogs, home);
+        scene.Cluster.Leave("n3", keepsResources: false, s_long);
+        scene.Until(() => scene.Cluster["n3"].Daemon is null);
+        scene.Cluster.Leave("n2", keepsResources: false, s_long);
+        scene.Stays(() => scene.Cluster["n1"].Truth.IsPowered);
+        Assert.Equal("", scene.Where("web"));
+    }
+
+    [Fact]
+    public void A_fenced_host_that_cannot_rejoin_is_not_reset_again()
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true, s_watchdog), Watchdogs);
+        scene.Commit(new CibChange.RequestFencing(new FencingRecord
+        {
+            Id = "manual", Target = "n1", Action = "reboot", Reason = "a test", Origin = "root", RequestedAt = scene.Now,
+        }));
+        scene.Until(() => !scene.Cluster["n1"].Truth.IsPowered);
+        scene.Cluster.Network.Split([1, 0, 0]);
+        scene.Until(() => scene.Cluster["n1"].Daemon is not null);
+        scene.Stays(() => scene.Cluster["n1"].Truth.IsPowered);
+    }
+
+    [Fact]
+    public void A_restarted_daemon_without_quorum_stops_its_resources_before_its_watchdog_resets_it()
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true, s_watchdog), Device);
+        scene.Cluster.FencingFaults = new FencingFaults { IsDead = true };
+        scene.Cluster.KillDaemon("n1");
+        scene.Cluster.Network.Split([1, 0, 0]);
+        scene.Cluster.StartDaemon("n1");
+        scene.Stays(() => scene.Cluster["n1"].Truth.IsPowered);
+        Assert.Equal("", scene.Where("web"));
+    }
+
+    [Fact]
+    public void The_survivor_of_a_pair_alerts_that_fencing_failed()
+    {
+        using var scene = Serving(new Scene(2, isEmbedded: true), Device);
+        var alerted = Alerted.Of(scene);
+        scene.Cluster.FencingFaults = new FencingFaults { IsDead = true };
+        scene.Cluster.PowerOff("n2");
+        scene.Until(() => alerted.Exists(one => one is LocalEvent.FencingEnded { Record.State: FencingState.Failed }));
+    }
+
+    [Fact]
+    public void A_node_without_quorum_alerts_that_it_stopped_a_resource()
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true), Device);
+        var alerted = Alerted.Of(scene);
+        scene.Cluster.PowerOff("n2");
+        scene.Cluster.PowerOff("n3");
+        scene.Until(() => alerted.Exists(one => one is LocalEvent.OperationEnded { Result.Entry.Operation: "stop" }));
+    }
+
+    [Fact]
+    public void The_other_nodes_report_a_full_disk()
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true), Device);
+        scene.Cluster["n3"].Disk.Failure = "database or disk is full";
+        scene.Cluster.Propose("n1", "write", new CibChange.SetProperty("a", "1", ""));
+        scene.Until(
+            () => scene.Cluster["n1"].View!.PeerProblems is [{ Node: "n3", Kind: PeerProblemKind.LogUnwritable }]);
+        scene.Cluster["n3"].Disk.Failure = "";
+        scene.Until(() => scene.Cluster["n1"].View!.PeerProblems.IsEmpty);
+    }
+
+    private static Scene Serving(Scene scene, string fencing, string home = "n1")
+    {
+        scene.Apply(fencing + $$"""
+            resources.web.agent = "ocf:lab:a"
+            constraints.location.home { rsc = web, node = {{home}}, score = 100 }
+            constraints.location.next { rsc = web, node = n1, score = 10 }
+            """);
+        scene.Until(() => scene.Where("web") == home);
+        scene.Stays(() => true, seconds: 5);
+        return scene;
+    }
+
+    private sealed class Alerted(SimulatedCluster cluster) : Witness(cluster)
+    {
+        private readonly List<LocalEvent> _events = [];
+
+        public static List<LocalEvent> Of(Scene scene)
+        {
+            var witness = new Alerted(scene.Cluster);
+            scene.Cluster.AddWitness(witness);
+            return witness._events;
+        }
+
+        public override void Observed(SimulatedHost host, LocalEvent observed)
+        {
+            if (host is { Name: "n1", View: { } view } && OutageEvents.Of(observed, view).Alert is not null)
+            {
+                _events.Add(observed);
+            }
+        }
+    }
+}
