@@ -50,6 +50,10 @@ public sealed class ColdStartTests
         using var scene = PairWhoseLastNodeWasN1(isEmbedded);
         scene.Cluster.Boot("n1");
         scene.Stays(() => scene.Where("web") == "");
+
+        // The simulated embedded engine forms no view of one node after a boot.
+        var reason = ((EpochState.Inactive)scene.Cluster["n1"].View!.Epoch).Reason;
+        Assert.True(isEmbedded || reason.Contains("'ha node confirm-off n2'", StringComparison.Ordinal), reason);
         scene.Cluster.Boot("n2");
         scene.Until(() => scene.Where("web") != "");
     }

@@ -72,6 +72,42 @@ public sealed class QuorumLossTests
         Assert.Equal("", scene.Where("web"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Two_nodes_of_four_continue_after_a_confirmation_on_one_of_them(bool isEmbedded)
+    {
+        using var scene = Serving(new Scene(4, isEmbedded), Device);
+        scene.Cluster.PowerOff("n1");
+        scene.Cluster.PowerOff("n2");
+        scene.Stays(() => scene.Where("web") == "", seconds: 30);
+        scene.Cluster["n4"].Node!.Tell(new ReplicaMessage.FenceBasisConfirmed("n1"), null);
+        scene.Cluster["n4"].Node!.Tell(new ReplicaMessage.FenceBasisConfirmed("n2"), null);
+
+        // The checkers do not know of the confirmation.
+        scene.Cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
+        Assert.Matches("^n[34]$", scene.Where("web"));
+    }
+
+    [Theory]
+    [InlineData(6)]
+    [InlineData(17)]
+    [InlineData(24)]
+    [InlineData(41)]
+    [InlineData(58)]
+    public void Only_one_node_of_two_is_fenced_if_the_device_recovers_during_a_partition(int seconds)
+    {
+        using var scene = Serving(new Scene(2, isEmbedded: true), Device);
+        scene.Cluster.FencingFaults = new FencingFaults { IsDead = true };
+        scene.Cluster.Network.Split([0, 1]);
+        scene.Stays(() => scene.Where("web") == "n1", seconds);
+        scene.Cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(8), IgnoresCancellation = true };
+        scene.Until(() => scene.Cluster.Hosts.Any(host => !host.Truth.IsPowered));
+        var survivor = scene.Cluster.Hosts.Single(host => host.Truth.IsPowered);
+        scene.Stays(() => survivor.Truth.IsPowered);
+        Assert.Equal(survivor.Name, scene.Where("web"));
+    }
+
     [Fact]
     public void The_survivor_of_a_pair_alerts_that_fencing_failed()
     {

@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
@@ -24,7 +25,35 @@ public static class FenceRaceRules
     /// resources, because it could serve no client.</param>
     public static TimeSpan Delay(ReplicaView view, string target, bool hasCarrier) =>
         FencingDevices.DelaysBreakTie(view.Cib.Configuration, view.Self, target) ? TimeSpan.Zero
-            : TimeToBeFenced(view, target) * ((Loses(view.Cib, view.Self, target) ? 1 : 0) + (hasCarrier ? 0 : 2));
+            : (IsConnected(view, target) ? ShortestDelay : TimeToFence(view, view.Self))
+                * ((Loses(view.Cib, view.Self, target) ? 1 : 0) + (hasCarrier ? 0 : 2));
+
+    /// <summary>Returns how long this node waits after a failed attempt, or null if the target cannot be fencing this
+    /// node.</summary>
+    /// <remarks>The device may recover at any moment. The two nodes therefore retry in turns of the cluster clock,
+    /// each long enough for one fencing, and only after both first attempts.</remarks>
+    /// <param name="view">This node's view.</param>
+    /// <param name="target">The node to fence.</param>
+    /// <param name="began">The cluster time at which the race began, in seconds.</param>
+    /// <param name="now">The cluster time in seconds.</param>
+    public static TimeSpan? RetryDelay(ReplicaView view, string target, long began, long now)
+    {
+        if (IsConnected(view, target))
+        {
+            return null;
+        }
+
+        // Both nodes must compute the same length, so it depends only on the committed state.
+        var (shared, configuration) = (view with { UnloggedFencing = [] }, view.Cib.Configuration);
+        HoconUnits.TryDuration(configuration.Property("priority-fencing-delay") ?? "0", "s", out var configured);
+        var turn = (long)Math.Ceiling(((string[])[view.Self, target])
+            .Select(node => TimeToFence(shared, node) + LongestDeviceDelay(configuration, node))
+            .Append(configured).Max().TotalSeconds);
+        var earliest = Math.Max(now + (long)ShortestDelay.TotalSeconds, began + (2 * turn));
+        var own = string.CompareOrdinal(view.Self, target) > 0 ? turn : 0;
+        var late = (((earliest - own) % (2 * turn)) + (2 * turn)) % (2 * turn);
+        return TimeSpan.FromSeconds(earliest + (late == 0 ? 0 : (2 * turn) - late) - now);
+    }
 
     /// <summary>Returns true if a node runs fewer resources than the target, or equally many and its name sorts
     /// later.</summary>
@@ -38,13 +67,19 @@ public static class FenceRaceRules
         return own != other ? own < other : string.CompareOrdinal(self, target) > 0;
     }
 
-    // Returns the time within which the target would have fenced this node. A target whose host is still connected
-    // is not in a partition, and sbd resets a host long before its agent exits.
-    private static TimeSpan TimeToBeFenced(ReplicaView view, string target)
+    // A target whose host is still connected is not in a partition.
+    private static bool IsConnected(ReplicaView view, string target) =>
+        view.Hosts.Contains(target) || view.LinkMembers.Contains(target);
+
+    private static TimeSpan LongestDeviceDelay(Configuration configuration, string node) =>
+        FencingDevices.Attempts(configuration, node) is [[var device, ..], ..]
+            ? FencingDevices.DelayOf(FencingDevices.ParametersOf(device), node, share: 1) : TimeSpan.Zero;
+
+    // Returns the time within which a node's device switches it off. sbd resets a host long before its agent exits.
+    private static TimeSpan TimeToFence(ReplicaView view, string node)
     {
         var configuration = view.Cib.Configuration;
-        if (view.Hosts.Contains(target) || view.LinkMembers.Contains(target)
-            || FencingDevices.Attempts(configuration, view.Self) is not [[var device, ..], ..]
+        if (FencingDevices.Attempts(configuration, node) is not [[var device, ..], ..]
             || FencingDevices.IsSbd(device) || FencingDevices.IsWatchdog(device))
         {
             return ShortestDelay;

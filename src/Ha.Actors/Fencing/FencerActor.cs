@@ -101,8 +101,8 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             case StartJob again when _jobs.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
                 BeginAttempt(repeated);
                 break;
-            case PowerChecked answer:
-                OnPowerChecked(answer);
+            case PowerCheck check:
+                OnPowerCheck(check);
                 break;
             case DelayOver over when !_busy.Contains(over.Target)
                 && _jobs.TryGetValue(over.Target, out var delayed) && delayed.Id == over.Id:
@@ -473,6 +473,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
         /// <summary>True while the job waits for the delay of <see cref="FenceRaceRules"/>.</summary>
         public bool IsInRace { get; init; }
+
+        /// <summary>The cluster time at which the first attempt to form an epoch by fencing was scheduled.</summary>
+        public long RaceBegan { get; init; }
 
         /// <summary>True if the job was delayed to let its target boot.</summary>
         public bool WaitedForBoot { get; init; }

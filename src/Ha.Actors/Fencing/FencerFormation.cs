@@ -63,9 +63,10 @@ public sealed partial class FencerActor
             {
                 WasAbsent = !view.LinkMembers.Contains(target),
                 IsInRace = configured is null,
+                RaceBegan = Now,
             },
             configured ?? FenceRaceRules.Delay(view, target, ports.HasCarrier()));
-        CheckPower(target, id, FencingMachine.Begin(PlanForEpoch(view.Cib, target, StatusAction)));
+        OnPowerCheck(new PowerCheck(target, id));
     }
 
     private static string ActionOf(Configuration configuration) =>
@@ -74,14 +75,17 @@ public sealed partial class FencerActor
 
     private void RetryForEpoch(FencingJob failed)
     {
+        var turn = FenceRaceRules.RetryDelay(_view!, failed.Target, failed.RaceBegan, Now);
         var again = failed with
         {
+            IsInRace = turn is not null,
             Id = $"epoch-{_requests++}",
             Progress = PlanForEpoch(_view!.Cib, failed.Target, failed.Record.Action),
             LogEpoch = _view.LogEpoch,
         };
         _jobs[again.Target] = again;
-        After(s_formationRetryInterval, new StartJob(again.Target, again.Id));
+        After(turn ?? s_formationRetryInterval, new StartJob(again.Target, again.Id));
+        After(s_formationRetryInterval, new PowerCheck(again.Target, again.Id));
     }
 
     private void ConfirmBasis(string target)

@@ -36,8 +36,8 @@ public sealed partial class FencerActor
                 };
                 Context.Run(
                     () => ports.FenceAgents.Run(request, ports.End),
-                    result => new PowerChecked(target, id, step.Progress, result is { Succeeded: true, Text: "off" }),
-                    _ => new PowerChecked(target, id, step.Progress, IsOff: false));
+                    result => new PowerCheck(target, id, step.Progress, result is { Succeeded: true, Text: "off" }),
+                    _ => new PowerCheck(target, id, step.Progress));
                 break;
             case FencingNext.Succeeded off:
                 _log.Info($"Fencing {target} without further delay, because {off.Devices} reports that it is powered off.");
@@ -45,11 +45,17 @@ public sealed partial class FencerActor
                 // The new ID discards the timer of the delay.
                 BeginAttempt(work with { Id = $"epoch-{_requests++}" });
                 break;
+            default:
+                After(s_formationRetryInterval, new PowerCheck(target, id));
+                break;
         }
     }
 
-    private void OnPowerChecked(PowerChecked answer) => CheckPower(
-        answer.Target, answer.Id, FencingMachine.After(answer.Progress, answer.IsOff, "", isTimeOver: true));
+    private void OnPowerCheck(PowerCheck check) => CheckPower(
+        check.Target, check.Id,
+        check.Progress is { } progress ? FencingMachine.After(progress, check.IsOff, "", isTimeOver: true)
+            : FencingMachine.Begin(PlanForEpoch(_view!.Cib, check.Target, StatusAction)));
 
-    private sealed record PowerChecked(string Target, string Id, FencingProgress Progress, bool IsOff);
+    // A device's answer or, without Progress, the request to begin a round of queries.
+    private sealed record PowerCheck(string Target, string Id, FencingProgress? Progress = null, bool IsOff = false);
 }

@@ -208,6 +208,17 @@ public static class ReplicaMachine
             : state with { Phase = new ReplicaPhase.Minority(view, step.Now), WasInMinority = true };
     }
 
+    // An administrator confirms on one node that the other half is off. The engine still reports no quorum, so the
+    // other nodes of this half take part in the formation only if they know that too.
+    private static ReplicaState AdoptFenceBasis(StepContext step, ReplicaState state, ClusterMessage.Status status) =>
+        state.Phase is ReplicaPhase.Minority { View: var view } && view.Key == status.View
+        && status.Log.Epoch >= state.Log.Meta.LogEpoch && !FormationChecks.IsFromOtherCluster(state, status)
+        && VoteChecks.Missing(state, view.Members.Select(member => member.NodeId), []) is var missing
+        && !missing.IsEmpty && missing.All(status.FenceBasis.Contains)
+            ? UpdateView(
+                step, missing.Aggregate(state, (next, node) => FormationMachine.OnFenceBasis(step, next, node)))
+            : state;
+
     private static ReplicaState OnMessage(StepContext step, ReplicaState state, ReplicaInput.Received received)
     {
         // Ignore nodes that are not in the local node list. They have no vote, and their names are unknown. An epoch
@@ -220,7 +231,8 @@ public static class ReplicaMachine
 
         return received.Message switch
         {
-            ClusterMessage.Status message => FormationMachine.OnStatus(step, state, sender, message),
+            ClusterMessage.Status message => FormationMachine.OnStatus(
+                step, AdoptFenceBasis(step, state, message), sender, message),
             ClusterMessage.Propose message => FormationMachine.OnProposal(step, state, sender, message),
             ClusterMessage.Promise message => FormationMachine.OnPromise(step, state, sender, message),
             ClusterMessage.Refuse message => FormationMachine.OnRefusal(step, state, message),

@@ -49,7 +49,7 @@ internal static class HealthRules
     // The target's daemon has started or stopped since the failure, and a new attempt has not been made yet.
     private static bool IsOfEarlierAbsence(Cib cib, Plan plan, FencingRecord failed) =>
         failed.CompletedAt < cib.Status.Find(failed.Target)?.ProcessSince
-        && (!IsLost(plan, failed.Target)
+        && (!IsLost(plan, failed.Target) || StatusView.IsInMaintenance(cib)
             || cib.Status.Fencing.Any(one => one.Target == failed.Target && one.State == FencingState.Pending));
 
     /// <summary>Returns the plan's entry, corrected by this node's uncommitted results and by the failures that the
@@ -122,7 +122,7 @@ internal static class HealthRules
     /// <summary>True if the resource was last known to be active on a node that cannot confirm this.</summary>
     public static bool IsUnconfirmed(ReplicaView view, Plan plan, ResourcePlan resource, LocalFacts local) =>
         resource.ActiveOn.Any(name => !view.IsActive ? name != view.Self || !local.WasActive
-            : IsLost(plan, name) || view.Cib.Status.Find(name) is { IsMember: false });
+            : IsLost(plan, name) || view.Cib.Status.Find(name) is { IsProcessUp: false });
 
     /// <summary>True if the resource should run and is not serving clients.</summary>
     /// <remarks>Without an epoch, that is a resource that this node had to stop, or one that cannot fail over because
@@ -162,7 +162,9 @@ internal static class HealthRules
 
     /// <summary>Returns the failed fencing that keeps this node from forming an epoch.</summary>
     public static IEnumerable<FencingRecord> UnloggedFailures(ReplicaView view) => view.IsActive
-        ? [] : LastFailures(view.UnloggedFencing).Where(record => !view.LinkMembers.Contains(record.Target));
+        ? [] : LastFailures(view.UnloggedFencing).Where(record => !view.LinkMembers.Contains(record.Target)
+            && !(view.Cib.Status.Find(record.Target) is { } state
+                && (state.Expected == "down" || record.CompletedAt < state.ProcessSince)));
 
     private static IEnumerable<FencingRecord> LastFailures(ValueList<FencingRecord> records) => records
         .Where(record => record.State != FencingState.Pending)

@@ -97,7 +97,7 @@ public static class PropertyCatalog
         new(ClusterTimeZone.Option, ValueKind.Text, "", "Time zone for dates and times in rules, such as Europe/Berlin (default: the time zone of the nodes)"),
         new("cluster-delay", ValueKind.Duration, "60s", "Extra time to wait for the result of an operation on another node"),
         new("transition-delay", ValueKind.Duration, "0", "Time to wait for further events before the scheduler runs"),
-        new("dc-deadtime", ValueKind.Duration, "10s", "After a full cluster shutdown, how long the nodes that start first wait for the missing nodes before fencing them"),
+        new("dc-deadtime", ValueKind.Duration, "10s", "When the cluster starts or regains quorum, how long it waits for the missing nodes before fencing them"),
         new("election-timeout", ValueKind.Duration, "2m", "Read for compatibility; has no effect"),
         new("shutdown-escalation", ValueKind.Duration, "20m", "Time limit for the clean shutdown of a node"),
         new("join-integration-timeout", ValueKind.Duration, "3m", "Read for compatibility; has no effect"),

@@ -17,6 +17,14 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
+    public async Task Waiting_fails_if_a_resource_cannot_start()
+    {
+        await File.AppendAllTextAsync($"{_cluster.Root}/cluster.conf", "\nresources.bad.agent = \"ocf:test:absent\"\n");
+        var (code, reply) = await _cluster.Run("n1", $"apply {_cluster.Root}/cluster.conf --no-agents --wait 2m");
+        Assert.Equal((ExitCode.NotAchieved, "bad"), (code, (string?)reply!["failed"]![0]!["resource"]));
+    }
+
+    [Fact]
     public async Task A_stop_moves_nothing_and_a_node_that_was_down_gets_the_new_secret_and_key()
     {
         var key = await Key("n1");

@@ -34,6 +34,7 @@ public sealed class TruthfulStatusTests : IDisposable
     private static readonly FencingRecord s_failed = new()
     {
         Id = "f1", Target = "n1", Action = "reboot", State = FencingState.Failed, Error = "connection refused",
+        CompletedAt = int.MaxValue,
     };
 
     private readonly PolicyWorld _world = new(0);
@@ -100,6 +101,23 @@ public sealed class TruthfulStatusTests : IDisposable
         Assert.Contains("fencing of n1 failed", why.Answer, StringComparison.Ordinal);
         Assert.StartsWith("ha node confirm-off n1", Assert.Single(why.Next), StringComparison.Ordinal);
         Assert.Single(MetricsOf(view).Of(ClusterMetrics.FencingFailing.Name), sample => sample.Value == 1);
+    }
+
+    [Fact]
+    public void A_fencing_failure_is_not_reported_after_its_target_has_rejoined()
+    {
+        Begin();
+        var before = s_failed with { CompletedAt = _world.Cib.Status.Find("n1")!.ProcessSince - 1 };
+        var status = StatusOf(Alone("n2", hasVotes: true) with { UnloggedFencing = [before] });
+        Assert.DoesNotContain(status.Attention, item => item.Text.Contains("failed", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_resource_on_a_node_without_a_daemon_is_stale()
+    {
+        Begin();
+        _world.Apply(new CibChange.StartEpoch(2, [new EpochMember("n2", "n2")], ["n1", "n2"], "n2", [], _world.Now));
+        Assert.Equal((true, "n1"), (StatusOf(Active()).Resources[0].Stale, StatusOf(Active()).Resources[0].On[0]));
     }
 
     [Fact]
