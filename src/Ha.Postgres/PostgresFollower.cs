@@ -299,7 +299,16 @@ internal sealed class PostgresFollower(PostgresServer server)
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
         server.Log($"rewinding the data to the timeline of {primary}");
         _damaged = new Divergence("pg_rewind did not complete");
+        var hadCrashed = server.DataDirectory.State() == DataState.PrimaryCrashed;
         var error = await server.Programs.Rewind(server.Facts.Cluster.AddressOf(primary), s_jobTimeout, cancel);
+        if (error.Length == 0 && hadCrashed && !server.DataDirectory.IsBackup)
+        {
+            // pg_rewind changes nothing, and writes no backup label, if the WAL ends before the new timeline begins.
+            // But crash recovery has just ended that WAL with a checkpoint where the primary has other records.
+            error = $"the data is older than it was when {primary} was promoted, as after a rollback of the disk, and pg_rewind cannot repair that";
+            _damaged = new Divergence(error);
+        }
+
         if (error.Length == 0)
         {
             (_diverged, _damaged) = (null, null);
