@@ -76,7 +76,8 @@ public static class MariadbInspection
             return [new HostFinding(BadDataDirectory, error, "install mariadb-server or mysql-server on this host, or set the resource's 'user' parameter to an existing unprivileged account")];
         }
 
-        var programs = new MariadbPrograms(settings, account, new MariadbDataDirectory(settings, account, ""), "");
+        var files = new MariadbDataDirectory(settings, account, "");
+        var programs = new MariadbPrograms(settings, account, files, "");
         if (await programs.CheckInstalled(cancel) is { Length: > 0 } missing)
         {
             return [new HostFinding(NoServer, missing, "")];
@@ -92,6 +93,9 @@ public static class MariadbInspection
         findings.AddRange(Units());
         findings.AddRange(Address(configured));
         findings.AddRange(Options(settings, configured));
+        findings.AddRange(AdoptionFindings.OfDomain(configured));
+        findings.AddRange(AdoptionFindings.OfTls(settings, account, configured));
+        findings.AddRange(await Events(settings, account, files, programs.Dialect, configured, cancel));
         if (Directory.Exists(settings.Data) && account.Owns(settings.Data) == false)
         {
             findings.Add(new HostFinding(
@@ -185,6 +189,31 @@ public static class MariadbInspection
             yield return new HostFinding(
                 OtherStarter, $"systemd starts {string.Join(" and ", enabled)} outside the cluster's control, and a server started that way would accept writes even on a replica",
                 $"run 'systemctl disable --now {string.Join(' ', enabled)}', which also stops a server that systemd started");
+        }
+    }
+
+    private static async Task<IEnumerable<HostFinding>> Events(
+        MariadbSettings settings, ServerAccount account, MariadbDataDirectory files, ServerDialect dialect,
+        IReadOnlyList<string> configured, CancellationToken cancel)
+    {
+        try
+        {
+            if (files.Kind != DataKind.Unmarked)
+            {
+                return [];
+            }
+
+            using var session = File.Exists(settings.Socket) ? await MariadbSession.Open(settings, account) : null;
+            var running = session is null ? [] : await session.QueryColumn(
+                "select concat(event_schema, '.', event_name) from information_schema.events "
+                + "where status = 'ENABLED' and @@global.event_scheduler = 'ON' order by 1 limit 5",
+                cancel);
+            return AdoptionFindings.OfEvents(dialect, configured, running);
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException || MariadbServer.IsExpected(e))
+        {
+            // Other checks report an unreadable directory and a refused login.
+            return AdoptionFindings.OfEvents(dialect, configured, []);
         }
     }
 

@@ -26,6 +26,11 @@ public static class PostgresHostInspection
     /// <summary>Diagnostic code: the data directory has the wrong owner or permissions, or cannot be read.</summary>
     public const string BadDataDirectory = "HA2144";
 
+    /// <summary>Diagnostic code: an enabled systemd unit would also start the server.</summary>
+    public const string OtherStarter = "HA2160";
+
+    private const string EnabledUnits = "/etc/systemd/system/multi-user.target.wants";
+
     private static readonly TimeSpan s_versionTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly Dictionary<string, string> s_environment = new(StringComparer.Ordinal);
@@ -60,6 +65,7 @@ public static class PostgresHostInspection
             findings.AddRange(CheckPermissions(settings, account));
             findings.AddRange(await Version(dataDirectory, settings, account, cancel));
             findings.AddRange(Locks(settings, account));
+            findings.AddRange(Patroni(EnabledUnits));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -122,6 +128,13 @@ public static class PostgresHostInspection
         var at = output.IndexOf(product, StringComparison.Ordinal);
         return at < 0 ? "" : string.Concat(output[(at + product.Length)..].TakeWhile(char.IsAsciiDigit));
     }
+
+    /// <summary>Returns a finding for each Patroni unit in a directory of enabled units.</summary>
+    public static IEnumerable<HostFinding> Patroni(string directory) => !Directory.Exists(directory) ? []
+        : Directory.GetFileSystemEntries(directory, "patroni*.service").Select(path => SafeText.Of(Path.GetFileName(path)))
+            .Order(StringComparer.Ordinal).Select(unit => new HostFinding(
+                OtherStarter, $"systemd starts {unit} at boot, and Patroni could then start or promote this server outside the cluster's control",
+                $"if it manages this database, pause Patroni, and run 'systemctl disable --now {unit}' and 'systemctl mask {unit}'"));
 
     private static async Task<ValueList<HostFinding>> Version(
         PostgresDataDirectory dataDirectory, PostgresSettings settings, ServerAccount account, CancellationToken cancel)

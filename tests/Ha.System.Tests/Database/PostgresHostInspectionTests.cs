@@ -40,6 +40,17 @@ public sealed class PostgresHostInspectionTests
     public void The_version_of_a_program_is_read(string said, string major) =>
         Assert.Equal(major, PostgresHostInspection.MajorOf(said));
 
+    [Fact]
+    public void An_enabled_unit_of_Patroni_is_found()
+    {
+        var units = Directory.CreateTempSubdirectory("ha-units");
+        File.CreateSymbolicLink($"{units.FullName}/cron.service", "/lib/systemd/system/cron.service");
+        File.CreateSymbolicLink($"{units.FullName}/patroni@15-main.service", "/lib/systemd/system/patroni@.service");
+        var found = PostgresHostInspection.Patroni(units.FullName).ToList();
+        units.Delete(recursive: true);
+        Assert.Contains("'systemctl mask patroni@15-main.service'", Assert.Single(found).Fix, StringComparison.Ordinal);
+    }
+
     [Fact, Requires(Need.Postgres)]
     public async Task A_data_folder_that_cannot_be_used_is_found()
     {
@@ -139,7 +150,9 @@ public sealed class PostgresHostInspectionTests
 
     private static KeyValuePair<string, string>[] Programs(string? folder) => folder is null ? [] : [new("bindir", folder)];
 
+    // The benchmarks install Patroni on this machine, and Debian enables its unit.
     private static async Task<string> Look(
         KeyValuePair<string, string>[] parameters, (string Node, string Address)[] nodes) => string.Join(
-            '\n', (await PostgresHostInspection.Inspect(ValueMap<string>.Of(parameters), nodes, default)).Select(one => $"{one.Code} {one.Text} ({one.Fix})"));
+            '\n', (await PostgresHostInspection.Inspect(ValueMap<string>.Of(parameters), nodes, default))
+                .Where(one => one.Code != PostgresHostInspection.OtherStarter).Select(one => $"{one.Code} {one.Text} ({one.Fix})"));
 }
