@@ -36,7 +36,9 @@ internal sealed class ServerLock : IDisposable
     /// <param name="cluster">Any change of the cluster state triggers the next pass.</param>
     /// <param name="reconcile">Runs one reconcile pass.</param>
     /// <param name="interval">Returns the maximum delay until the next pass.</param>
-    /// <param name="isExpected">Selects the exceptions that are logged without ending the loop.</param>
+    /// <param name="isExpected">Selects the exceptions that are not bugs, and are logged without a stack trace.</param>
+    /// <remarks>No exception ends the loop. Nothing awaits it, so the monitors would keep reporting its last decision
+    /// while the server is neither checked nor repaired.</remarks>
     public async Task RunLoop(
         IClusterFacts cluster, TimeProvider time, Func<CancellationToken, Task> reconcile, Func<TimeSpan> interval,
         Func<Exception, bool> isExpected, Action<string> log)
@@ -55,11 +57,12 @@ internal sealed class ServerLock : IDisposable
 
                 await Task.WhenAny(next, Task.Delay(interval(), time, Stopping));
             }
-            catch (Exception e) when (e is OperationCanceledException || isExpected(e))
+            catch (Exception e) when (e is not OutOfMemoryException)
             {
                 if (e is not OperationCanceledException && e.Message != logged)
                 {
-                    log(SafeText.Of(logged = e.Message));
+                    logged = e.Message;
+                    log(SafeText.Of(isExpected(e) ? e.Message : $"a check of the server failed unexpectedly, and will be repeated: {e}"));
                 }
 
                 await Task.Delay(s_errorDelay, time, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
