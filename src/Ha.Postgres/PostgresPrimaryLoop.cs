@@ -137,7 +137,11 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
                     standby.State == "streaming" && members.Contains(standby.Name) && eligible.Contains(standby.Name),
                     standby.Flushed))
                 .ToValueList(),
-            IsWithin(s_listChangeDelay));
+            IsWithin(s_listChangeDelay))
+        {
+            Excluded = status.Standbys.Where(one => one.State == "streaming" && !eligible.Contains(one.Name))
+                .Select(one => one.Name).ToValueList(),
+        };
         switch (SyncListMachine.Next(view))
         {
             case SyncStep.Commit commit:

@@ -74,6 +74,9 @@ public sealed record SyncView(
     string Self, SyncRule Rule, SyncRecord Record, SyncList Applied, ulong? AppliedFrom, ulong At,
     ValueList<StandbyView> Standbys, bool IsNew = false)
 {
+    /// <summary>The standbys that stream, but that the administrator has excluded from the list.</summary>
+    public ValueList<string> Excluded { get; init; }
+
     /// <summary>True if enough listed standbys are streaming for commits to complete.</summary>
     public bool HasEnoughStandbys => Applied.Needed
         <= Standbys.Count(standby => standby.IsStreaming && Applied.Standbys.Contains(standby.Node));
@@ -135,17 +138,20 @@ public static class SyncListMachine
         {
             return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
                 ? Write(view, wanted.Standbys, wanted.Needed)
-                : new SyncStep.Idle(connected < wanted.Needed ? Blocked(wanted, connected) : "waiting for standbys to catch up");
+                : new SyncStep.Idle(connected < wanted.Needed ? Shortage(view, wanted, connected) : "waiting for standbys to catch up");
         }
 
         return new SyncStep.Idle(
             wanted.Needed < view.Rule.Needed
                 ? $"commits wait for {wanted.Needed} standbys instead of {view.Rule.Needed}, because too few are connected"
-                : connected < wanted.Needed ? Blocked(wanted, connected) : "");
+                : connected < wanted.Needed ? Shortage(view, wanted, connected) : "");
     }
 
-    private static string Blocked(SyncList list, int connected) =>
-        $"commits are blocked: they need {list.Needed} of {string.Join(", ", list.Standbys)}, and {connected} are connected";
+    // An excluded standby stays in the list, and acknowledges commits, until another one can replace it.
+    private static string Shortage(SyncView view, SyncList list, int connected) =>
+        list.Standbys.Where(view.Excluded.Contains).ToList() is var kept && connected + kept.Count >= list.Needed
+            ? $"commits still wait for {string.Join(", ", kept)} despite the mark no-sync, because too few other standbys are available"
+            : $"commits are blocked: they need {list.Needed} of {string.Join(", ", list.Standbys)}, and {connected + kept.Count} are connected";
 
     /// <summary>Returns the initial list for a newly promoted server. It names all other nodes, so that no transaction
     /// is acknowledged with fewer copies than before, whichever standby reconnects first.</summary>

@@ -10,4 +10,12 @@ namespace Ha.Api.Replies;
 /// <param name="Kept">The directories with data that re-clones have replaced.</param>
 public sealed record DatabaseReply(
     string Resource, string Node, string Role, bool Synchronous, bool Readable, int? LagSeconds, string RestartPending,
-    IReadOnlyList<string> Kept);
+    IReadOnlyList<string> Kept)
+{
+    /// <summary>The node's marks from <c>ha db mark</c>, such as "no-sync"; null if it has none.</summary>
+    public IReadOnlyList<string>? Marks { get; init; }
+
+    /// <summary>The request that the agent has not completed yet, "reclone" or "restart"; null if there is
+    /// none.</summary>
+    public string? Request { get; init; }
+}

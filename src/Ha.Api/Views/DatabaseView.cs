@@ -13,6 +13,8 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
 {
     private const int MaxSwitchoverLagSeconds = 5;
 
+    private static readonly string[] s_marks = [DatabaseNames.NoPromote, DatabaseNames.NoSync, DatabaseNames.NoReads];
+
     /// <summary>The committed sync record; null before the first promotion.</summary>
     public SyncRecord? Record =>
         SyncRecord.TryParse(Cib.Configuration.Property(NameOf(DatabaseNames.Record)), out var record) ? record : null;
@@ -71,6 +73,13 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         && replicas.TrueForAll(server => WhyNotPromotable(server.Node) is not null)
             ? string.Join("; ", replicas.Select(server => WhyNotPromotable(server.Node))) : null;
 
+    /// <summary>True if too few synchronous replicas would remain for commits if the node were marked no-sync. Redis
+    /// keeps a marked replica synchronous.</summary>
+    public bool NeedsSynchronous(string node) => Type != "redis" && Record is { } record
+        && Servers().Where(server => server.Role == "replica" && !IsMarked(server.Node, DatabaseNames.NoSync))
+            .Select(server => server.Node).ToList() is var eligible
+        && eligible.Contains(node) && eligible.Count <= record.Needed;
+
     private DatabaseReply ServerOn(string node)
     {
         var role = ActivityOn(node) switch
@@ -91,8 +100,16 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
             Synchronous: lag is not null && Record is { Needed: > 0 } record && record.SyncStandbys.Contains(node),
             Readable: isReplica && IsReadable(node),
             lag,
-            Published(node, DatabaseNames.RestartPending) ?? "", Published(node, DatabaseNames.Kept)?.Split(", ") ?? []);
+            Published(node, DatabaseNames.RestartPending) ?? "", Published(node, DatabaseNames.Kept)?.Split(", ") ?? [])
+        {
+            Marks = s_marks.Where(mark => IsMarked(node, mark)).Select(mark => mark["db-".Length..]).ToList()
+                is [_, ..] marks ? marks : null,
+            Request = Published(node, DatabaseNames.Request),
+        };
     }
+
+    private bool IsMarked(string node, string mark) => BooleanText.IsTrue(
+        Cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node)?.Attributes.EffectiveValue(mark));
 
     private Activity ActivityOn(string node) => Cib.Status.Find(node)?.History
         .Where(history => InstanceId.ResourceOf(history.ResourceId) == Id).Select(ActivityChecks.Of)

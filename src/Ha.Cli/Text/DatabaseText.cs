@@ -18,6 +18,8 @@ internal static class DatabaseText
     {
         server is { Role: "replica", LagSeconds: null } ? "not replicating" : "",
         server is { Role: "replica", Readable: false } ? "not serving reads" : "",
+        server.Marks is { } marks ? $"marked {string.Join(", ", marks)}" : "",
+        server.Request is { } request ? $"{request} requested" : "",
         server.RestartPending.Length > 0 ? $"restart pending ({server.RestartPending})" : "",
         server.Kept.Count > 0 ? $"old data from before a rebuild is kept in {string.Join(", ", server.Kept)}" : "",
     }.Where(note => note.Length > 0)));

@@ -315,6 +315,72 @@ public sealed class PostgresExistingDataTests
         Assert.Equal("n2", farm.Record!.Primary);
     }
 
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_former_primary_that_returns_with_an_older_disk_is_re_cloned()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await FailOverAndRollBack(farm);
+        await farm.Done("n1", "start");
+        await farm.Follows("n1", "n2");
+        await farm.Healthy("n1", "n2");
+        Assert.Equal("1001", await farm.Ask("n1", "select count(*) from t"));
+        Assert.Single(KeptData.List(farm.DataOf("n1")));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_that_is_stuck_in_startup_is_re_cloned_on_request()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await FailOverAndRollBack(farm);
+
+        // The backup never becomes consistent, because the primary has no record that ends it.
+        var data = farm.DataOf("n1");
+        await ServerFarm.As("/bin/sh", "-ec", $"""
+            control() ( {ServerFarm.Programs}/pg_controldata {data} | sed -n "s/^Latest checkpoint$1: *//p" )
+            printf 'START WAL LOCATION: %s (file %s)\n' \
+              "$(control '.s REDO location')" "$(control '.s REDO WAL file')" > {data}/backup_label
+            printf 'CHECKPOINT LOCATION: %s\nBACKUP METHOD: streamed\nBACKUP FROM: primary\n' \
+              "$(control ' location')" >> {data}/backup_label
+            touch {data}/standby.signal
+            """);
+        farm.Timeout = TimeSpan.FromSeconds(6);
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "57P03");
+        farm.Cluster.SetAttribute("n1", "postgresql-request-db", "reclone");
+        await farm.Until("the copy", () => Task.FromResult(KeptData.List(data).Any(KeptData.IsPinned)));
+        await farm.Follows("n1", "n2");
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task The_last_synchronous_standby_stays_synchronous_despite_its_mark()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Healthy("n1", "n2");
+        farm.Cluster.Mark("n2", DatabaseNames.NoSync);
+        await farm.Reports("n1", "commits still wait for n2 despite the mark no-sync");
+        Assert.Equal("1", await farm.Ask("n1", "create table t (i int); select 1"));
+    }
+
+    // Promotes n2, and gives n1 a snapshot from when it was the primary, which lacks the latest transaction.
+    private static async Task FailOverAndRollBack(ServerFarm farm)
+    {
+        await StartAll(farm);
+        await farm.Ask("n1", "create table t as select 0 as i; select 1");
+        await farm.Ask("n1", "checkpoint");
+        farm.Signal("n1", "STOP", all: true);
+        await ServerFarm.As("/bin/cp", "-a", farm.DataOf("n1"), farm.DataOf("snapshot"));
+        farm.Signal("n1", "CONT", all: true);
+        await farm.Ask("n1", "insert into t select generate_series(1, 1000); select 1");
+        await farm.Healthy("n1", "n2");
+        farm.Signal("n1", "KILL", all: true);
+        await farm.Done("n1", "stop");
+        await farm.Done("n2", "promote");
+        Directory.Delete(farm.DataOf("n1"), recursive: true);
+        Directory.Move(farm.DataOf("snapshot"), farm.DataOf("n1"));
+    }
+
     private static async Task RunByHand(ServerFarm farm, string node, string statements)
     {
         await StartByHand(farm, node);

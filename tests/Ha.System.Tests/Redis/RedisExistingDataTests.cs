@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using Ha.InformationBase.Model;
 using Ha.Redis;
 using Ha.Resources.Database;
@@ -236,6 +237,53 @@ public sealed class RedisExistingDataTests
         await farm.Done("n1", "start");
         await farm.Done("n1", "promote");
         Assert.Equal("1", await farm.Ask("n1", "get a"));
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task The_agent_logs_in_as_acl_user()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        var hash = Convert.ToHexStringLower(SHA256.HashData("it's \\ secret"u8));
+        foreach (var node in (string[])["n1", "n2"])
+        {
+            await farm.Shell(node, "grep -v requirepass $PWD.conf > redis.conf");
+            File.AppendAllLines(
+                farm.Configs[node] = $"{farm.DataOf(node)}/redis.conf",
+                [$"user keeper on #{hash} ~* &* +@all", $"user default on #{hash} ~* +@all -@admin"]);
+        }
+
+        farm.Parameters["acl_user"] = "keeper";
+        await farm.StartAll("n1", "n2");
+        await farm.Answers("n1", "OK 1 NOPERM", "set a 1", "wait 1 2000", "config get port");
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_restored_snapshot_becomes_the_database_and_the_newer_data_is_kept()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        Assert.Equal("OK 1 OK", await farm.Ask("n1", "set a old", "wait 1 2000", "save"));
+        File.Copy($"{farm.DataOf("n1")}/dump.rdb", farm.DataOf("backup.rdb"));
+        Assert.Equal("OK 1", await farm.Ask("n1", "set a newer", "wait 1 2000"));
+        await farm.Done("n1", "stop");
+        await farm.Done("n2", "stop");
+        await farm.Shell("n2", "find . -mindepth 1 -delete; cp ../backup.rdb dump.rdb");
+        Assert.Contains(
+            $"{farm.DataOf("n2")} has dump.rdb",
+            RedisHostInspection.DescribeData(ValueMap<string>.Of([new("datadir", farm.DataOf("n2")), new("config", farm.DataOf("n2") + ".conf")])),
+            StringComparison.Ordinal);
+
+        farm.Cluster.SetOption("redis-accept-loss-db", $"{farm.Record!.Serial} n2");
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+        await farm.Done("n2", "promote");
+        await farm.Reports("n1", "ha db reclone db n1");
+        Assert.Equal(("newer", "old"), (await farm.Ask("n1", "get a"), await farm.Ask("n2", "get a")));
+
+        farm.Cluster.SetAttribute("n1", "redis-request-db", "reclone");
+        await farm.Answers("n1", "old", "get a");
+        await farm.Healthy("n1", "n2");
+        await farm.Shell("n1", "grep -rq newer .ha-kept/*-pinned");
     }
 
     [Fact, Requires(Need.Redis)]

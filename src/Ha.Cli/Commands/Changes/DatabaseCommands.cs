@@ -157,10 +157,26 @@ internal static class DatabaseCommands
         var flags = new ChangeFlags();
         var command = new Command("mark", "Exclude a node's databases from promotion, synchronous replication or serving reads") { target, mark, off };
         flags.AddTo(command);
-        command.SetAction((parsed, cancel) =>
+        command.SetAction(async (parsed, cancel) =>
         {
-            var node = parsed.GetRequiredValue(target);
-            return ChangeRun.Submit(
+            var (call, node) = (CommandRoot.InvocationOf(parsed), parsed.GetRequiredValue(target));
+            if (parsed.GetRequiredValue(mark) == "no-sync" && !parsed.GetValue(off) && !parsed.GetValue(flags.Yes))
+            {
+                using var client = call.Connect();
+                var (_, cib, error) = await client.ReadCib(cancel);
+                if (cib is null)
+                {
+                    return call.Fail(error!);
+                }
+
+                if (DatabaseView.All(cib).FirstOrDefault(one => one.NeedsSynchronous(node)) is { } database)
+                {
+                    return call.Fail(
+                        ExitCode.Refused, $"Without {node}, {database.Id} would have too few synchronous replicas, which can block commits. To mark the node anyway, add --yes.");
+                }
+            }
+
+            return await ChangeRun.Submit(
                 parsed, flags, cancel, named: null, cib => NameLookup.UnknownNode(cib, node),
                 (reason, _) => new CibChange.SetAttribute(
                     node, $"db-{parsed.GetRequiredValue(mark)}", parsed.GetValue(off) ? null : "true", IsPermanent: true, reason));

@@ -81,6 +81,8 @@ function showDatabases(servers) {
     h('b', {}, `${server.resource} on ${server.node}: `),
     [server.synchronous ? 'synchronous replica' : server.role,
       typeof server.lagSeconds === 'number' && `lag ${server.lagSeconds} s`,
+      server.marks && `marked ${server.marks.join(', ')}`,
+      server.request && `${server.request} requested`,
       server.restartPending && `restart pending (${server.restartPending})`,
       server.kept.length > 0 && `replaced data is kept in ${server.kept.join(', ')}`].filter(Boolean).join('; ')))));
 }

@@ -1,0 +1,82 @@
+using Ha.Actors.Replication;
+using Ha.Api.Views;
+using Ha.Cli.Text;
+using Ha.Hocon;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Node;
+using Ha.Node.Metrics;
+using Ha.Policy;
+using Ha.Tests.InformationBase;
+using Ha.Tests.Policy;
+
+namespace Ha.Tests.Node;
+
+/// <summary>What the status, the metrics and the file checks say about a database's servers.</summary>
+public sealed class DatabaseStatusTests
+{
+    private const string Database = """
+        cluster.name = t
+        fencing.power { agent = fence_lab, targets = [n1, n2] }
+        nodes { n1.id = 1, n2.id = 2 }
+        resources.db.agent = "ha:mariadb"
+        clones.db-clone { of = db, meta.promotable = true }
+
+        """;
+
+    private readonly PolicyWorld _world = new(0);
+
+    public DatabaseStatusTests()
+    {
+        Assert.Equal("ok", _world.Do("cluster", Database + "nodes.n3.id = 3"));
+        Array.ForEach(["join n1 n2 n3", "attribute n1 master-db 100", "settle"], command => _world.Do(command, ""));
+    }
+
+    [Fact]
+    public void The_status_and_the_metrics_show_lag_marks_requests_and_a_pending_restart()
+    {
+        var cib = With(
+            new CibChange.SetAttribute("n2", "mariadb-lag-db", "20", false, ""),
+            new CibChange.SetAttribute("n2", "mariadb-restart-db", "upgraded", false, ""),
+            new CibChange.SetAttribute("n3", "mariadb-request-db", "reclone", false, ""),
+            new CibChange.SetAttribute("n3", "db-no-promote", "true", true, ""));
+        var view = new ReplicaView("n1", cib, new EpochState.Active(1, ["n1", "n2", "n3"], "n1"), 9, ["n1", "n2", "n3"]);
+        var plan = PolicyEngine.Plan(cib, _world.Now);
+        var status = StatusView.Of(view, plan, _world.Now, null);
+        var text = StatusText.Of(status);
+        Assert.Matches(@"db on n2 +sync replica +20 s .*restart pending \(upgraded\)", text);
+        Assert.Matches("db on n3 +replica +- +not replicating.*marked no-promote; reclone requested", text);
+
+        var metrics = new MetricsSnapshot();
+        ClusterSamples.AddTo(metrics, view, plan, status);
+        var lag = Assert.Single(metrics.Of(ClusterMetrics.DatabaseLag.Name));
+        Assert.Equal((20d, "n2"), (lag.Value, (string?)lag.Tags[1].Value));
+        Assert.Equal([0d, 1d, 0d], metrics.Of(ClusterMetrics.DatabaseRestart.Name).Select(sample => sample.Value));
+    }
+
+    [Fact]
+    public void Only_the_last_synchronous_replica_is_needed()
+    {
+        Assert.False(DatabaseView.Find(With(), "db")!.NeedsSynchronous("n2"));
+        var database = DatabaseView.Find(With(new CibChange.SetAttribute("n3", "db-no-sync", "true", true, "")), "db")!;
+        Assert.Equal(["n2"], ((string[])["n1", "n2", "n3"]).Where(database.NeedsSynchronous));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("resources.db.params.when_alone = wait", false)]
+    [InlineData("nodes.n3.id = 3", false)]
+    public void Two_MariaDB_nodes_are_warned_that_commits_block(string more, bool isWarned)
+    {
+        var file = ClusterFileReader.Read(
+            [("cluster.conf", System.Text.Encoding.UTF8.GetBytes(Database + more))], new NoHoconFiles(),
+            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
+        Assert.NotNull(file.Configuration);
+        Assert.Equal(isWarned, file.Diagnostics.Any(item => item.Code == "HA2165"));
+    }
+
+    private Cib With(params CibChange[] changes) => changes
+        .Prepend(new CibChange.SetProperty("mariadb-record-db", "5 7 n1 1 2:0/0 n2,n3", ""))
+        .Aggregate(_world.Cib, (cib, change) => CibChanges.Apply(cib, change).Cib);
+}
