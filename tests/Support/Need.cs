@@ -27,6 +27,7 @@ internal enum Need
     Mysql,
     Redis,
     Patroni,
+    Haproxy,
     Corosync,
     Pacemaker,
     Cibadmin,

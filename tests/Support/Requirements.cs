@@ -41,6 +41,7 @@ internal static class Requirements
             File.Exists(Environment.GetEnvironmentVariable("HA_TEST_MYSQL")),
             "needs HA_TEST_MYSQL, the path of a mysqld from 8.0.26 to 8.4; ./test full databases installs one"),
         Need.Redis => Server("redis-server", "/usr/bin/redis-server"),
+        Need.Haproxy => Package("haproxy", "/usr/sbin/haproxy"),
         Need.Patroni => Package(
             "patroni etcd-server etcd-client python3-etcd python3-psycopg2", "/usr/bin/patroni", "/usr/bin/etcd",
             "/usr/bin/etcdctl"),
