@@ -183,6 +183,12 @@ public static class ReplicationProbe
         {
             return null;
         }
+        catch (Exception e) when (e.GetType() == typeof(Exception))
+        {
+            // At the exact end of a timeline, the server sends a row with the next timeline instead of a stream. Npgsql
+            // does not expect that, and throws the base type.
+            return null;
+        }
 
         return null;
     }
