@@ -281,6 +281,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         var (files, record) = (server.DataDirectory, server.Facts.Record);
         var (state, control) = (files.State(), files.Control().Control);
         var (wait, divergence) = record is null || record.Primary == server.Facts.Cluster.Self ? ("", null)
+            : state == DataState.PrimaryAtRest && files.WasRecoveredForRewind
+                ? ("", new Divergence("crash recovery has added WAL that the primary lacks, and pg_rewind has not removed it"))
             : RejoinRules.Of(state, control?.Checkpoint ?? 0, server.Facts.PrimaryAt(record.Primary));
         return new ServerView(ServerPhase.Down)
         {

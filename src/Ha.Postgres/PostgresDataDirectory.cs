@@ -7,6 +7,8 @@ namespace Ha.Postgres;
 /// so they are accessed with that account's privileges rather than as root.</summary>
 internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAccount account)
 {
+    private const string RecoveredFile = "ha-recovered";
+
     private const string AutoFile = "postgresql.auto.conf";
     internal const string PasswordFile = "ha.pgpass";
     private const string ReservedTimeline = "# reserved by ha\n";
@@ -47,6 +49,24 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
 
     /// <summary>True if the data is a base backup that no server has recovered yet.</summary>
     public bool IsBackup => account.Impersonate(() => File.Exists(PathOf("backup_label")));
+
+    /// <summary>True if a rewind has begun with crash recovery, and the server has not been started since. If the data
+    /// is still a primary's, its clean shutdown is then that of the recovery, and is not in the new primary's
+    /// WAL.</summary>
+    public bool WasRecoveredForRewind => account.Impersonate(() => File.Exists(PathOf(RecoveredFile)));
+
+    /// <summary>Stores or clears <see cref="WasRecoveredForRewind"/>, so that it outlives the daemon.</summary>
+    public void MarkRecoveredForRewind(bool isSet) => account.Impersonate(() =>
+    {
+        if (isSet)
+        {
+            DurableFile.Write(PathOf(RecoveredFile), "");
+        }
+        else if (File.Exists(PathOf(RecoveredFile)))
+        {
+            File.Delete(PathOf(RecoveredFile));
+        }
+    });
 
     /// <summary>The directory of the PostgreSQL binaries for this data's version.</summary>
     public string BinDirectory => settings.BinDirectory ?? PostgresVersions.BinDirectoryOf(Version);

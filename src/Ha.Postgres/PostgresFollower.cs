@@ -260,6 +260,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         server.DataDirectory.MarkStandby();
+        server.DataDirectory.MarkRecoveredForRewind(isSet: false);
         server.DataDirectory.ReleaseTimelines();
         _configuredPrimary = server.Facts.Record?.Primary;
         Repoint();
@@ -300,6 +301,11 @@ internal sealed class PostgresFollower(PostgresServer server)
         server.Log($"rewinding the data to the timeline of {primary}");
         _damaged = new Divergence("pg_rewind did not complete");
         var hadCrashed = server.DataDirectory.State() == DataState.PrimaryCrashed;
+        if (hadCrashed)
+        {
+            server.DataDirectory.MarkRecoveredForRewind(isSet: true);
+        }
+
         var error = await server.Programs.Rewind(server.Facts.Cluster.AddressOf(primary), s_jobTimeout, cancel);
         if (error.Length == 0 && hadCrashed && !server.DataDirectory.IsBackup)
         {

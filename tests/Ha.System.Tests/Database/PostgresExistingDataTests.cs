@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+using Ha.Postgres;
 using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
@@ -361,6 +363,34 @@ public sealed class PostgresExistingDataTests
         farm.Cluster.Mark("n2", DatabaseNames.NoSync);
         await farm.Reports("n1", "commits still wait for n2 despite the mark no-sync");
         Assert.Equal("1", await farm.Ask("n1", "create table t (i int); select 1"));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_probe_from_the_exact_end_of_a_timeline_is_accepted()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await FailOverAndRollBack(farm);
+        var fork = File.ReadAllText($"{farm.DataOf("n2")}/pg_wal/00000002.history").Split('\t')[1];
+        Assert.True(WalPosition.TryParse($"1:{fork}", out var end));
+        var settings = PostgresSettings.Read(
+            ValueMap<string>.Of([new("pgdata", "/d"), new("port", $"{farm.Port}"), new("replication_user", "postgres")])).Settings!;
+        Assert.IsType<ReplicationAnswer.Accepted>(await ReplicationProbe.Run(settings, "127.0.77.2", end, default));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task An_older_disk_that_could_not_be_rewound_is_not_started_by_the_next_daemon()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"], ("rejoin", "rewind"));
+        await FailOverAndRollBack(farm);
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "ha db reclone db n1");
+        farm.Begin("n1");
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "crash recovery has added WAL that the primary lacks");
+
+        farm.Cluster.SetAttribute("n1", "postgresql-request-db", "reclone");
+        await farm.Follows("n1", "n2");
+        Assert.False(File.Exists($"{farm.DataOf("n1")}/ha-recovered"));
     }
 
     // Promotes n2, and gives n1 a snapshot from when it was the primary, which lacks the latest transaction.
