@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+using Ha.Postgres;
 using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
@@ -313,6 +315,100 @@ public sealed class PostgresExistingDataTests
         await farm.Done("n1", "demote");
         await farm.Done("n2", "promote");
         Assert.Equal("n2", farm.Record!.Primary);
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_former_primary_that_returns_with_an_older_disk_is_re_cloned()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await FailOverAndRollBack(farm);
+        await farm.Done("n1", "start");
+        await farm.Follows("n1", "n2");
+        await farm.Healthy("n1", "n2");
+        Assert.Equal("1001", await farm.Ask("n1", "select count(*) from t"));
+        Assert.Single(KeptData.List(farm.DataOf("n1")));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_that_is_stuck_in_startup_is_re_cloned_on_request()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await FailOverAndRollBack(farm);
+
+        // The backup never becomes consistent, because the primary has no record that ends it.
+        var data = farm.DataOf("n1");
+        await ServerFarm.As("/bin/sh", "-ec", $"""
+            control() ( {ServerFarm.Programs}/pg_controldata {data} | sed -n "s/^Latest checkpoint$1: *//p" )
+            printf 'START WAL LOCATION: %s (file %s)\n' \
+              "$(control '.s REDO location')" "$(control '.s REDO WAL file')" > {data}/backup_label
+            printf 'CHECKPOINT LOCATION: %s\nBACKUP METHOD: streamed\nBACKUP FROM: primary\n' \
+              "$(control ' location')" >> {data}/backup_label
+            touch {data}/standby.signal
+            """);
+        farm.Timeout = TimeSpan.FromSeconds(6);
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "57P03");
+        farm.Cluster.SetAttribute("n1", "postgresql-request-db", "reclone");
+        await farm.Until("the copy", () => Task.FromResult(KeptData.List(data).Any(KeptData.IsPinned)));
+        await farm.Follows("n1", "n2");
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task The_last_synchronous_standby_stays_synchronous_despite_its_mark()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await StartAll(farm);
+        await farm.Healthy("n1", "n2");
+        farm.Cluster.Mark("n2", DatabaseNames.NoSync);
+        await farm.Reports("n1", "commits still wait for n2 despite the mark no-sync");
+        Assert.Equal("1", await farm.Ask("n1", "create table t (i int); select 1"));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_probe_from_the_exact_end_of_a_timeline_is_accepted()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await FailOverAndRollBack(farm);
+        var fork = File.ReadAllText($"{farm.DataOf("n2")}/pg_wal/00000002.history").Split('\t')[1];
+        Assert.True(WalPosition.TryParse($"1:{fork}", out var end));
+        var settings = PostgresSettings.Read(
+            ValueMap<string>.Of([new("pgdata", "/d"), new("port", $"{farm.Port}"), new("replication_user", "postgres")])).Settings!;
+        Assert.IsType<ReplicationAnswer.Accepted>(await ReplicationProbe.Run(settings, "127.0.77.2", end, default));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task An_older_disk_that_could_not_be_rewound_is_not_started_by_the_next_daemon()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"], ("rejoin", "rewind"));
+        await FailOverAndRollBack(farm);
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "ha db reclone db n1");
+        farm.Begin("n1");
+        await farm.Done("n1", "start");
+        await farm.Reports("n1", "crash recovery has added WAL that the primary lacks");
+
+        farm.Cluster.SetAttribute("n1", "postgresql-request-db", "reclone");
+        await farm.Follows("n1", "n2");
+        Assert.False(File.Exists($"{farm.DataOf("n1")}/ha-recovered"));
+    }
+
+    // Promotes n2, and gives n1 a snapshot from when it was the primary, which lacks the latest transaction.
+    private static async Task FailOverAndRollBack(ServerFarm farm)
+    {
+        await StartAll(farm);
+        await farm.Ask("n1", "create table t as select 0 as i; select 1");
+        await farm.Ask("n1", "checkpoint");
+        farm.Signal("n1", "STOP", all: true);
+        await ServerFarm.As("/bin/cp", "-a", farm.DataOf("n1"), farm.DataOf("snapshot"));
+        farm.Signal("n1", "CONT", all: true);
+        await farm.Ask("n1", "insert into t select generate_series(1, 1000); select 1");
+        await farm.Healthy("n1", "n2");
+        farm.Signal("n1", "KILL", all: true);
+        await farm.Done("n1", "stop");
+        await farm.Done("n2", "promote");
+        Directory.Delete(farm.DataOf("n1"), recursive: true);
+        Directory.Move(farm.DataOf("snapshot"), farm.DataOf("n1"));
     }
 
     private static async Task RunByHand(ServerFarm farm, string node, string statements)
