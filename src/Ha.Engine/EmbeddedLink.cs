@@ -352,12 +352,9 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
 
         _polledAt = Now;
-        PeerLinks? LinksOf(uint node) => _mesh!.LinksOf(node) is { } links
-            ? links with
-            {
-                IsRelayed = state.View?.Members.Except(state.Mutual).Any(member => member.NodeId == node) is true,
-            }
-            : null;
+        var relayed = (state.View?.Members ?? []).Except(state.Mutual).Select(member => member.NodeId).ToList();
+        PeerLinks? LinksOf(uint node) =>
+            _mesh!.LinksOf(node) is { } links ? links with { IsRelayed = relayed.Contains(node) } : null;
         _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node.Id))), _list.Port, Now);
         var problems = _linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)).AddRange(AddressProblems(state))
             .AddRange(SilenceRules.ProblemsOf(new ViewConfig(_list.Heartbeat, _list.LostAfter), state, Now));
