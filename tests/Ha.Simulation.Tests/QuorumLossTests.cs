@@ -86,7 +86,12 @@ public sealed class QuorumLossTests
 
         // The checkers do not know of the confirmation.
         scene.Cluster.Scheduler.RunFor(TimeSpan.FromSeconds(10));
-        Assert.Matches("^n[34]$", scene.Where("web"));
+        var home = scene.Where("web");
+        Assert.Matches("^n[34]$", home);
+
+        scene.Cluster.Leave(home == "n3" ? "n4" : "n3", keepsResources: true, TimeSpan.FromSeconds(3));
+        Assert.False(scene.Cluster.Scheduler.RunUntil(() => scene.Where("web") != home, TimeSpan.FromSeconds(60)));
+        Assert.True(scene.Cluster[home].View!.IsActive);
     }
 
     [Theory]

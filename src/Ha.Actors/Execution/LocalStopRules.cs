@@ -136,9 +136,19 @@ public static class LocalStopRules
     /// take any time. Stopping would gain nothing: no other node starts these resources before it has fenced this
     /// one.</remarks>
     public static bool MayWaitForEpoch(ReplicaView view, TimeSpan now) =>
-        view.Epoch is EpochState.Inactive { IsQuorate: true } inactive
+        view.Epoch is EpochState.Inactive inactive && (inactive.IsQuorate || IsOtherHalfDown(view))
         && (MayOthersTakeOver(view.Cib, view.Hosts) ? now - inactive.Since <= s_unsafeFormationLimit
             : inactive.HasVotes || now - inactive.Since <= FormationLimit(view));
+
+    // The engine reports no quorum for half of the votes, even if the other half is known to be down. A daemon restart
+    // in this half must not stop the resources of the other nodes.
+    private static bool IsOtherHalfDown(ReplicaView view)
+    {
+        var voters = view.Cib.Configuration.Nodes.Where(node => node is { Kind: NodeKind.Member, Votes: > 0 })
+            .ToLookup(node => view.Hosts.Contains(node.Name));
+        return voters[true].Sum(node => node.Votes) >= Math.Max(1, voters[false].Sum(node => node.Votes))
+            && voters[false].All(node => view.Cib.Status.Find(node.Name) is { Expected: "down", IsMember: false });
+    }
 
     // With watchdog fencing, the stops must end before the host resets, so half of the promised time is left for them.
     private static TimeSpan FormationLimit(ReplicaView view)
