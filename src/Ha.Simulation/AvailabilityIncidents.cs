@@ -30,7 +30,10 @@ public sealed partial class AvailabilityRun
             case 0 or 1:
                 SplitPair(host);
                 break;
-            case 2 when hasMajority:
+
+            // corosync delivers nothing while its ring keeps changing. With a long token, that outlasts any watchdog.
+            case 2 when hasMajority && (Cluster.Knobs.IsEmbedded || Cluster.WatchdogTimeout is null
+                || _timings.Detection.TotalSeconds < 3):
                 return Flap(host);
 
             // Excluding the node takes so long that the healthy nodes' watchdogs can expire.

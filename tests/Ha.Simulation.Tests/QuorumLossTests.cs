@@ -33,6 +33,22 @@ public sealed class QuorumLossTests
         Assert.Empty(scene.Cib.Status.Fencing);
     }
 
+    [Fact]
+    public void No_node_is_fenced_while_an_even_partition_heals_link_by_link()
+    {
+        using var scene = Serving(new Scene(4, isEmbedded: true), Device);
+        scene.Cluster.Network.Split([0, 0, 1, 1]);
+        scene.Stays(() => true, seconds: 30);
+        scene.Cluster.Network.Split([0, 0, 0, 1]);
+        scene.Until(() => scene.Cluster["n1"].View!.Hosts.Contains("n3"));
+        scene.Cluster.KillDaemon("n3");
+        scene.Stays(() => scene.Cluster["n4"].Truth.IsPowered, seconds: 4);
+        scene.Cluster.Network.Split([0, 0, 0, 0]);
+        scene.Cluster.StartDaemon("n3");
+        scene.Until(() => scene.Where("web") == "n1");
+        Assert.Empty(scene.Cib.Status.Fencing);
+    }
+
     [Theory]
     [InlineData("n1")]
     [InlineData("n2")]

@@ -424,10 +424,11 @@ internal static class FormationMachine
     {
         // A node that is in the view but is silent or cannot write, or whose host is up without a daemon, may be
         // restarting. Give it time before fencing it. That time begins again when a host boots, or a slow fence device
-        // would reset the host after each boot.
+        // would reset the host after each boot. When a partition heals, the other nodes reconnect one by one.
         var waited = step.Now - TimeSpan.FromTicks(Math.Max(state.InactiveSince.Ticks, state.HostAppearedAt.Ticks));
         bool MayBeRestarting(string name) =>
-            (waited < step.Config.SilentMemberTimeout
+            (state.WasInMinority && waited < FormationChecks.ColdTimeoutOf(step, state))
+            || (waited < step.Config.SilentMemberTimeout
                 && gathering.View.Members.Any(member => state.NameOf(member.NodeId) == name))
             || (waited < step.Config.AbsentDaemonTimeout
                 && state.Quorum?.Nodes.Any(host => state.NameOf(host) == name) is true);

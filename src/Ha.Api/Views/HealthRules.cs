@@ -133,7 +133,7 @@ internal static class HealthRules
         if (view.IsActive)
         {
             return resource.IsWanted && (LacksPromotion(resource) || serving.All(name => IsLost(plan, name)
-                    || resource.FailedOn.Contains(name) || view.Cib.Status.Find(name) is { IsMember: false }
+                    || resource.FailedOn.Contains(name) || WasAbsent(view.Cib.Status.Find(name))
                     || IsChangingRole(resource, name) || RoutedAddressRules.IsUnadvertised(view.Cib, resource.Id, name))
                 || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
         }
@@ -156,6 +156,10 @@ internal static class HealthRules
     // The scheduler counts an instance as started or promoted from the beginning of the operation.
     private static bool IsChangingRole(ResourcePlan resource, string node) => resource.Instances.Any(instance =>
         instance.InFlight.Split(' ') is ["start" or "promote" or "demote", "on", var name] && name == node);
+
+    // True if the host is unreachable, or has been since its daemon last ran. It may have rebooted meanwhile.
+    private static bool WasAbsent(NodeState? state) =>
+        state is { IsMember: false } or { IsProcessUp: false, MemberSince: 0 };
 
     private static bool IsLost(Plan plan, string name) =>
         plan.Nodes.Any(node => node.Name == name && node is { IsUnclean: true });

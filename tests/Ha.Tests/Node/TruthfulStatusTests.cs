@@ -118,6 +118,11 @@ public sealed class TruthfulStatusTests : IDisposable
         Begin();
         _world.Apply(new CibChange.StartEpoch(2, [new EpochMember("n2", "n2")], ["n1", "n2"], "n2", [], _world.Now));
         Assert.Equal((true, "n1"), (StatusOf(Active()).Resources[0].Stale, StatusOf(Active()).Resources[0].On[0]));
+        Assert.False(StatusOf(Active()).Resources[0].Down);
+
+        _world.Apply(new CibChange.StartEpoch(3, [new EpochMember("n2", "n2")], ["n2"], "n2", [], _world.Now));
+        _world.Apply(new CibChange.StartEpoch(4, [new EpochMember("n2", "n2")], ["n1", "n2"], "n2", [], _world.Now));
+        Assert.True(StatusOf(Active()).Resources[0].Down);
     }
 
     [Fact]
