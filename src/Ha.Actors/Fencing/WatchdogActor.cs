@@ -167,8 +167,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             SavePromise();
         }
 
-        // The administrator may take the network down right after entering maintenance mode.
-        if (Promised is not null && MaintenanceRules.IsNodeInMaintenance(view.Cib, _self))
+        // The administrator may take the network down right after entering maintenance mode or removing a node.
+        if (Promised is not null && DesiredPromise(view.Cib) is null)
         {
             UpdatePromise(null);
         }

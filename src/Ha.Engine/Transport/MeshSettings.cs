@@ -9,7 +9,7 @@ namespace Ha.Engine.Transport;
 /// <param name="Key">The cluster key.</param>
 /// <param name="Listen">This node's listening endpoints, one per network.</param>
 /// <param name="Peers">The other nodes and their endpoints.</param>
-/// <param name="LostAfter">How long sent data may stay unacknowledged before the connection is dropped.</param>
+/// <param name="LostAfter">The failure detection time, from which the TCP timeouts are derived.</param>
 /// <param name="Invitations">The join tokens that let a host connect without the cluster key in order to fetch
 /// it.</param>
 internal sealed record MeshSettings(

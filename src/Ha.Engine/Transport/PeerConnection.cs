@@ -20,6 +20,7 @@ internal sealed class PeerConnection(
 
     private static readonly TimeSpan s_shortestRetry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_longestRetry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_shortestStallLimit = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
     private readonly List<SendQueue> _open = [];
@@ -40,6 +41,13 @@ internal sealed class PeerConnection(
             }
         }
     }
+
+    /// <summary>Returns how long sent data may stay unacknowledged before the connection is replaced.</summary>
+    /// <remarks>TCP doubles its retransmission interval, so a connection can stay silent for twice as long as an
+    /// interruption lasted. A new connection works as soon as the network does.</remarks>
+    public static TimeSpan StallLimit(TimeSpan lostAfter) =>
+        lostAfter <= s_shortestStallLimit ? lostAfter
+        : lostAfter / 3 > s_shortestStallLimit ? lostAfter / 3 : s_shortestStallLimit;
 
     /// <summary>Returns the state of the connections with this peer.</summary>
     public PeerLinks Links()
@@ -184,7 +192,7 @@ internal sealed class PeerConnection(
     private async Task<bool> RunConnection(IPEndPoint address, int network, CancellationToken cancel)
     {
         using var socket = NewSocket(address, network);
-        Handshake.Prepare(socket, settings.LostAfter);
+        Handshake.Prepare(socket, StallLimit(settings.LostAfter));
         Handshake.LimitSegmentSize(socket);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(Handshake.Timeout);
