@@ -10,17 +10,17 @@ public static class DefaultMonitors
     /// <summary>The interval if the agent's suggestion is unknown. pcs uses the same.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(60);
 
-    private const string IdSuffix = "-added-by-default";
+    internal const string IdSuffix = "-added-by-default";
     private const string Promoted = "Promoted";
-    private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>True if the operation is a default monitor, and so is not part of the user's file.</summary>
+    /// <summary>True if the operation was added by default, and so is not part of the user's file.</summary>
     public static bool IsDefault(OperationDefinition operation) =>
         operation.Id.EndsWith(IdSuffix, StringComparison.Ordinal);
 
     /// <summary>Returns the configuration with default monitors; the same instance if it needs none.</summary>
     /// <param name="configuration">The configuration.</param>
-    /// <param name="metadataOf">Returns an agent's metadata, or null if it is unknown.</param>
+    /// <param name="metadataOf">Returns an agent's metadata, or null if it is unknown. If it is given,
+    /// <see cref="DefaultTimeouts"/> are added too.</param>
     public static Configuration AddTo(Configuration configuration, Func<AgentName, AgentMetadata?>? metadataOf = null)
     {
         var isChanged = false;
@@ -39,7 +39,9 @@ public static class DefaultMonitors
                 case Clone clone:
                     return clone with { Child = Visit(clone.Child, clone.IsPromotable) };
                 case Primitive primitive:
-                    var operations = OperationsOf(configuration, primitive, isPromotable, metadataOf);
+                    var timed = metadataOf is null ? primitive
+                        : primitive with { Operations = WithTimeouts(configuration, primitive, metadataOf) };
+                    var operations = OperationsOf(configuration, timed, isPromotable, metadataOf);
                     isChanged |= operations != primitive.Operations;
                     return operations == primitive.Operations ? primitive : primitive with { Operations = operations };
                 default:
@@ -48,12 +50,21 @@ public static class DefaultMonitors
         }
     }
 
+    private static bool IsDefaultMonitor(OperationDefinition operation) =>
+        operation.Name == OperationName.Monitor && IsDefault(operation);
+
+    private static ValueList<OperationDefinition> WithTimeouts(
+        Configuration configuration, Primitive primitive, Func<AgentName, AgentMetadata?> metadataOf) =>
+        configuration.WithTemplate(primitive) is { Agent: { IsFencing: false } agent } whole
+            ? primitive.Operations.AddRange(DefaultTimeouts.Of(configuration, whole, metadataOf(agent)))
+            : primitive.Operations;
+
     private static ValueList<OperationDefinition> OperationsOf(
         Configuration configuration, Primitive primitive, bool isPromotable,
         Func<AgentName, AgentMetadata?>? metadataOf)
     {
-        var own = primitive.Operations.Any(IsDefault)
-            ? primitive.Operations.Where(one => !IsDefault(one)).ToValueList() : primitive.Operations;
+        var own = primitive.Operations.Any(IsDefaultMonitor)
+            ? primitive.Operations.Where(one => !IsDefaultMonitor(one)).ToValueList() : primitive.Operations;
         var template = configuration.TemplateOf(primitive);
         var written = template?.Complete(primitive with { Operations = own }).Operations ?? own;
         if ((primitive.Agent ?? template?.Agent) is not { IsFencing: false } agent
@@ -71,7 +82,7 @@ public static class DefaultMonitors
                 continue;
             }
 
-            var added = primitive.Operations.FirstOrDefault(one => IsDefault(one) && RoleOf(one) == role)
+            var added = primitive.Operations.FirstOrDefault(one => IsDefaultMonitor(one) && RoleOf(one) == role)
                 ?? Create(configuration, primitive, role, monitors, metadataOf?.Invoke(agent));
 
             // The interval identifies a monitor, so it must be unique within the resource.
@@ -99,7 +110,7 @@ public static class DefaultMonitors
             .Remove("role");
 
         // A suggested timeout is used only to allow more time, because a timeout restarts the resource.
-        if (suggested?.Timeout is { } timeout && timeout > s_defaultTimeout && !attributes.ContainsKey("timeout")
+        if (suggested?.Timeout is { } timeout && timeout > DefaultTimeouts.General && !attributes.ContainsKey("timeout")
             && configuration.OperationDefaults.FindFirst("timeout") is null)
         {
             attributes = attributes.SetItem("timeout", $"{(long)timeout.TotalSeconds}s");
