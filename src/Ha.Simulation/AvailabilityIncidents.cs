@@ -226,7 +226,7 @@ public sealed partial class AvailabilityRun
     private void StopDaemonsInMaintenance(ValueList<string> hosts)
     {
         var away = Timings.Between(_random, 5, 90);
-        Commit(new CibChange.SetProperty("maintenance-mode", "true", ""));
+        CommitOrRetry(new CibChange.SetProperty("maintenance-mode", "true", ""));
         foreach (var host in hosts)
         {
             Cluster.Leave(host, keepsResources: false, away);
@@ -235,6 +235,6 @@ public sealed partial class AvailabilityRun
 
         Wait(away);
         Expect("L2: the daemons do not rejoin", RecoveryTime, IsFormed);
-        Commit(new CibChange.SetProperty("maintenance-mode", null, ""));
+        CommitOrRetry(new CibChange.SetProperty("maintenance-mode", null, ""));
     }
 }

@@ -168,6 +168,23 @@ public sealed partial class AvailabilityRun : IDisposable
         RunUntil(() => isAnswered, TimeSpan.FromSeconds(2));
     }
 
+    // Like a script that goes on only when its command has succeeded.
+    private void CommitOrRetry(CibChange change)
+    {
+        var (isDone, isPending) = (false, false);
+        Expect("L2: a change is not committed", RecoveryTime, () =>
+        {
+            if (!isDone && !isPending)
+            {
+                isPending = true;
+                Cluster.Propose("n1", $"request-{_requests++}", change,
+                    outcome => (isDone, isPending) = (outcome is ChangeOutcome.Ok, false));
+            }
+
+            return isDone;
+        });
+    }
+
     private void Wait(TimeSpan time) => RunUntil(static () => false, time);
 
     private void Expect(string what, TimeSpan limit, Func<bool> isReached)
