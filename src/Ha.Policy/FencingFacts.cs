@@ -79,11 +79,17 @@ public static class FencingFacts
             return null;
         }
 
+        // Only the voters take part in a fence race.
+        var workers = cib.Configuration.Nodes.Where(one => one.Votes == 0).Select(one => one.Name).ToList();
         var seen = cib with
         {
+            Configuration = cib.Configuration with
+            {
+                Nodes = cib.Configuration.Nodes.Where(one => one.Votes > 0).ToValueList(),
+            },
             Status = cib.Status with
             {
-                Nodes = cib.Status.Nodes
+                Nodes = cib.Status.Nodes.Where(state => !workers.Contains(state.Name))
                     .Select(state => present.Contains(state.Name)
                         ? state : state with { IsMember = false, IsProcessUp = false, Join = "down" })
                     .ToValueList(),

@@ -113,7 +113,7 @@ public sealed partial class SimulatedCluster : IDisposable
     public bool HasCorruptedEntry { get; set; }
 
     /// <summary>The shortest and longest time that a fenced host takes to reboot and start its daemon.</summary>
-    public (TimeSpan Shortest, TimeSpan Longest) BootTime { get; init; } =
+    public (TimeSpan Shortest, TimeSpan Longest) BootTime { get; set; } =
         (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
 
     /// <summary>The timeout of the hosts' watchdogs; null if the hosts have none.</summary>

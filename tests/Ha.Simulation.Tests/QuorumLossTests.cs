@@ -63,6 +63,54 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
+    public void Half_of_the_nodes_stop_their_resources_before_their_watchdogs_reset_them()
+    {
+        using var scene = Serving(new Scene(4, isEmbedded: true, s_watchdog), Watchdogs);
+        scene.Cluster.Leave("n4", keepsResources: false, s_long);
+        scene.Until(() => scene.Cluster["n4"].Daemon is null);
+        scene.Stays(() => true, seconds: 10);
+        scene.Cluster.PowerOff("n3");
+        scene.Stays(() => scene.Cluster["n1"].Truth.IsPowered && scene.Cluster["n2"].Truth.IsPowered);
+    }
+
+    [Fact]
+    public void A_majority_that_returns_quickly_does_not_wait_for_late_nodes_until_its_watchdogs_expire()
+    {
+        using var scene = Serving(
+            new Scene(3, isEmbedded: true, s_watchdog), Watchdogs + "cluster.properties.dc-deadtime = 60s\n");
+        scene.Cluster.Network.Split([0, 1, 2]);
+        scene.Until(() => scene.Cluster["n1"].View!.Epoch is EpochState.Inactive { IsQuorate: false });
+        scene.Cluster.Network.Split([0, 0, 1]);
+        scene.Until(() => scene.Cluster["n1"].View!.IsActive, seconds: 5);
+    }
+
+    [Fact]
+    public void A_paused_resource_gets_no_host_reset_if_no_node_relies_on_the_watchdog()
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true, s_watchdog), Device);
+        scene.Commit(new CibChange.SetMeta("web", "maintenance", "true", ""));
+        scene.Cluster.PowerOff("n2");
+        scene.Cluster.PowerOff("n3");
+        scene.Stays(() => scene.Where("web") == "n1");
+    }
+
+    [Fact]
+    public void A_slow_device_that_hits_a_rejoined_node_is_not_run_again()
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true), Device);
+        scene.Cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(20) };
+        scene.Cluster.BootTime = (TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(30));
+        var boots = scene.Cluster["n1"].Truth.Boots;
+        scene.Cluster.Network.Split([1, 0, 0]);
+        scene.Stays(() => true, seconds: 5);
+        scene.Cluster.Network.Split([0, 0, 0]);
+        scene.Until(() => !scene.Cluster["n1"].Truth.IsPowered);
+        scene.Until(() => scene.Cluster["n2"].View!.Cib.Status.Find("n1") is { Expected: "down" }, seconds: 5);
+        scene.Stays(() => true, seconds: 120);
+        Assert.Equal(boots + 1, scene.Cluster["n1"].Truth.Boots);
+    }
+
+    [Fact]
     public void A_fenced_host_that_cannot_rejoin_is_not_reset_again()
     {
         using var scene = Serving(new Scene(3, isEmbedded: true, s_watchdog), Watchdogs);

@@ -67,6 +67,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private int _generation;
     private long _serial;
     private bool _wasActive;
+    private bool _isWatchdogExpiring;
     private bool _isTicking;
     private bool _hasPublishedStopped;
 
@@ -102,6 +103,10 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case ExecutorMessage.StopEverything stop:
                 _stopReason = stop.Reason;
                 _log.Warning($"Stopping all resources on this node because {stop.Reason}.");
+                StopLocally();
+                break;
+            case ExecutorMessage.WatchdogExpiring:
+                _isWatchdogExpiring = _view is { IsActive: false };
                 StopLocally();
                 break;
             case ExecutorMessage.Leave leave when _leave is null || leave.KeepsResources:
@@ -183,7 +188,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             return;
         }
 
-        _wasActive = true;
+        (_wasActive, _isWatchdogExpiring) = (true, false);
         if (_stopReason == LeavingReason)
         {
             // An epoch is active again, so resume the normal shutdown. The coordinator moves the remaining resources,

@@ -92,7 +92,11 @@ public sealed partial class ExecutorActor
         if (stops.IsEmpty && _running.Count == 0 && _queued.Count == 0 && !_view.IsActive
             && _ports.Watchdog is not null)
         {
-            Context.Parent.Tell(new ExecutorIdle(_view.CommitIndex));
+            Context.Parent.Tell(new ExecutorIdle(_view.CommitIndex)
+            {
+                HasNoFailedStop = !LocalStopRules.HasFailedStop(_localCib, _self),
+                HasOnlyRouters = LocalStopRules.HasOnlyRouters(_localCib, _self, Now),
+            });
         }
 
         // Once this node runs no resources, notify the replica. If this node's disk has failed, the peers can then
@@ -133,7 +137,8 @@ public sealed partial class ExecutorActor
             return false;
         }
 
-        return !LocalStopRules.MayKeepRunning(view, _wasActive, _ports.InheritsResources, Context.Now);
+        return _isWatchdogExpiring
+            || !LocalStopRules.MayKeepRunning(view, _wasActive, _ports.InheritsResources, Context.Now);
     }
 
     // Reports a local stop, or a monitor's new failure, which the log does not have.

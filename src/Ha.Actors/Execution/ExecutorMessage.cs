@@ -24,6 +24,9 @@ public abstract record ExecutorMessage
     /// process.</summary>
     public sealed record MonitorNow(string ResourceId) : ExecutorMessage;
 
+    /// <summary>The watchdog is about to reset the host. Stopping the resources prevents that.</summary>
+    internal sealed record WatchdogExpiring : ExecutorMessage, IUrgent;
+
     internal sealed record Ended(string OperationId, AgentResult Result) : ExecutorMessage;
 
     internal sealed record Due(string Key) : ExecutorMessage;
@@ -38,7 +41,14 @@ public sealed record EverythingStopped(string Reason, ValueList<string> Remainin
 
 /// <summary>The executor has no active epoch, and has finished or dropped every operation that was committed up to
 /// this index. The CIB may still show them as pending.</summary>
-internal sealed record ExecutorIdle(long CommitIndex);
+internal sealed record ExecutorIdle(long CommitIndex)
+{
+    /// <summary>True if no stop or demotion has failed, so whatever still runs was left running on purpose.</summary>
+    public bool HasNoFailedStop { get; init; }
+
+    /// <summary>True if nothing runs but virtual routers that may run on several nodes.</summary>
+    public bool HasOnlyRouters { get; init; }
+}
 
 /// <summary>Published when the shutdown has finished and the daemon may exit.</summary>
 /// <param name="IsClean">True if the shutdown completed as requested.</param>

@@ -118,7 +118,7 @@ public static class LeaveMachine
             return new LeaveStep.Wait();
         }
 
-        var isTimeOver = inputs.Now - request.At >= request.Timeout;
+        var isTimeOver = inputs.Now - Latest(request.At, inputs.BusyAt) >= request.Timeout;
         if (view.IsActive && inputs.LocalCib is null && !isTimeOver && ProbeOfUnmanaged(request, inputs) is { } probe)
         {
             return probe;
@@ -135,7 +135,7 @@ public static class LeaveMachine
                 : EndWithUnmanaged(view, Names(remaining), isTimeOver);
         }
 
-        if (inputs.Now - Latest(request.At, inputs.BusyAt) >= request.Timeout)
+        if (isTimeOver)
         {
             return new LeaveStep.End(
                 IsClean: false,

@@ -100,6 +100,21 @@ public static class LocalStopRules
             })
             .ToValueList();
 
+    /// <summary>Returns true if a stop or a demotion has failed on this node.</summary>
+    public static bool HasFailedStop(Cib localCib, string self) => (localCib.Status.Find(self)?.History ?? [])
+        .Any(history => ActivityChecks.Of(history) != Activity.Stopped && history.Entries.Any(entry =>
+            entry is { Operation: OperationName.Stop or OperationName.Demote }
+                and not { Status: OperationStatus.Done, ExitCode: 0 }));
+
+    /// <summary>Returns true if this node has active resources, and all of them keep running without quorum because
+    /// they are safe to run twice.</summary>
+    public static bool HasOnlyRouters(Cib localCib, string self, long now) =>
+        LeaveMachine.Remaining(localCib, self) is [_, ..] remaining && !remaining.Select(InstanceId.ResourceOf).Except(
+            PolicyEngine.Plan(localCib, now, withReasons: false).Graph.Actions
+                .Where(action => action.Task == OperationName.Stop && action.Node == self
+                    && RunsWithoutQuorum(localCib, action.Agent, action.Parameters))
+                .Select(action => InstanceId.ResourceOf(action.ResourceId))).Any();
+
     /// <summary>Returns true for a resource that keeps running without quorum, because running it twice loses no data.
     /// That is a virtual router of class <c>free</c> whose <c>without_quorum</c> parameter is <c>keep</c> (the
     /// default). Even such a resource is stopped when all resources must stop.</summary>

@@ -15,7 +15,7 @@ public static class FenceRaceRules
     /// <summary>The delay for a device that acts at once.</summary>
     public static readonly TimeSpan ShortestDelay = TimeSpan.FromSeconds(2);
 
-    /// <summary>The delay until a device has been used. BMCs and hypervisors usually need less.</summary>
+    /// <summary>The delay until a device has been tested. BMCs and hypervisors usually need less.</summary>
     public static readonly TimeSpan UnmeasuredDelay = TimeSpan.FromSeconds(15);
 
     /// <summary>Returns how long this node waits before it fences the target.</summary>
@@ -59,10 +59,13 @@ public static class FenceRaceRules
     /// later.</summary>
     public static bool Loses(Cib cib, string self, string target)
     {
+        // Both nodes must reach the same result, and older releases miss a promoted instance that a probe found.
+        var promoted = NodeVersions.AreEqual(cib.Status) ? OcfExit.RunningPromoted : OcfExit.Ok;
         int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
             .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending)
             .OrderBy(entry => entry.CallId)
-            .LastOrDefault() is { ExitCode: 0, Operation: not OperationName.Stop }) ?? 0;
+            .LastOrDefault() is { ExitCode: var code, Operation: not OperationName.Stop }
+            && (code == OcfExit.Ok || code == promoted)) ?? 0;
         var (own, other) = (Active(self), Active(target));
         return own != other ? own < other : string.CompareOrdinal(self, target) > 0;
     }
@@ -87,20 +90,29 @@ public static class FenceRaceRules
 
         // The history has whole seconds, and the two nodes do not detect the partition at the same moment.
         var timeout = FencingDevices.TimeoutOf("reboot", FencingDevices.ParametersOf(device), configuration);
-        return (view.DetectionTime / 2) + (MeasuredTime(view) is not { } measured ? UnmeasuredDelay
-            : ShortestDelay + (measured * 1.5 < timeout ? measured * 1.5 : timeout));
+        var records = RecentFencing(view);
+        var measured = 1.5 * TimeSpan.FromSeconds(
+            records.Select(record => record.CompletedAt - record.RequestedAt).Append(0).Max());
+        var delay = ShortestDelay + (measured < timeout ? measured : timeout);
+
+        // A host that has failed may be off already, and its agent then returns much sooner than for a running host.
+        return (view.DetectionTime / 2)
+            + (delay > UnmeasuredDelay || records.Exists(one => IsManual(configuration, one)) ? delay : UnmeasuredDelay);
     }
 
-    // Returns the longest time that the latest fencing of any node took.
-    private static TimeSpan? MeasuredTime(ReplicaView view)
+    // Returns the successful fencing of each node, from the last one that an administrator requested.
+    private static List<FencingRecord> RecentFencing(ReplicaView view)
     {
-        var devices = FencingDevices.All(view.Cib.Configuration).Where(device => !FencingDevices.IsWatchdog(device))
+        var configuration = view.Cib.Configuration;
+        var devices = FencingDevices.All(configuration).Where(device => !FencingDevices.IsWatchdog(device))
             .Select(device => device.Id).ToHashSet(StringComparer.Ordinal);
-        return view.Cib.Status.Fencing.Concat(view.UnloggedFencing)
+        var records = view.Cib.Status.Fencing.Concat(view.UnloggedFencing)
             .Where(record => record is { State: FencingState.Succeeded, Action: not "on" }
-                && record.Device.Split('+').All(devices.Contains))
-            .GroupBy(record => record.Target, StringComparer.Ordinal)
-            .Select(records => records.MaxBy(record => record.CompletedAt)!)
-            .Max(record => (TimeSpan?)TimeSpan.FromSeconds(Math.Max(0, record.CompletedAt - record.RequestedAt)));
+                && record.Device.Split('+').All(devices.Contains)).ToList();
+        return records.FindAll(record => !records.Exists(later =>
+            later.Target == record.Target && later.CompletedAt > record.CompletedAt && IsManual(configuration, later)));
     }
+
+    private static bool IsManual(Configuration configuration, FencingRecord record) =>
+        configuration.Nodes.All(node => node.Name != record.Origin);
 }

@@ -26,8 +26,9 @@ namespace Ha.Actors.Fencing;
 /// fenced after it has rejoined.</para>
 /// <para>If the target has joined since the request was made, the fencer first waits briefly for its report. A new
 /// incarnation cancels the request, so a node that is healthy again is not fenced.</para>
-/// <para>If the agent of a canceled request hits a node that has rejoined, the next fencing of that node waits until
-/// the node has had time to boot. Otherwise a slow device could reset it forever. The fencer reports such an agent
+/// <para>If the agent of a canceled request hits a node that has rejoined, its success counts for the loss that it
+/// caused, provided that the node's daemon is older than the agent. If it is not, the next fencing waits until the
+/// node has had time to boot. Otherwise a slow device could reset it forever. The fencer reports such an agent
 /// (<see cref="LateFencing"/>), so that no resource moves to a node that is about to be reset.</para>
 /// <para>A result is kept and proposed again until it is in the log. Otherwise a lost message would cause a second
 /// fencing.</para>
@@ -154,39 +155,6 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         ReportLateFencing();
     }
 
-    // The agent of a canceled request has hit a node that had rejoined, so that node is about to be lost again. If it
-    // boots faster than the device acts, the next agent would hit it in the same way, and so on forever.
-    // If the agent had already been delayed, the node boots more slowly than that, and the next one must start at once.
-    private void DelayAfterLateHit(Ended ended)
-    {
-        if (ended.Result.Succeeded && _dropped.GetValueOrDefault(ended.Target) is { WaitedForBoot: false }
-            && _view is { } view
-            && !view.Cib.Status.Fencing.Any(
-                record => record.Target == ended.Target && record.State == FencingState.Pending))
-        {
-            _notBefore[ended.Target] = Context.Now + view.DetectionTime + ended.Result.Took + s_bootMargin;
-        }
-    }
-
-    // Keeps the successful result of a request that was reassigned while its agent ran, in case the request is assigned
-    // to this node again. The result is still valid then, because a rejoin of the target would have canceled the
-    // request.
-    private void KeepLateResult(Ended ended)
-    {
-        if (_dropped.Remove(ended.Target, out var dropped) && dropped.Id == ended.Id && ended.Result.Succeeded
-            && FencingMachine.After(dropped.Progress, succeeded: true, "") is FencingNext.Succeeded done)
-        {
-            _finished[dropped.Record.Id] = new CibChange.RecordFencing(
-                dropped.Record.Id, FencingState.Succeeded, done.Devices, "", Now);
-            _fencedInEpoch[dropped.Target] = dropped.LogEpoch;
-            KeepLateSuccess(dropped, done.Devices);
-            if (dropped.IsForEpoch)
-            {
-                KeepUnlogged(dropped, FencingState.Succeeded, done.Devices, "");
-            }
-        }
-    }
-
     private void OnCommitted(ReplicaEvent.StateChanged changed)
     {
         _view = changed.View;
@@ -260,7 +228,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
                 continue;
             }
 
-            if (_unlogged.ResultOf(record.Id) is { } earlier)
+            if ((_unlogged.ResultOf(record.Id) ?? ResultOfLateHit(view.Cib, record)) is { } earlier)
             {
                 _finished[record.Id] = earlier;
             }
@@ -309,7 +277,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
     {
         Must.Hold(!_jobs.ContainsKey(work.Target) && !_busy.Contains(work.Target));
         Must.Hold(work.IsForEpoch || (_view is { IsActive: true } && work.Target != _self));
-        work = work with { LogEpoch = _view!.LogEpoch };
+        work = work with { LogEpoch = _view!.LogEpoch, TargetDaemon = DaemonOf(_view.Cib, work.Target) };
         _jobs[work.Target] = work;
         if (_notBefore.Remove(work.Target, out var notBefore) && notBefore - Context.Now > delay)
         {
@@ -467,6 +435,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
         /// <summary>The <see cref="ReplicaView.LogEpoch"/> when the job started.</summary>
         public long LogEpoch { get; init; }
+
+        /// <summary>The ID of the target's last known daemon when the job started; empty if there was none.</summary>
+        public string TargetDaemon { get; init; } = "";
 
         /// <summary>True if the target's daemon was not connected when the job started.</summary>
         public bool WasAbsent { get; init; }

@@ -30,8 +30,10 @@ public sealed partial class FencerActor
 
     private void BeginForEpoch(string target)
     {
+        // A worker leaves this to the voters, which decide the fence race between themselves.
         if (_jobs.ContainsKey(target) || _busy.Contains(target) || _view is not { } view
-            || Witnesses.Contains(view.Cib.Configuration, _self))
+            || Witnesses.Contains(view.Cib.Configuration, _self)
+            || view.Cib.Configuration.Nodes.Any(node => node.Name == _self && node.Votes == 0))
         {
             return;
         }

@@ -5,7 +5,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Fencing;
 
-// The part of the fencer that reports agents which outlast their request; see LateFencing.
+// The part of the fencer that handles and reports agents which outlast their request; see LateFencing.
 public sealed partial class FencerActor
 {
     private const int MaxLateResults = 8;
@@ -16,8 +16,54 @@ public sealed partial class FencerActor
     // engine has detected the reset.
     private readonly List<(LateFencing Report, TimeSpan Until)> _lateResults = [];
 
+    // The last of those successes for each target.
+    private readonly Dictionary<string, LateHit> _lateHits = new(StringComparer.Ordinal);
+
     // True from the proposal of a report until the pause after its outcome has ended.
     private bool _isReporting;
+
+    // The agent of a canceled request has hit a node that had rejoined, so that node is about to be lost again. If it
+    // boots faster than the device acts, the next agent would hit it in the same way, and so on forever.
+    // If the agent had already been delayed, the node boots more slowly than that, and the next one must start at once.
+    private void DelayAfterLateHit(Ended ended)
+    {
+        if (ended.Result.Succeeded && _dropped.GetValueOrDefault(ended.Target) is { WaitedForBoot: false }
+            && _view is { } view
+            && !view.Cib.Status.Fencing.Any(
+                record => record.Target == ended.Target && record.State == FencingState.Pending))
+        {
+            _notBefore[ended.Target] = Context.Now + view.DetectionTime + ended.Result.Took + s_bootMargin;
+        }
+    }
+
+    // Keeps the successful result of a request that was reassigned while its agent ran, in case the request is assigned
+    // to this node again. The result is still valid then, because a rejoin of the target would have canceled the
+    // request.
+    private void KeepLateResult(Ended ended)
+    {
+        if (_dropped.Remove(ended.Target, out var dropped) && dropped.Id == ended.Id && ended.Result.Succeeded
+            && FencingMachine.After(dropped.Progress, succeeded: true, "") is FencingNext.Succeeded done)
+        {
+            _finished[dropped.Record.Id] = new CibChange.RecordFencing(
+                dropped.Record.Id, FencingState.Succeeded, done.Devices, "", Now);
+            _fencedInEpoch[dropped.Target] = dropped.LogEpoch;
+            KeepLateSuccess(dropped, done.Devices);
+            if (dropped.IsForEpoch)
+            {
+                KeepUnlogged(dropped, FencingState.Succeeded, done.Devices, "");
+            }
+        }
+    }
+
+    private static string DaemonOf(Cib cib, string node) => cib.Status.Find(node)?.Incarnation.Split('.')[0] ?? "";
+
+    // A late agent has ended every daemon that was older than the agent, with its resources. A newer daemon starts
+    // nothing before it is in the CIB. The time is limited, because a node can outlive a fencing of its network port.
+    private CibChange.RecordFencing? ResultOfLateHit(Cib cib, FencingRecord request) =>
+        _lateHits.GetValueOrDefault(request.Target) is { Job: { TargetDaemon.Length: > 0 } job } hit
+        && Context.Now < hit.Until && job.Record.Action == request.Action
+        && cib.Status.Find(request.Target) is { IsMember: false } && DaemonOf(cib, request.Target) == job.TargetDaemon
+            ? new CibChange.RecordFencing(request.Id, FencingState.Succeeded, hit.Device, "", Now) : null;
 
     private void KeepLateSuccess(FencingJob work, string device)
     {
@@ -27,6 +73,7 @@ public sealed partial class FencerActor
         }
 
         var detection = _view!.DetectionTime + s_bootMargin;
+        _lateHits[work.Target] = new LateHit(work, device, Context.Now + detection + _view.DetectionTime);
         AddLateResult(new LateFencing(work.Record.Id, work.Target, IsImminent: true, Now, device), detection);
         After(detection, new LateResetOver(work.Target));
     }
@@ -61,6 +108,8 @@ public sealed partial class FencerActor
                 new CibChange.SetAttribute(_self, LateFencing.Attribute, text, IsPermanent: false, ""), s_changeDeadline));
         }
     }
+
+    private sealed record LateHit(FencingJob Job, string Device, TimeSpan Until);
 
     private sealed record LateResetOver(string Target);
 

@@ -55,6 +55,9 @@ public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record,
 /// </remarks>
 public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchdog watchdog) : UntypedActor, IWithTimers
 {
+    // The share of the watchdog's timeout that may pass unfed before the resources are stopped.
+    private const double ShareBeforeStops = 0.3;
+
     private static readonly TimeSpan s_longestInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(5);
 
@@ -73,10 +76,10 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     private TimeSpan? _lastContactAt;
     private TimeSpan _activeAt;
     private bool _wasActive;
-    /// <summary>The commit index at which the executor last reported that it has no work.</summary>
-    private long _executorIdleAt = -1;
+    private ExecutorIdle? _lastIdle;
     private bool _isProposing;
-    private bool _isStarving;
+    /// <summary>The time since which the watchdog has not been fed; null while it is.</summary>
+    private TimeSpan? _starvingSince;
     private string _whyNot = "";
     private long _requests;
 
@@ -90,6 +93,10 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     // appended.
     private bool HasJoined => _view is { IsActive: true } view
         && view.Cib.Status.Find(_self) is { IsProcessUp: true, Join: "member" } state && IsOwn(state);
+
+    // The executor's report that it has no more work in the current outage, or null.
+    private ExecutorIdle? Idle =>
+        _view is { IsActive: false } && _lastIdle?.CommitIndex == _view.CommitIndex ? _lastIdle : null;
 
     private TimeSpan? Promised => WatchdogPromise.Of(_view?.Cib.Status.Find(_self));
 
@@ -117,7 +124,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             case ReplicaEvent.NeedsFencing:
                 break;
             case ExecutorIdle idle:
-                _executorIdleAt = idle.CommitIndex;
+                _lastIdle = idle;
                 break;
             case QuorumContact contact:
                 _lastContactAt = _lastContactAt is { } before && before > contact.At ? before : contact.At;
@@ -180,8 +187,9 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     {
         var promise = PromiseInForce();
 
-        // The time for stopping the resources starts only when the executor has to stop them.
-        _activeAt = MayKeepRunning() ? Context.Now : _activeAt;
+        // The time for stopping the resources starts only when the executor has to stop them. A paused
+        // resource, for example, does not have to stop.
+        _activeAt = MayKeepRunning() || Idle is { HasNoFailedStop: true } ? Context.Now : _activeAt;
         var sinceActive = _view is { IsActive: true } ? TimeSpan.Zero : Context.Now - _activeAt;
         var isForming = _view?.Epoch is EpochState.Inactive { IsQuorate: true }
             && sinceActive < watchdog.Feeder.Timeout;
@@ -194,6 +202,13 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             IsBeingFenced = IsBeingFenced(),
         };
         Feed(view);
+
+        // The executor may be waiting for a new epoch. Most of the remaining time is needed for the stops.
+        if (promise is not null && Context.Now - _starvingSince >= watchdog.Feeder.Timeout * ShareBeforeStops)
+        {
+            Context.Parent.Tell(new ExecutorMessage.WatchdogExpiring());
+        }
+
         var wanted = _view is null ? null : DesiredPromise(_view.Cib);
         if (wanted is not null || promise is not null)
         {
@@ -221,8 +236,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     // resources that could start at any moment, because the executor may still be processing an intent.
     private bool MayRunResources(TimeSpan? promise) => _view is not { } view
         ? promise is not null
-        : (watchdog.MayRunResources(view.Cib)
-        || (promise is not null && (view.IsActive || (_executorIdleAt != view.CommitIndex
+        : Idle is not { HasOnlyRouters: true } && (watchdog.MayRunResources(view.Cib)
+        || (promise is not null && (view.IsActive || (Idle is null
             && view.Cib.Status.Find(_self) is { } state && IsOwn(state)
             && state.History.Any(history => history.Entries.Any(entry => entry.Status == OperationStatus.Pending))))));
 
@@ -252,18 +267,18 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         try
         {
             var isLost = !watchdog.Feeder.TryFeed(view);
-            if (isLost && !_isStarving)
+            if (isLost && _starvingSince is null)
             {
                 _log.Warning($"The watchdog will reset this host within {watchdog.Feeder.Timeout.TotalSeconds:0} s because " + (
                     view is { Promise: not null, IsBeingFenced: true } ? "the node is being fenced."
                     : "the node has lost contact with the cluster and may still be running resources."));
             }
-            else if (_isStarving && !isLost)
+            else if (_starvingSince is not null && !isLost)
             {
                 _log.Info("Feeding the watchdog again. This host will not be reset.");
             }
 
-            _isStarving = isLost;
+            _starvingSince = isLost ? _starvingSince ?? Context.Now : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -18,7 +18,7 @@ internal static class EpochReasons
             ? $"No quorum. {TwoNodeAdvice} If you have verified that {missing[0]} is powered off, run 'ha node confirm-off {missing[0]}'."
             : missing.IsEmpty ? "No quorum."
             : votes * 2 == VoteChecks.Voters(state).Values.Sum() ? WithoutVotes(
-                state with { WasActive = false }, present, [])
+                state with { WasActive = false }, present, state.Log.Meta.FenceBasis)
             : NoQuorum(state, votes, missing);
     }
 
@@ -36,6 +36,13 @@ internal static class EpochReasons
         var missing = VoteChecks.Missing(state, answered, basis);
         var names = string.Join(", ", missing);
         var votes = VoteChecks.Votes(state, answered);
+        var present = state.Members.Select(member => member.NodeId).Distinct().ToList();
+        if (!missing.IsEmpty && state.Quorum is { IsQuorate: false } && VoteChecks.Missing(state, present, basis).IsEmpty
+            && VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, present)))
+        {
+            return $"No quorum. The confirmations on this node are not sufficient, because {names} may have later changes. Run the same 'ha node confirm-off' commands on {names}.";
+        }
+
         if (missing.IsEmpty || !VoteChecks.IsAtLeastHalf(state, votes))
         {
             // Nodes that were fenced or shut down still count toward the total, and may be the easiest to start.
@@ -51,7 +58,7 @@ internal static class EpochReasons
                 .FirstOrDefault(why => why.Length > 0) is { } why
             ? $"The cluster cannot continue without {names}, which will not be fenced because {why}. Start ha on {names}."
             : $"{names} {verb} {(isConnected ? "connected but not counted toward quorum," : "unreachable")} and must be fenced before {its} resources can fail over.";
-        return $"{problem} If you have verified that {itIs} powered off, run {confirm}.";
+        return $"{problem} If you have verified that {itIs} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
     }
 
     private static string NoQuorum(ReplicaState state, int votes, ValueList<string> away)

@@ -15,25 +15,31 @@ internal static class FormationChecks
     public static ClusterMessage.Status StatusOf(
         StepContext step, ReplicaState state, LinkView view, bool isQuestion) => new(
         view.Key, step.Config.Incarnation, state.Log.Meta.ClusterId, state.Log.Meta.Promised, state.Log.Position,
-        state.WasActive && !ExpectsLateNodes(state, view), state.Disk,
+        state.WasActive && !ExpectsLateNodes(step, state, view), state.Disk,
         state is { Disk: DiskState.Failed, HasStoppedAll: true }
             ? state.Log.Meta.FenceBasis.Add(step.Config.Self) : state.Log.Meta.FenceBasis,
         isQuestion,
         state.Clock is { } clock ? (long)(clock + step.Now).TotalSeconds : 0);
 
     // Returns true if quorum has just returned, but some nodes have not. They are probably only a little later, as
-    // after the reboot of a switch, so this node waits for them as it would after a cold start.
-    private static bool ExpectsLateNodes(ReplicaState state, LinkView view)
+    // after the reboot of a switch, so this node waits for them as it would after a cold start. It cannot wait
+    // while its watchdog may still reset it.
+    private static bool ExpectsLateNodes(StepContext step, ReplicaState state, LinkView view)
     {
-        if (!state.WasInMinority)
+        if (!state.WasInMinority
+            || step.Now - state.InactiveSince < WatchdogPromise.Of(state.Log.Cib.Status.Find(step.Config.Self)))
         {
             return false;
         }
 
         var present = view.Members.Select(member => member.NodeId).Distinct().ToList();
-        return VoteChecks.Votes(state, present) >= VoteChecks.Quorum(state) && !VoteChecks.Missing(
-            state, present, state.Log.Meta.FenceBasis.AddRange(VoteChecks.CleanlyLeft(state))).IsEmpty;
+        return VoteChecks.Votes(state, present) >= VoteChecks.Quorum(state)
+            && !IsWhole(state, present, state.Log.Meta.FenceBasis.AddRange(VoteChecks.CleanlyLeft(state)));
     }
+
+    // Returns true if an epoch of these nodes would have no voter fenced. A witness is never fenced.
+    public static bool IsWhole(ReplicaState state, List<uint> present, ValueList<string> basis) =>
+        VoteChecks.Missing(state, present, basis).All(name => Witnesses.Contains(state.Log.Cib.Configuration, name));
 
     // Returns true if the sender belongs to a different cluster. A node that has never adopted an epoch's base belongs
     // to no cluster yet, even if it has promised one.

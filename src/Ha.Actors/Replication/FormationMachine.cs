@@ -375,7 +375,7 @@ internal static class FormationMachine
         // After a full cluster restart, wait for nodes that are still booting. An epoch without them would have them
         // fenced.
         var isCold = !gathering.Statuses.Values.Any(status => status.WasActive);
-        var isWhole = VoteChecks.Missing(state, answered, basis).IsEmpty;
+        var isWhole = FormationChecks.IsWhole(state, answered, basis);
         var coldTimeout = FormationChecks.ColdTimeoutOf(step, state);
         if (isCold && !isWhole && waited < coldTimeout)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Akka.Actor;
 using Ha.Actors.Replication;
@@ -10,15 +11,27 @@ namespace Ha.Node.Hosting;
 /// <summary>Handles an administrator's confirmation that a node is off while this node has no quorum.</summary>
 internal sealed partial class NodeHost
 {
+    // The commit index at each node's last confirmation without quorum.
+    private readonly ConcurrentDictionary<string, long> _confirmedAt = new(StringComparer.Ordinal);
+
     // True from a confirmation before this daemon's first epoch until that epoch starts.
     private volatile bool _mayHaveOutdatedLog;
 
     // The confirmation cannot be committed yet. The replica actor counts that node as fenced, and may then be able to
-    // form an epoch.
-    private void ConfirmWithoutQuorum(string node)
+    // form an epoch. Returns the next step if other nodes must be confirmed too, and otherwise null.
+    private string? ConfirmWithoutQuorum(string node)
     {
+        var view = View;
+        _confirmedAt[node] = view.CommitIndex;
         _mayHaveOutdatedLog |= !_localEvents.Facts.WasActive;
         _node.Tell(new ReplicaMessage.FenceBasisConfirmed(node));
+        var others = view.Cib.Configuration.Nodes.Where(one => one.Votes > 0).Select(one => one.Name)
+            .Where(name => !NodeExplanations.IsConnected(view, name)
+                && _confirmedAt.GetValueOrDefault(name, -1) != view.CommitIndex
+                && view.Cib.Status.Find(name) is { Expected: "member" }
+                && !view.UnloggedFencing.Any(one => one.Target == name && one.State == FencingState.Succeeded)).ToList();
+        return others.Count == 0 || NodeExplanations.SpareVotes(view) != 0 ? null
+            : $"The confirmation for {node} is stored on this node, but quorum also needs one for {string.Join(", ", others)}. If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node.";
     }
 
     private ChangeOutcome Explained(CibChange change, ChangeOutcome outcome) =>

@@ -201,9 +201,9 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     public async Task<ChangeOutcome> Propose(
         CibChange change, string principal, TimeSpan deadline, CancellationToken cancel)
     {
-        if (change is CibChange.ConfirmOff confirm && !View.IsActive)
+        if (change is CibChange.ConfirmOff confirm && !View.IsActive && ConfirmWithoutQuorum(confirm.Node) is { } next)
         {
-            ConfirmWithoutQuorum(confirm.Node);
+            return new ChangeOutcome.Fail(next);
         }
 
         if (CoordinatorRules.LeadsToOperations(change))

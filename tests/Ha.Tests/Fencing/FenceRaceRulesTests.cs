@@ -15,6 +15,9 @@ public sealed class FenceRaceRulesTests
     [InlineData("n1 power 20", 33)]
     [InlineData("n1 power 20,n2 power 2", 33)]
     [InlineData("n1 power 20,n1 power 2", 6)]
+    [InlineData("n1 power 0 n2", 16)]
+    [InlineData("n1 power 20 n2", 33)]
+    [InlineData("n1 power 8,n1 power 0 n2", 15)]
     [InlineData("n1 power 3000", 63)]
     [InlineData("n1 administrator 0", 16)]
     [InlineData("n1 watchdog 40", 16)]
@@ -24,6 +27,15 @@ public sealed class FenceRaceRulesTests
     [Fact]
     public void The_winner_does_not_wait() =>
         Assert.Equal(TimeSpan.Zero, FenceRaceRules.Delay(View("n1", ""), "n2", hasCarrier: true));
+
+    [Fact]
+    public void A_promoted_instance_counts_after_a_daemon_restart()
+    {
+        var probe = new HistoryEntry { Id = "db_last_0", Operation = "monitor", ExitCode = OcfExit.RunningPromoted };
+        var history = new ResourceHistory { ResourceId = "db", Agent = new AgentName("ocf", "lab", "db"), Entries = [probe] };
+        var cib = Cib.Empty with { Status = Status.Empty.With(new NodeState { Name = "n2", History = [history] }) };
+        Assert.Equal((true, false), (FenceRaceRules.Loses(cib, "n1", "n2"), FenceRaceRules.Loses(cib, "n2", "n1")));
+    }
 
     [Fact]
     public void An_unplugged_winner_waits_twice_as_long_as_the_loser() => Assert.Equal(
@@ -39,7 +51,7 @@ public sealed class FenceRaceRulesTests
     public void A_configured_delay_replaces_the_default() => Assert.Equal(
         TimeSpan.Zero, FenceRaceRules.Delay(View("n2", "", "delay-max = 9s"), "n1", hasCarrier: true));
 
-    // The history is a list of "TARGET DEVICE SECONDS", oldest first.
+    // The history is a list of "TARGET DEVICE SECONDS [ORIGIN]", oldest first. The default origin is an administrator.
     private static ReplicaView View(string self, string history, string setting = "")
     {
         var text = $"nodes {{ n1.id = 1, n2.id = 2 }}\nfencing.power {{ agent = fence_t\n{setting} }}";
@@ -50,6 +62,7 @@ public sealed class FenceRaceRulesTests
                 Target = words[0],
                 Action = "reboot",
                 Device = words[1],
+                Origin = words.ElementAtOrDefault(3) ?? "root",
                 State = FencingState.Succeeded,
                 RequestedAt = 10_000 * number,
                 CompletedAt = (10_000 * number) + int.Parse(words[2], null),
