@@ -33,8 +33,8 @@ public static class CoordinatorRules
     /// the resources that move along.</param>
     public static IEnumerable<CibChange> CompletedRequests(
         Func<Plan> plan, Cib cib, long now, RunningTransition running) =>
-        (RestartRequests.Of(cib.Configuration).Any() ? RestartRules.Completed(plan(), cib) : [])
-            .Concat(cib.Status.Moves.IsEmpty || running.HasActionsToBegin ? [] : EndedMoves(plan(), cib, now));
+        RestartRequests.Of(cib.Configuration).Any() ? RestartRules.Completed(plan(), cib, now)
+        : cib.Status.Moves.IsEmpty || running.HasActionsToBegin ? [] : EndedMoves(plan(), cib, now);
 
     /// <summary>Returns the changes that end finished moves: the resource has arrived and will stay without the move,
     /// or the cluster is idle and the resource cannot move.</summary>

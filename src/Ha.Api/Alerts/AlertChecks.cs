@@ -16,10 +16,10 @@ internal static class AlertChecks
     /// <summary>Returns the alert events of a committed change, given the cluster status immediately before and after
     /// it.</summary>
     public static IEnumerable<AlertEvent> Of(CibChange change, Status before, Status after) =>
-        change is CibChange.StartEpoch or CibChange.RecordFencing or CibChange.ConfirmOff
+        change is CibChange.StartEpoch or CibChange.RecordFencing or CibChange.ConfirmOff or CibChange.ReportNode
             ? Of(change, after)
-                .Concat(MembersOf(before).Except(MembersOf(after)).Select(node => OfNode(node, "lost")))
-                .Concat(MembersOf(after).Except(MembersOf(before)).Select(node => OfNode(node, "member")))
+                .Concat(MembersOf(before).Except(MembersOf(after)).Select(node => OfLoss(change, before.Find(node)!)))
+                .Concat(MembersOf(after).Except(MembersOf(before)).Select(node => OfReturn(change, node)))
             : Of(change, after);
 
     /// <summary>Returns the previous epoch's coordinator if it is another node and its daemon is still running;
@@ -28,8 +28,18 @@ internal static class AlertChecks
         (node.Id == before.CoordinatorId || node.Name == before.CoordinatorId)
         && node.Name != self && node.IsProcessUp == true)?.Name;
 
-    private static IEnumerable<string> MembersOf(Status status) =>
-        status.Nodes.Where(node => node.IsMember == true).Select(node => node.Name);
+    // A host that was shut down or fenced counts again only when its daemon has joined.
+    private static IEnumerable<string> MembersOf(Status status) => status.Nodes
+        .Where(node => node is { IsMember: true } and not { Expected: "down", Join: "pending" })
+        .Select(node => node.Name);
+
+    private static AlertEvent OfLoss(CibChange change, NodeState before) =>
+        change is CibChange.StartEpoch && before is { Expected: "down", Name: var node }
+            ? OfNode(node, "lost", $"{node} left the cluster cleanly") : OfNode(before.Name, "lost");
+
+    private static AlertEvent OfReturn(CibChange change, string node) =>
+        change is CibChange.StartEpoch start && start.Members.All(member => member.Node != node)
+            ? OfNode(node, "member", $"{node} is reachable, but its ha daemon has not joined") : OfNode(node, "member");
 
     private static IEnumerable<AlertEvent> Of(CibChange change, Status after) => change switch
     {
@@ -40,8 +50,8 @@ internal static class AlertChecks
             ("task", "off"), ("rc", "0"), ("desc", TextOf(confirm))))],
         CibChange.RecordResult result when !IsExpectedMonitor(result) => [OfResult(result)],
         CibChange.SetProperty { Name: PatchLock.Option } set
-            when PatchLock.Parse(set.Value) is { Phase: PatchPhase.Failed } failed => [new AlertEvent(
-                "node", failed.Node, Map(("desc", "patch-failed"), (OutageEvents.TextDetail, failed.FailureText)))],
+            when PatchLock.Parse(set.Value) is { Phase: PatchPhase.Failed } failed =>
+            [OfNode(failed.Node, "patch-failed", failed.FailureText)],
         // Attributes whose names start with # are internal.
         CibChange.SetAttribute set when !set.Name.StartsWith('#') => [new AlertEvent("attribute", set.Node, Map(
             ("attribute_name", set.Name), ("attribute_value", set.Value ?? "")))],
@@ -62,6 +72,9 @@ internal static class AlertChecks
         $"{confirm.Person} manually confirmed that {confirm.Node} is powered off";
 
     internal static AlertEvent OfNode(string node, string state) => new("node", node, Map(("desc", state)));
+
+    internal static AlertEvent OfNode(string node, string state, string text) =>
+        new("node", node, Map(("desc", state), (OutageEvents.TextDetail, text)));
 
     internal static AlertEvent OfFencing(FencingRecord record, bool isDone, string error) => new(
         "fencing", record.Target, Map(

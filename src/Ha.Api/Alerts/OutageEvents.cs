@@ -60,11 +60,8 @@ internal static class OutageEvents
         _ => "peer-problem",
     };
 
-    private static OutageEvent OfNode(string node, string state, string text)
-    {
-        var alert = AlertChecks.OfNode(node, state);
-        return new OutageEvent("member", node, "", text, alert with { Details = alert.Details.SetItem(TextDetail, text) });
-    }
+    private static OutageEvent OfNode(string node, string state, string text) =>
+        new("member", node, "", text, AlertChecks.OfNode(node, state, text));
 
     private static OutageEvent OfResult(CibChange.RecordResult result)
     {

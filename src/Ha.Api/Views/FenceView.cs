@@ -14,10 +14,11 @@ internal static class FenceView
 
     /// <summary>Returns the fencing methods of the node <paramref name="only"/>, or of all nodes if it is
     /// null.</summary>
-    public static FenceTargetsReply Targets(Configuration configuration, string? only)
+    public static FenceTargetsReply Targets(Cib cib, string? only)
     {
+        var configuration = cib.Configuration;
         var targets = Witnesses.OtherNodes(configuration).Select(node => node.Name)
-            .Where(name => only is null || name == only).Select(name => Target(configuration, name)).ToList();
+            .Where(name => only is null || name == only).Select(name => Target(cib, name)).ToList();
         return new FenceTargetsReply
         {
             Targets = targets,
@@ -77,12 +78,13 @@ internal static class FenceView
         ],
     };
 
-    private static FenceTargetReply Target(Configuration configuration, string node)
+    private static FenceTargetReply Target(Cib cib, string node)
     {
+        var configuration = cib.Configuration;
         var levels = FencingDevices.LevelsOf(configuration, node).OrderBy(level => level.Index)
             .ThenBy(level => level.Id, StringComparer.Ordinal).ToList();
         var attempts = FencingDevices.Attempts(configuration, node).Select(devices => Attempt(
-            configuration, node, devices,
+            cib, node, devices,
             levels.FirstOrDefault(level => level.Devices.SequenceEqual(devices.Select(device => device.Id)))?.Index))
             .ToList();
         return new FenceTargetReply
@@ -93,15 +95,20 @@ internal static class FenceView
         };
     }
 
-    // Returns how long the cluster waits for a lost node's watchdog to reset it. If fencing-watchdog-timeout is -1,
-    // assumes twice the default watchdog timeout.
-    private static TimeSpan WatchdogWaitOf(Configuration configuration) =>
-        WatchdogPromise.ConfiguredTimeout(
-            configuration) is { Ticks: > 0 } asked ? asked : WatchdogChecks.DefaultTimeout * 2;
+    // Returns how long the cluster waits for a lost node's watchdog to reset it. If the node has published no time and
+    // fencing-watchdog-timeout is -1, assumes twice the default watchdog timeout.
+    private static TimeSpan WatchdogWaitOf(Cib cib, string node) =>
+        (WatchdogPromise.ConfiguredTimeout(cib.Configuration), WatchdogPromise.Of(cib.Status.Find(node))) switch
+        {
+            (var asked, { } promised) when !(asked > promised) => promised,
+            ({ Ticks: > 0 } asked, _) => asked,
+            _ => WatchdogChecks.DefaultTimeout * 2,
+        };
 
-    private static FenceAttemptReply Attempt(
-        Configuration configuration, string node, ValueList<Primitive> devices, int? level)
+    private static FenceAttemptReply Attempt(Cib cib, string node, ValueList<Primitive> devices, int? level)
     {
+        var configuration = cib.Configuration;
+
         // A reboot with several devices first turns them all off, and only then turns them on again.
         var action = devices.Count > 1 ? "off" : Reboot;
         var uses = devices.Select(device =>
@@ -110,7 +117,7 @@ internal static class FenceView
             if (FencingDevices.IsWatchdog(device))
             {
                 return new FenceDeviceReply(
-                    device.Id, device.Agent?.Type ?? "", node, WatchdogWaitOf(configuration).TotalSeconds, 1, 0);
+                    device.Id, device.Agent?.Type ?? "", node, WatchdogWaitOf(cib, node).TotalSeconds, 1, 0);
             }
 
             return new FenceDeviceReply(

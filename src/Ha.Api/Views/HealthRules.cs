@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -133,7 +134,8 @@ internal static class HealthRules
         if (view.IsActive)
         {
             return resource.IsWanted && (LacksPromotion(resource) || serving.All(name => IsLost(plan, name)
-                    || resource.FailedOn.Contains(name) || WasAbsent(view.Cib.Status.Find(name))
+                    || resource.FailedOn.Contains(name) || WasAbsent(view.Cib.Status.Find(name), local)
+                    || IsLeftOut(view, name)
                     || IsChangingRole(resource, name) || RoutedAddressRules.IsUnadvertised(view.Cib, resource.Id, name))
                 || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
         }
@@ -158,8 +160,16 @@ internal static class HealthRules
         instance.InFlight.Split(' ') is ["start" or "promote" or "demote", "on", var name] && name == node);
 
     // True if the host is unreachable, or has been since its daemon last ran. It may have rebooted meanwhile.
-    private static bool WasAbsent(NodeState? state) =>
-        state is { IsMember: false } or { IsProcessUp: false, MemberSince: 0 };
+    // MemberSince also stays 0 if the host came up before its daemon, so the events decide where they can.
+    private static bool WasAbsent(NodeState? state, LocalFacts local) => state is { IsMember: false }
+        || (state is { IsProcessUp: false, MemberSince: 0, Name: var name } && local.Events()
+            .LastOrDefault(item => item.Text == $"{name} joined" || item.Text == $"{name} was lost")
+            ?.Text != $"{name} joined");
+
+    // A node that is left out has no quorum, so it stops its resources.
+    private static bool IsLeftOut(ReplicaView view, string node) =>
+        view.PeerProblems.Any(problem => problem.Node == node && problem.Kind == PeerProblemKind.LeftOut)
+        && view.Cib.Status.Find(node) is { IsProcessUp: false };
 
     private static bool IsLost(Plan plan, string name) =>
         plan.Nodes.Any(node => node.Name == name && node is { IsUnclean: true });
@@ -168,7 +178,7 @@ internal static class HealthRules
     public static IEnumerable<FencingRecord> UnloggedFailures(ReplicaView view) => view.IsActive
         ? [] : LastFailures(view.UnloggedFencing).Where(record => !view.LinkMembers.Contains(record.Target)
             && !(view.Cib.Status.Find(record.Target) is { } state
-                && (state.Expected == "down" || record.CompletedAt < state.ProcessSince)));
+                && (state is { Expected: "down", ProcessSince: 0 } || record.CompletedAt < state.ProcessSince)));
 
     private static IEnumerable<FencingRecord> LastFailures(ValueList<FencingRecord> records) => records
         .Where(record => record.State != FencingState.Pending)

@@ -39,7 +39,8 @@ internal static class PreviewView
         var members = TopLevelParents(cib.Configuration);
         var fenced = FencedOnResume(cib, change, now);
         var actions = fenced.Select(node => $"fence {node}     {WhyFenced(cib, node)}").ToList();
-        var touched = new List<string>();
+        var (touched, restarts) = (new List<string>(), new List<string>());
+        var isRestart = change is CibChange.SetMeta { Name: RestartRequests.Attribute, Value: not null };
         foreach (var action in InOrder(plan.Graph).Where(action =>
             action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
             && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
@@ -47,7 +48,11 @@ internal static class PreviewView
             var task = action.Kind == ActionKind.Fence && change is CibChange.RequestFencing { Record: var record }
                 && record.Target == action.Node ? record.Action : action.Task;
             actions.Add(StepView.Phrase(task, action.ResourceId, action.Node, 0)
-                + (action.Reason.Length > 0 ? $"     {ReasonOf(plan, action)}" : ""));
+                + (action.Reason.Length > 0 && !isRestart ? $"     {ReasonOf(plan, action)}" : ""));
+            if (isRestart && action.Task == OperationName.Stop)
+            {
+                restarts.Insert(0, StepView.Phrase(OperationName.Start, action.ResourceId, action.Node, 0));
+            }
 
             // Moving a fence device does not disrupt any service.
             if (action.Task is OperationName.Stop or OperationName.Demote && action.Agent is not { IsFencing: true })
@@ -60,10 +65,11 @@ internal static class PreviewView
             new PlanReply
             {
                 Changes = [],
-                Actions = actions,
+                Actions = [.. actions, .. restarts],
                 Summary = QuorumLoss(cib, change) ?? (fenced.Count > 0 ? $"{string.Join(", ", fenced)} would be fenced."
-                    : actions.Count == 0 ? "Nothing would be started, stopped or moved." : SummaryOf(plan.Graph))
-                    + (EndsMaintenance(change) ? ProbeWarning : ""),
+                    : actions.Count == 0 ? "Nothing would be started, stopped or moved."
+                    : SummaryOf(plan.Graph, restarts.Count))
+                    + (EndsMaintenance(change) ? ProbeWarning : "") + LaterStarts(plan),
                 Revision = applied.Cib.Revision,
             },
             applied.Refusal,
@@ -73,6 +79,13 @@ internal static class PreviewView
     /// <summary>Appends warnings to a plan's summary, for clients that show only the plan.</summary>
     public static PlanReply WithWarnings(PlanReply plan, IEnumerable<string> warnings) =>
         plan with { Summary = plan.Summary + string.Concat(warnings.Select(text => $" Warning: {text.TrimEnd('.')}.")) };
+
+    // The starts that follow the clearing of failures or history are only in the next plan.
+    private static string LaterStarts(Plan plan) => plan.Resources
+        .Where(one => one is { IsWanted: true, Targets.IsEmpty: true } && plan.Graph.Actions.Any(action =>
+            action is { Kind: ActionKind.Event, NeedsNewPlan: true } && InstanceId.ResourceOf(action.ResourceId) == one.Id))
+        .Select(one => one.Id).ToList() is [_, ..] ids
+        ? $" The cluster then tries again to start {string.Join(", ", ids)}." : "";
 
     private static bool EndsMaintenance(CibChange change) => change switch
     {
@@ -160,7 +173,7 @@ internal static class PreviewView
             now).Reply;
     }
 
-    private static string SummaryOf(TransitionGraph graph)
+    private static string SummaryOf(TransitionGraph graph, int laterStarts)
     {
         int Count(string task) => graph.Actions.Count(action => action.Task == task && IsRealAction(action));
 
@@ -172,7 +185,7 @@ internal static class PreviewView
             (Count(OperationName.Promote), "promotion"), (Count(OperationName.ReloadAgent), "reload"),
         ];
         static string Counted(int count, string name) => $"{count} {name}{(count == 1 ? "" : "s")}";
-        return $"{Counted(Count(OperationName.Stop) - migrations, "stop")}, {Counted(Count(OperationName.Start), "start")}"
+        return $"{Counted(Count(OperationName.Stop) - migrations, "stop")}, {Counted(Count(OperationName.Start) + laterStarts, "start")}"
             + $"{string.Concat(others.Where(one => one.Count > 0).Select(one => $", {Counted(one.Count, one.Name)}"))}.";
     }
 

@@ -166,8 +166,10 @@ internal static class StatusView
             yield return new AttentionReply("The cluster is in maintenance mode. Resources are not started, stopped or monitored.", "ha resume");
         }
 
+        // Without an epoch, the committed state of a node that must be fenced may be older than its last join.
         foreach (var node in plan.Nodes.Where(node => !node.IsOnline || node.IsUnclean || node.IsStandby
-            || (node.IsMaintenance && !isPaused)))
+            || (node.IsMaintenance && !isPaused))
+            .ExceptBy(HealthRules.UnloggedFailures(view).Select(record => record.Target), node => node.Name))
         {
             yield return node.Code == Cause.OnFailStandby
                 ? new AttentionReply($"{node.Name} is in standby: {node.Reason}", FeasibilityView.CleanupCommand(cib, node.Name))
@@ -179,7 +181,7 @@ internal static class StatusView
                     state.IsMember == true ? $"Run 'systemctl start ha' on {node.Name}."
                         : $"Power on {node.Name} or repair its network, and check that ha is running there.")
                 : new AttentionReply(
-                    $"{node.Name} is {(node.IsMaintenance ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}",
+                    $"{node.Name} is {(node.IsMaintenance && !isPaused ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}",
                     SuggestedCommand(view, node));
         }
 
@@ -254,7 +256,7 @@ internal static class StatusView
     private static string SuggestedCommand(ReplicaView view, NodePlan node) =>
         NodeExplanations.NeedsStart(view, node) ? $"Power on {node.Name} if it is off, and run 'systemctl start ha' there."
         : node.IsStandby ? $"ha node undrain {node.Name}"
-        : node.IsMaintenance ? $"ha node maintenance {node.Name} --off"
+        : node.IsMaintenance && !IsInMaintenance(view.Cib) ? $"ha node maintenance {node.Name} --off"
         : node.IsUnclean ? $"ha why {node.Name}"
         : "";
 

@@ -7,6 +7,9 @@ public static class RestartRequests
     /// <summary>The name of the meta attribute.</summary>
     public const string Attribute = "restart-requested";
 
+    /// <summary>The reason of the move that keeps a restarted resource on its node.</summary>
+    public const string MoveReason = "restart on the same node";
+
     private const string TargetRole = "target-role";
 
     /// <summary>Returns the resources whose restart is requested.</summary>

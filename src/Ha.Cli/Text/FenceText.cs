@@ -66,7 +66,8 @@ internal static class FenceText
         {
             var took = record.Seconds is { } seconds ? $"after {StatusText.FormatAge(seconds)}" : "(in progress)";
             var by = record.By.Length == 0 ? "" : $" by {record.By}";
-            var device = record.Device.Length == 0 ? "" : $" with {record.Device}";
+            var device = record.Device.Length == 0 ? "" : record.Device == "a person" ? ", confirmed manually"
+                : $" with {record.Device}";
             var symbol = record.State switch { "succeeded" => "✔", "pending" => "…", _ => "✘" };
             text.Append($"{symbol} {record.At}  {record.Action} {record.Node}  {record.State} {took}{by}{device}\n");
             text.Append($"    {record.Reason}{(record.Origin.Length == 0 ? "" : $" (requested by {record.Origin})")}\n");

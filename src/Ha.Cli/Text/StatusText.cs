@@ -42,7 +42,10 @@ internal static class StatusText
     /// <summary>Formats a one-line summary with performance data, in the style of a Nagios plugin.</summary>
     public static string OneLine(StatusReply status)
     {
-        var worst = status.Attention.Count > 0 ? $" - {status.Attention[0].Text}" : "";
+        var down = string.Join(", ", status.Resources.Where(one => one.Down).Select(one => one.Id));
+        var worst = (down.Length > 0 || status.Attention.Count > 0 ? " -" : "")
+            + (down.Length > 0 ? $" Not available: {down}." : "")
+            + (status.Attention.Count > 0 ? $" {status.Attention[0].Text}" : "");
         return $"{status.State}{worst} | nodes={status.NodesOnline};;;0;{status.NodesTotal} revision={status.Revision}";
     }
 

@@ -40,7 +40,7 @@ internal static class FenceCommands
         };
         command.SetAction((parsed, cancel) => WithCib(parsed, node, file, cancel, (call, found, only) =>
         {
-            var reply = FenceView.Targets(found.Cib.Configuration, only);
+            var reply = FenceView.Targets(found.Cib, only);
             call.Print(reply, ReplyJson.Default.FenceTargetsReply, FenceText.Targets);
             return Task.FromResult(reply.Covered ? ExitCode.Ok : ExitCode.Failed);
         }));

@@ -181,6 +181,7 @@ internal sealed class EventLog
             [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")],
         CibChange.SetTicket set =>
             [New("config", $"{committed.Principal} changed ticket {set.Id}: {Shown(set.Attributes)}{ReasonSuffix(set.Reason)}")],
+        CibChange.RequestMove { Reason: RestartRequests.MoveReason } => [],
         CibChange.RequestMove move =>
             [New("config", $"{committed.Principal} requested a move of {move.ResourceId}{(move.ToNode is null ? " to another node" : $" to {move.ToNode}")}{ReasonSuffix(move.Reason)}")
                 with { Resource = move.ResourceId }],

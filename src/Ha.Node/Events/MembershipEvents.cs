@@ -9,6 +9,9 @@ internal sealed class MembershipEvents
 {
     private readonly HashSet<string> _left = new(StringComparer.Ordinal);
 
+    // The hosts that were up without their daemon in the last epoch, and may be running resources.
+    private List<string> _withoutDaemon = [];
+
     // The members of the last epoch, sorted so that all nodes produce events in the same order. Null until an epoch is
     // known.
     private List<string>? _members;
@@ -39,6 +42,9 @@ internal sealed class MembershipEvents
             _members = hosts.Count == 0 ? null : [.. members.Select(node => node.Name).Order(StringComparer.Ordinal)];
             _coordinator = before.Nodes
                 .FirstOrDefault(node => node.Id == before.CoordinatorId || node.Name == before.CoordinatorId)?.Name;
+
+            _withoutDaemon =
+                [.. hosts.Except(members).Where(node => node.Expected == "member").Select(node => node.Name)];
 
             // These nodes have shut down cleanly, but no epoch without them has started yet.
             _left.Clear();
@@ -82,11 +88,12 @@ internal sealed class MembershipEvents
 
         List<string> now = [.. start.Members.Select(member => member.Node).Order(StringComparer.Ordinal)];
         var before = _members ?? now;
-        var gone = before.Except(now, StringComparer.Ordinal).Where(node => !_left.Contains(node)).Select(node =>
+        var missing = before.Union(_withoutDaemon).Except(now).Except(_left).Order(StringComparer.Ordinal).ToList();
+        var gone = missing.Where(node => !start.Ring.Contains(node) || !_withoutDaemon.Contains(node)).Select(node =>
             (node, start.Ring.Contains(node) ? $"the ha daemon on {node} dropped out of the cluster, but its host is up" : $"{node} was lost"));
         var came = now.Except(before, StringComparer.Ordinal).Select(node => (node, $"{node} joined"));
         IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came];
-        (_members, _coordinator) = (now, start.Coordinator);
+        (_members, _coordinator, _withoutDaemon) = (now, start.Coordinator, missing.FindAll(start.Ring.Contains));
         _left.Clear();
         return news;
     }

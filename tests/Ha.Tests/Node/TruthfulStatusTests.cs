@@ -76,6 +76,24 @@ public sealed class TruthfulStatusTests : IDisposable
         Assert.Empty(ConfigurationDiff.Of(stored, Read(Base)));
     }
 
+    [Theory]
+    [InlineData("", "stop 300s")]
+    [InlineData("resources.web.agent = \"systemd:web\"", "start 100s, stop 100s")]
+    [InlineData("resources.web.op.stop.timeout = 5s", "stop 5s")]
+    [InlineData("op-defaults.timeout = 30s", "")]
+    public void A_suggested_timeout_applies_only_if_it_is_longer_and_none_is_configured(string more, string timeouts)
+    {
+        var stored = DefaultMonitors.AddTo(Read(Base + more), agent => new AgentMetadata
+        {
+            Agent = agent,
+            Actions = [new() { Name = "start", Timeout = TimeSpan.FromSeconds(10) }, new() { Name = "stop", Timeout = TimeSpan.FromMinutes(5) }],
+        });
+        Assert.Equal(timeouts, string.Join(", ", stored.Resources.OfType<Primitive>().First(one => one.Id == "web").Operations
+            .Where(one => one.Name != "monitor").Select(one => $"{one.Name} {one.Attributes["timeout"]}")));
+        Assert.Same(stored, DefaultMonitors.AddTo(stored));
+        Assert.Empty(ConfigurationDiff.Of(stored, Read(Base + more)));
+    }
+
     [Fact]
     public void A_default_monitor_is_added_without_restarting_the_resource()
     {
@@ -123,6 +141,7 @@ public sealed class TruthfulStatusTests : IDisposable
         _world.Apply(new CibChange.StartEpoch(3, [new EpochMember("n2", "n2")], ["n2"], "n2", [], _world.Now));
         _world.Apply(new CibChange.StartEpoch(4, [new EpochMember("n2", "n2")], ["n1", "n2"], "n2", [], _world.Now));
         Assert.True(StatusOf(Active()).Resources[0].Down);
+        Assert.StartsWith("DOWN - Not available: web. ", StatusText.OneLine(StatusOf(Active())), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -227,11 +246,25 @@ public sealed class TruthfulStatusTests : IDisposable
     {
         Begin(more);
         _world.Do($"meta {name} {RestartRequests.Attribute} true", "");
-        Assert.Empty(RestartRules.Completed(Plan(), _world.Cib));
+        Assert.Empty(RestartRules.Completed(Plan(), _world.Cib, 0));
         Assert.Equal("stop web n1", _world.Do("settle", ""));
         Assert.Equal("DEGRADED", StatusOf(Active()).State);
-        Assert.Equal([new CibChange.SetMeta(name, RestartRequests.Attribute, null, "")], RestartRules.Completed(Plan(), _world.Cib));
+        Assert.Equal([new CibChange.SetMeta(name, RestartRequests.Attribute, null, "")], RestartRules.Completed(Plan(), _world.Cib, 0));
         _world.Do($"meta {name} {RestartRequests.Attribute} -", "");
+        Assert.StartsWith("start web n1", _world.Do("settle", ""), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_restart_is_previewed_and_carried_out_on_the_same_node()
+    {
+        const string Sticky = "rsc-defaults.resource-stickiness = 100\n";
+        Begin(Sticky);
+        _world.Do("cluster", $"{Base}{Sticky}constraints.location.there.node = n2");
+        var request = new CibChange.SetMeta("web", RestartRequests.Attribute, "true", "");
+        Assert.Equal(["stop web on n1", "start web on n1"], PreviewView.Of(_world.Cib, request, _world.Now).Reply.Actions);
+        _world.Apply(request);
+        Assert.Equal("stop web n1", _world.Do("settle", ""));
+        RestartRules.Completed(Plan(), _world.Cib, _world.Now).ToList().ForEach(change => _world.Apply(change));
         Assert.StartsWith("start web n1", _world.Do("settle", ""), StringComparison.Ordinal);
     }
 

@@ -112,8 +112,8 @@ internal static class NodeCauses
     };
 
     private static string GoneText(PolicyRun run, PolicyNode node) => node.State is { ProcessSince: > 0 and var since }
-        ? string.Create(CultureInfo.InvariantCulture, $"its ha daemon has been down for {run.Now - since} s")
-        : "its ha daemon is down";
+        ? string.Create(CultureInfo.InvariantCulture, $"its ha daemon has been out of the cluster for {run.Now - since} s")
+        : "its ha daemon is not in the cluster";
 
     private static string FailedText(PolicyRun run, PolicyNode node, string reason)
     {

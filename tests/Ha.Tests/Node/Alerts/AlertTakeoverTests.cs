@@ -174,7 +174,7 @@ public sealed partial class AlertTakeoverTests
         Commit(Epoch("n2", "n2"));
         Pass(TimeSpan.FromSeconds(1), () => _receivers.Count("ana@x") == 4);
         Pass(TimeSpan.FromSeconds(10), () => true);
-        Assert.Equal(["n1 is a member", "n2 is a member", "start of a1 on n2: no", "n1 is lost"], _receivers.Of("ana@x"));
+        Assert.Equal(["n1 is a member", "n2 is a member", "start of a1 on n2: no", "n1 left the cluster cleanly"], _receivers.Of("ana@x"));
     }
 
     [Fact]
@@ -267,6 +267,7 @@ public sealed partial class AlertTakeoverTests
             Until(() => _receivers.Count("ana@x") >= expected.Count - 2 && _receivers.Count("http://x") >= expected.Count - 2);
             if (random.Next(2) == 0)
             {
+                expected[^2] = $"{goes} left the cluster cleanly";
                 Commit(new CibChange.LeaveNode(goes, 1));
                 await _desks[goes].Leave();
             }

@@ -1,0 +1,86 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Api.Alerts;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Node.Alerts;
+using Ha.Node.Events;
+using Ha.Policy;
+using Ha.Tests.Policy;
+
+namespace Ha.Tests.Node;
+
+/// <summary>What events, alerts and the status report about a host that is up while its daemon is not a member.</summary>
+public sealed class HostWithoutDaemonTests
+{
+    private readonly PolicyWorld _world = new(0);
+    private readonly EventLog _events = new();
+    private long _index;
+
+    public HostWithoutDaemonTests()
+    {
+        _world.Do("cluster", """
+            cluster { name = t }
+            nodes { n1 { id = 1 }, n2 { id = 2 } }
+            fencing { power { agent = fence_lab, targets = [n1, n2] } }
+            resources { web { agent = "ocf:lab:web" } }
+            constraints.location.there { rsc = web, node = n1, score = 50 }
+            """);
+        _world.Do("join n1 n2", "");
+        _world.Do("settle", "");
+    }
+
+    [Fact]
+    public void The_loss_of_the_host_is_an_event_and_its_return_is_no_all_clear()
+    {
+        Assert.Equal("", Epoch(["n2"], ["n1", "n2"]));
+        Assert.Equal("n1 is lost", Epoch(["n2"], ["n2"]));
+        Assert.Equal("n1 was lost", _events.After(0)[^1].Text);
+        Assert.Equal("n1 is reachable, but its ha daemon has not joined", Epoch(["n2"], ["n1", "n2"]));
+        Assert.True(IsDown());
+    }
+
+    [Fact]
+    public void A_daemon_restart_is_no_outage_on_a_host_that_once_came_up_before_its_daemon()
+    {
+        Epoch(["n2"], ["n2"]);
+        Epoch(["n2"], ["n1", "n2"]);
+        Epoch(["n1", "n2"], ["n1", "n2"]);
+        Epoch(["n2"], ["n1", "n2"]);
+        Assert.False(IsDown());
+    }
+
+    [Fact]
+    public void A_node_that_shut_down_is_a_member_again_only_when_its_daemon_has_joined()
+    {
+        Commit(new CibChange.LeaveNode("n1", _world.Now));
+        Assert.Equal("n1 left the cluster cleanly", Epoch(["n2"], ["n2"]));
+        Assert.Equal("", Epoch(["n2"], ["n1", "n2"]) + Epoch(["n1", "n2"], ["n1", "n2"]));
+        Assert.Equal("n1 is a member", Commit(new CibChange.ReportNode("n1", "new", [], 0, _world.Now)));
+    }
+
+    [Fact]
+    public void The_resources_of_a_node_that_is_left_out_are_down()
+    {
+        Epoch(["n2"], ["n1", "n2"]);
+        Assert.False(IsDown());
+        Assert.True(IsDown(new PeerProblem("n1", PeerProblemKind.LeftOut, "")));
+    }
+
+    private bool IsDown(params ValueList<PeerProblem> problems) => StatusView.Of(
+        new ReplicaView("n2", _world.Cib, new EpochState.Active(1, ["n2"], "n2"), 9, ["n2"]) { PeerProblems = problems },
+        PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now, new LocalFacts { Events = () => _events.After(0) })
+        .Resources.Single(one => one.Id == "web").Down;
+
+    private string Epoch(ValueList<string> daemons, ValueList<string> hosts) => Commit(new CibChange.StartEpoch(
+        _index + 2, [.. daemons.Select(node => new EpochMember(node, node))], hosts, "n2", [], _world.Now));
+
+    // Returns the texts of the alerts.
+    private string Commit(CibChange change)
+    {
+        var before = _world.Cib.Status;
+        _world.Apply(change);
+        _events.Add([new CommittedChange(++_index, 0, "", "", change, "")], DateTimeOffset.UnixEpoch, before);
+        return string.Join("; ", AlertChecks.Of(change, before, _world.Cib.Status).Select(AlertText.Of));
+    }
+}
