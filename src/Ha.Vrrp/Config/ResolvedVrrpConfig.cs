@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Vip;
 using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Protocol;
@@ -23,6 +24,9 @@ public sealed record ResolvedVrrpConfig(
         .Concat(Routers.SelectMany(router => router.Settings.Addresses).Select(address => address.Interface))
         .Where(name => name.Length > 0).Distinct(StringComparer.Ordinal);
 
+    /// <summary>The names of the routers that <see cref="Without"/> has removed.</summary>
+    public ValueList<string> Omitted { get; init; }
+
     /// <summary>Returns the configuration without the sync groups of the named routers.</summary>
     public ResolvedVrrpConfig Without(IReadOnlyCollection<string> names)
     {
@@ -33,7 +37,8 @@ public sealed record ResolvedVrrpConfig(
             routers.AddRange(Routers.Skip(group.First).Take(group.Count));
         }
 
-        return this with { Routers = routers, Groups = groups };
+        var omitted = Routers.Except(routers).Select(router => router.Source.Id).Distinct().ToValueList();
+        return this with { Routers = routers, Groups = groups, Omitted = omitted };
     }
 
     /// <summary>Returns the index of the router that another configuration's router continues after a reload; -1 if

@@ -15,6 +15,9 @@ internal sealed record VrrpReply
 
     public required IReadOnlyList<VrrpRouterReply> Routers { get; init; }
 
+    /// <summary>The routers that wait for an interface or a source address; null if there are none.</summary>
+    public IReadOnlyList<string>? Waiting { get; init; }
+
     public required VrrpHostReply Timing { get; init; }
 
     /// <summary>The number of IP protocol 112 packets that matched no router, such as CARP packets.</summary>

@@ -21,6 +21,7 @@ internal static class VrrpView
         {
             Host = host,
             Routers = [.. config.Routers.Index().Select(item => RouterOf(config, item.Index, link, checks, now))],
+            Waiting = config.Omitted.IsEmpty ? null : [.. config.Omitted],
             Timing = TimingOf(link),
             Foreign = link.UnmatchedPackets,
         };
@@ -34,6 +35,11 @@ internal static class VrrpView
         {
             text.Append(CultureInfo.InvariantCulture,
                 $"{router.Id,-20} {router.Role,-8} {router.Priority,8}  {router.Vrid,4}  {router.Interface,-15}  {FormatDuration(router.Since),-10}  {string.Join(' ', router.Addresses)}\n");
+        }
+
+        foreach (var name in reply.Waiting ?? [])
+        {
+            text.Append(CultureInfo.InvariantCulture, $"{name,-20} waiting for an interface or address; see the journal\n");
         }
 
         return text.ToString();
