@@ -2,6 +2,7 @@ using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Api;
 
@@ -42,6 +43,24 @@ internal abstract record GuardVerdict
 /// turns the verdict into its own message and exit code.</summary>
 internal static class ChangeGuard
 {
+    /// <summary>Returns why a cleanup must wait, or null. It would delete the records of a live migration, and the target
+    /// could then be probed before the resource has arrived there.</summary>
+    public static string? WhyCleanupMustWait(Cib cib, CibChange change, long now)
+    {
+        if (change is not CibChange.Cleanup)
+        {
+            return null;
+        }
+
+        static int CountOf(Cib state, string id) => state.Status.Nodes.Count(node => node.HistoryOf(id) is not null);
+        var after = CibChanges.Apply(cib, change).Cib;
+        return PolicyEngine.Plan(cib, now, withReasons: false).Graph.Actions.FirstOrDefault(action =>
+            action.Task is OperationName.MigrateTo or OperationName.MigrateFrom
+            && CountOf(after, action.ResourceId) < CountOf(cib, action.ResourceId)) is { ResourceId: var id }
+            ? $"{id} is being migrated, and a cleanup now could start it twice. Try again when the migration has finished."
+            : null;
+    }
+
     /// <summary>Applies the change to a copy of the CIB and checks the resulting plan.</summary>
     /// <param name="cib">The node's committed state.</param>
     /// <param name="isActive">True if the node is in an active epoch.</param>

@@ -33,7 +33,7 @@ internal static class UsageErrors
         if (lines.Count == 0)
         {
             lines.AddRange(parsed.Errors.Select(error => error.SymbolResult is { Tokens.Count: > 0 } or OptionResult
-                ? Text(error.Message)
+                ? Text(error.Message.Replace("\n\t", " ", StringComparison.Ordinal))
                 : Missing(command, error)));
         }
 
@@ -73,7 +73,9 @@ internal static class UsageErrors
 
         var taken = command.Arguments.Count == 0 ? "no arguments"
             : $"only {string.Join(' ', command.Arguments.Select(argument => argument.Name.ToUpperInvariant()))}";
-        return $"Unexpected argument '{Text(first)}'. '{NameOf(command)}' takes {taken}.";
+        return $"Unexpected argument '{Text(first)}'. '{NameOf(command)}' takes {taken}."
+            + (first is "resource" or "stonith" ? PcsCrmHints.Hint("", tokens)
+                : command.Name == "move" ? $" To choose the node, use '--to {Text(first)}'." : "");
     }
 
     private static string Missing(Command command, ParseError error) =>

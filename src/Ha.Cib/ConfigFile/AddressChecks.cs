@@ -30,6 +30,22 @@ public static class AddressChecks
         return (configuration, diagnostics) => Check(configuration, parameters, diagnostics);
     }
 
+    /// <summary>Returns why a node cannot use one of these addresses, or null if no resource manages any.</summary>
+    public static string? WhyNotNodeAddress(Configuration configuration, IEnumerable<IPAddress> addresses) => (
+        from primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .Select(configuration.WithTemplate)
+        let name = primitive.Agent switch
+        {
+            { Class: "ha", Type: "vip" } => "ip",
+            { Class: "ha", Type: "virtual-router" } => "addresses",
+            var agent => s_parameters.GetValueOrDefault(agent?.ToString() ?? ""),
+        }
+        from pair in primitive.Parameters.SelectMany(set => set.Values)
+        where pair.Name == name
+        from address in AddressesIn(pair.Value ?? "").Intersect(addresses)
+        select $"{address} is the virtual IP of the resource {primitive.Id}, so the node would lose it when that resource moves. Use the host's own address.")
+        .FirstOrDefault();
+
     private static void Check(
         Configuration configuration, Dictionary<string, string> parameters, DiagnosticList diagnostics)
     {

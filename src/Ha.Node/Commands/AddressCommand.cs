@@ -5,6 +5,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Engine;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
 using Ha.Node.Hosts;
@@ -63,6 +64,12 @@ internal static class AddressCommand
             return call.Fail(ExitCode.Usage, error);
         }
 
+        if (AddressChecks.WhyNotNodeAddress(session.Cib.Configuration, changed.SelectMany(node => node.Addresses))
+            is { } virtualAddress)
+        {
+            return call.Fail(ExitCode.Refused, virtualAddress);
+        }
+
         // An online node that lacks its new address would lose contact and be fenced.
         foreach (var node in changed.Where(node => session.Present.Contains(node.Name)))
         {
@@ -88,7 +95,7 @@ internal static class AddressCommand
             ? $"Would change the addresses to {text}."
             : $"The cluster now uses {text}. " + (offline.Count > 0
                 ? $"Run the same command on {string.Join(", ", offline)} before you start ha there. {Apply}"
-                : $"Check 'ha status' before you remove the old address from the host. {Apply}"));
+                : $"Check 'ha status' before you remove the old address from the host. If both are in one IPv4 subnet, first run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, or the kernel removes both. {Apply}"));
     }
 
     private static async Task<int> WriteFile(MemberSession session, List<EngineNode> changed)

@@ -4,6 +4,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Engine;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
 
@@ -221,6 +222,11 @@ internal static class MembershipCommands
         if (NodeListChecks.FirstErrorOfNew(after) is { Length: > 0 } listError)
         {
             return session.Call.Fail(ExitCode.Usage, listError);
+        }
+
+        if (AddressChecks.WhyNotNodeAddress(session.Cib.Configuration, node.Addresses) is { } virtualAddress)
+        {
+            return session.Call.Fail(ExitCode.Refused, virtualAddress);
         }
 
         // The list is checked again for each attempt, because a concurrent request may have taken the address.

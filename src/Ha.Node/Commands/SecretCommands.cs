@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.Cli;
 using Ha.InformationBase.Model;
 using Ha.Node.Hosts;
@@ -73,11 +74,14 @@ internal static class SecretCommands
     }
 
     // Returns the resources, templates and alerts that refer to a secret; none if no daemon answers.
-    private static async Task<List<string>> UsersOf(Invocation call, string name, CancellationToken cancel)
+    private static async Task<List<string>> UsersOf(
+        Invocation call, string name, CancellationToken cancel, bool hasFailed = false)
     {
         using var client = call.Connect();
         return File.Exists(call.Socket) && (await client.ReadCib(cancel)).Cib is { } cib
-            ? SecretUses.Of(cib.Configuration, name) : [];
+            ? SecretUses.Of(cib.Configuration, name)
+                .FindAll(id => !hasFailed || FailCounts.Of(cib).Any(count => count.Resource == id))
+            : [];
     }
 
     private static async Task<int> Send(Invocation call, HostRequest request, string? state, CancellationToken cancel)
@@ -88,6 +92,8 @@ internal static class SecretCommands
             return call.Fail(error);
         }
 
+        var failed = answers is null || request.Value is null ? []
+            : await UsersOf(call, request.Name, cancel, hasFailed: true);
         return await WithList(call, state, answers is not null, cancel, (directory, list) =>
         {
             answers ??= [SecretSharing.SetLocal(new SharedSecretFile(directory), Environment.MachineName, request)];
@@ -102,7 +108,8 @@ internal static class SecretCommands
             call.Print(
                 list() with { Changed = !request.IsDryRun && answers.Any(answer => answer.Changed), Nodes = answers },
                 ReplyJson.Default.SecretsReply, _ => "");
-            call.Note(string.Join('\n', SecretText.Of(request, answers, hasDaemon: error is null)));
+            call.Note(string.Join('\n', SecretText.Of(request, answers, hasDaemon: error is null).Concat(
+                failed.Select(id => $"{id} uses this secret and has failed before. To retry it, run 'ha cleanup {id}'."))));
             return answers.Any(answer => answer.State == HostAnswer.Failed) ? ExitCode.Failed : ExitCode.Ok;
         });
     }

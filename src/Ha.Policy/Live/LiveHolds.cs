@@ -63,10 +63,10 @@ internal sealed class LiveHolds
     }
 
     /// <summary>Returns true for a probe of a daemon that has just started. Stops on its node wait for it, except if
-    /// the resource was renamed.</summary>
+    /// the resource may have been renamed.</summary>
     public static bool IsFirstProbe(PolicyRun run, PolicyAction probe) =>
         run.Now < probe.Node?.State?.ProcessSince + LiveInput.DaemonGraceSeconds
-        && !RenamedResources.HasOldName(run.Cib, probe);
+        && !RenamedResources.HasOldName(run.Cib, probe) && !RenamedResources.HasStartedRemoved(run, probe.Node!);
 
     /// <summary>The live migrations whose source has not been stopped yet.</summary>
     public List<OpenMigration> Migrations { get; }
@@ -195,7 +195,7 @@ internal sealed class LiveHolds
 
     // RenameOrders runs such a probe after stops that may wait for the probes on other nodes.
     private bool WaitsForOldName(PolicyAction probe) => !IsFirstProbe(_run, probe) && _run.Resources.Any(
-        old => old.IsRemoved && old.Agent?.Type == probe.Resource!.Agent?.Type && old.ActiveOn.Contains(probe.Node!));
+        old => old.IsRemoved && old.ActiveOn.Contains(probe.Node!));
 
     private void AddBackOff(PolicyAction action, PolicyResource resource, PolicyNode node, List<Hold> holds)
     {

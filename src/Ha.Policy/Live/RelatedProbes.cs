@@ -28,10 +28,9 @@ internal sealed class RelatedProbes
 
         // A probe that waits for another action might wait for this stop; see also RenameOrders.
         var renaming = run.Resources.Where(resource => resource.IsRemoved)
-            .SelectMany(resource => resource.ActiveOn.Select(node => (node, resource.Agent?.Type))).ToHashSet();
+            .SelectMany(resource => resource.ActiveOn).ToHashSet();
         _probes = probes
-            .Where(probe => !renaming.Contains((probe.Node!, probe.Resource!.Agent?.Type))
-                && GraphSelection.InputsOf(probe).Count == 0)
+            .Where(probe => !renaming.Contains(probe.Node!) && GraphSelection.InputsOf(probe).Count == 0)
             .ToLookup(probe => RootOf(probe.Resource!));
     }
 

@@ -7,7 +7,8 @@ namespace Ha.Policy.Live;
 /// name probed.</summary>
 /// <remarks>The scheduler sees an unrelated removed resource and a new one. The probe would find the service running,
 /// and the monitor would then count the stop of the old name as a failure. A file system would also be unmounted under
-/// its users. A new resource counts as renamed if a removed one with the same agent type stops on its node.</remarks>
+/// its users. A new resource counts as renamed if a removed one stops on its node, because the agent and the
+/// parameters may have changed too.</remarks>
 internal static class RenameOrders
 {
     /// <summary>Returns the graph with the additional orderings.</summary>
@@ -17,7 +18,7 @@ internal static class RenameOrders
         var orphanStops = synapses.Select(synapse => synapse.Action)
             .Where(action => action is { IsPseudo: false, Resource: { IsRemoved: true, Parent: null } }
                 && action.Is(Tasks.Stop))
-            .ToLookup(stop => (stop.Node, stop.Resource!.Agent?.Type));
+            .ToLookup(stop => stop.Node);
         if (orphanStops.Count == 0)
         {
             return synapses;
@@ -25,16 +26,15 @@ internal static class RenameOrders
 
         // The stops of a daemon that has just started wait for its probes, so the reverse order would be a deadlock.
         var probes = synapses.Select(synapse => synapse.Action)
-            .Where(action => action is { IntervalMs: 0, Resource: { IsRemoved: false } added }
-                && action.Is(Tasks.Monitor) && orphanStops.Contains((action.Node, added.Agent?.Type))
-                && !LiveHolds.IsFirstProbe(run, action))
+            .Where(action => action is { IntervalMs: 0, Resource: { IsRemoved: false } }
+                && action.Is(Tasks.Monitor) && orphanStops.Contains(action.Node) && !LiveHolds.IsFirstProbe(run, action))
             .ToHashSet();
-        var renamed = probes.SelectMany(probe => orphanStops[(probe.Node, probe.Resource!.Agent?.Type)]).ToHashSet();
+        var renamed = probes.SelectMany(probe => orphanStops[probe.Node]).ToHashSet();
         var dependents = StopsAfter(probes, synapses).Except(renamed).ToHashSet();
         return synapses.ConvertAll(synapse => synapse with
         {
             Inputs = probes.Contains(synapse.Action)
-                ? [.. synapse.Inputs, .. orphanStops[(synapse.Action.Node, synapse.Action.Resource!.Agent?.Type)]]
+                ? [.. synapse.Inputs, .. orphanStops[synapse.Action.Node]]
                 : renamed.Contains(synapse.Action)
                 ? [.. synapse.Inputs, .. dependents.Where(stop => !stop.IsPseudo && stop.Node == synapse.Action.Node)]
                 : dependents.Contains(synapse.Action) ? [.. synapse.Inputs.Where(input => !probes.Contains(input))]

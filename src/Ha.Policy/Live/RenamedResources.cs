@@ -26,6 +26,11 @@ public static class RenamedResources
         !cib.Status.Former.IsEmpty && probe.Node?.State is { } state && ActivityChecks.PossiblyRunning(state)
             .Any(old => ServiceIdentity.NewNameOf(cib, old) == probe.Resource!.Source.Id);
 
+    /// <summary>Returns true if the node's current daemon has started a resource that was removed since.</summary>
+    internal static bool HasStartedRemoved(PolicyRun run, PolicyNode node) => !run.Cib.Status.Former.IsEmpty
+        && run.Resources.Any(old => old.IsRemoved && node.State?.HistoryOf(old.HistoryId) is { } history
+            && history.Entries.Any(entry => entry.Operation == OperationName.Start));
+
     /// <summary>Returns the managed resources that run on a node where they also run under a removed name.</summary>
     internal static List<string> NewNames(Cib cib, NodeState state)
     {

@@ -1,5 +1,6 @@
 using Ha.Actors.Execution;
 using Ha.Actors.Replication;
+using Ha.Api;
 using Ha.Api.Views;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
@@ -40,6 +41,38 @@ public sealed class RunningChangeTests
         Begin(Guest, "move vm n2", progress);
         var preview = PreviewView.Of(_world.Cib, new CibChange.SetMeta("vm", "target-role", "Stopped", ""), _world.Now);
         Assert.StartsWith("stop vm on n2", Assert.Single(preview.Reply.Actions), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_corrected_parameter_ends_the_ban_after_a_start_that_found_something_missing()
+    {
+        Begin(Guest, "meta vm target-role Stopped", "settle", "meta vm target-role Started", "answer start vm on n1 missing",
+            "answer start vm on n2 missing", "settle");
+        var change = new CibChange.SetConfiguration(Read(Guest + "resources.vm.params.level = 2"), "", null, "");
+        Assert.EndsWith("tries again to start vm.", PreviewView.Of(_world.Cib, change, _world.Now).Reply.Summary, StringComparison.Ordinal);
+        _world.Apply(change);
+        Assert.Contains("start vm n1", _world.Do("settle", ""), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("ha:vip", "192.0.2.100", true)]
+    [InlineData("ocf:heartbeat:IPaddr2", "192.0.2.100", true)]
+    [InlineData("ha:vip", "192.0.2.11", false)]
+    public void A_node_cannot_take_a_virtual_IP_as_its_address(string agent, string address, bool isRefused) => Assert.Equal(
+        isRefused,
+        AddressChecks.WhyNotNodeAddress(
+            Read(Guest + $"resources.ip {{ agent = \"{agent}\", params.ip = 192.0.2.100 }}"), [System.Net.IPAddress.Parse(address)]) is not null);
+
+    [Theory]
+    [InlineData("pass 0", true)]
+    [InlineData("begin", true)]
+    [InlineData("settle until migrate_to vm n1", true)]
+    [InlineData("settle", false)]
+    public void A_cleanup_is_refused_during_a_migration(string progress, bool isRefused)
+    {
+        Begin(Guest, "move vm n2", progress);
+        Assert.Equal(
+            isRefused, ChangeGuard.WhyCleanupMustWait(_world.Cib, new CibChange.Cleanup("vm", null, ""), _world.Now) is not null);
     }
 
     [Theory]

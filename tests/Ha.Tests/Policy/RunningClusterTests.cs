@@ -153,24 +153,17 @@ public sealed class RunningClusterTests
         Assert.Equal("nothing to do", Do("settle"));
     }
 
-    [Fact]
-    public void A_renamed_resource_is_probed_only_after_its_old_name_has_stopped()
+    [Theory]
+    [InlineData("app", 30)]
+    [InlineData("other", 30)]
+    [InlineData("other", 1)]
+    public void A_renamed_resource_is_probed_only_after_its_old_name_has_stopped(string agent, int uptime)
     {
         Begin(App);
-        Do("pass 30");
-        Configure("resources.aaa { agent = \"ocf:lab:app\" }");
+        Do($"pass {uptime}");
+        Configure($"resources.aaa.agent = \"ocf:lab:{agent}\"");
         var log = Do("answer monitor aaa on n1 rc 0", "settle").Split('\n').ToList();
         Assert.InRange(log.IndexOf("stop app n1"), 0, log.FindIndex(line => line.StartsWith("probe aaa n1", StringComparison.Ordinal)) - 1);
-    }
-
-    [Fact]
-    public void A_new_resource_with_another_agent_does_not_wait_for_a_removed_one()
-    {
-        Begin(App);
-        Do("pass 30");
-        Configure("resources.other { agent = \"ocf:lab:other\" }");
-        var ready = PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Ready();
-        Assert.Equal(3, ready.Count(action => action is { ResourceId: "other", Task: "monitor" }));
     }
 
     [Fact]

@@ -92,6 +92,11 @@ internal static class ImportedValues
         {
             values.Add(pair);
         }
+        else if (definition is null && pair.Name == MemberList.Option)
+        {
+            // The cluster maintains this option itself.
+            return;
+        }
         else if (definition is null)
         {
             notes.Add("HA4106", pair.Origin,

@@ -89,7 +89,7 @@ internal static partial class ReportCommand
                 Missing = [.. answers.Where(answer => answer.Data is null).Select(answer => answer.Node)],
             };
             call.Print(reply, ConfigJson.Default.ReportReply, _ =>
-                $"Wrote {path}, with the data of {string.Join(", ", reply.Nodes.Prepend("this node"))}.\n{notes}"
+                $"Wrote {path}, with the data of this node{(reply.Nodes.Count > 0 ? $" and of {string.Join(", ", reply.Nodes)}" : "")}.\n{notes}"
                 + "Known secrets are removed. Review the files before you share them.\n");
             return ExitCode.Ok;
         });

@@ -21,6 +21,11 @@ internal static class AddressInspection
         .Where(one => one.Prefix < one.Address.GetAddressBytes().Length * 8)
         .Select(one => VipChecks.NetworkOf(one.Address, one.Prefix));
 
+    /// <summary>Warns about an address for which <c>ha:vip</c> would find no interface.</summary>
+    public static IEnumerable<HostFinding> OfSubnet(IPAddress address, IEnumerable<IPNetwork> subnets) =>
+        subnets.Any(one => one.Contains(address)) ? []
+            : [new HostFinding("HA2198", $"no interface is in the subnet of {address}, so the address cannot start here", "correct the address, or set the parameter nic")];
+
     public static IEnumerable<HostFinding> OfRouted(
         IPAddress address, bool isCloned, BgpState state, IEnumerable<IPNetwork> subnets)
     {

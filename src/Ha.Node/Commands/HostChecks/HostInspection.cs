@@ -40,6 +40,9 @@ internal static partial class HostInspection
                     AddressInspection.OfRouted(
                         vip.Address, cloned.Contains(primitive.Id), bgp ??= await routing.State(cancel),
                         AddressInspection.Subnets()),
+                { Class: "ha", Type: "vip" } when VipParameters.Read(parameters).Parameters is { Nic: null } vip =>
+                    AddressInspection.OfSubnet(vip.Address, AddressInspection.Subnets())
+                        .Concat(AddressInspection.OfCloud(configuration, host)),
                 { Class: "ha", Type: "vip" or "virtual-router" } or { Class: "ocf", Type: "IPaddr2" or "IPaddr" } =>
                     AddressInspection.OfCloud(configuration, host),
 

@@ -13,12 +13,19 @@ internal static class FailureExpiry
     public static bool Check(HistoryReplay walk, HistoryEntry entry)
     {
         var (run, resource, node) = (walk.Run, walk.Resource, walk.Node);
+        var isLastFailure = entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal);
         if (entry.Status == OperationStatus.NotInstalled)
         {
+            // The built-in agents also report this for a parameter that names something missing, such as an interface.
+            if (run.IsLive && isLastFailure && entry is { Operation: Tasks.Start, Digest: not null }
+                && HaveParametersChanged(run, resource, node, entry))
+            {
+                AddClearing(run, resource, node, PacemakerReasons.ParametersChanged);
+            }
+
             return false;
         }
 
-        var isLastFailure = entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal);
         var isExpired = false;
         var unexpired = 0;
         if (resource.FailureTimeout > 0 && entry.LastChange > 0)
