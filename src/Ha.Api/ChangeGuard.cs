@@ -43,8 +43,8 @@ internal abstract record GuardVerdict
 /// turns the verdict into its own message and exit code.</summary>
 internal static class ChangeGuard
 {
-    /// <summary>Returns why a cleanup must wait, or null. It would delete the records of a live migration, and the target
-    /// could then be probed before the resource has arrived there.</summary>
+    /// <summary>Returns why a cleanup must wait, or null. It would delete the records of a live migration, and the
+    /// target could then be probed before the resource has arrived there.</summary>
     public static string? WhyCleanupMustWait(Cib cib, CibChange change, long now)
     {
         if (change is not CibChange.Cleanup)

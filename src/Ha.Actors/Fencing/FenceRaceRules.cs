@@ -96,8 +96,8 @@ public static class FenceRaceRules
         var delay = ShortestDelay + (measured < timeout ? measured : timeout);
 
         // A host that has failed may be off already, and its agent then returns much sooner than for a running host.
-        return (view.DetectionTime / 2)
-            + (delay > UnmeasuredDelay || records.Exists(one => IsManual(configuration, one)) ? delay : UnmeasuredDelay);
+        var isTested = records.Exists(record => IsManual(configuration, record));
+        return (view.DetectionTime / 2) + (isTested || delay > UnmeasuredDelay ? delay : UnmeasuredDelay);
     }
 
     // Returns the successful fencing of each node, from the last one that an administrator requested.

@@ -65,7 +65,7 @@ public static class MemberRequestRules
     {
         if (present.Contains(name))
         {
-            return Refuse($"{name} is online. Run 'ha cluster leave' on {name}. Or stop ha there, and repeat this command on another node.");
+            return Refuse($"{name} is online. Run 'ha cluster leave' on {name}. Or run 'systemctl disable --now ha' there, and repeat this command on another node.");
         }
 
         if (!MembershipRules.IsDown(cib, name))

@@ -37,7 +37,8 @@ internal static class EpochReasons
         var names = string.Join(", ", missing);
         var votes = VoteChecks.Votes(state, answered);
         var present = state.Members.Select(member => member.NodeId).Distinct().ToList();
-        if (!missing.IsEmpty && state.Quorum is { IsQuorate: false } && VoteChecks.Missing(state, present, basis).IsEmpty
+        if (!missing.IsEmpty && state.Quorum is { IsQuorate: false }
+            && VoteChecks.Missing(state, present, basis).IsEmpty
             && VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, present)))
         {
             return $"No quorum. The confirmations on this node are not sufficient, because {names} may have later changes. Run the same 'ha node confirm-off' commands on {names}.";

@@ -83,7 +83,8 @@ internal static class PreviewView
     // The starts that follow the clearing of failures or history are only in the next plan.
     private static string LaterStarts(Plan plan) => plan.Resources
         .Where(one => one is { IsWanted: true, Targets.IsEmpty: true } && plan.Graph.Actions.Any(action =>
-            action is { Kind: ActionKind.Event, NeedsNewPlan: true } && InstanceId.ResourceOf(action.ResourceId) == one.Id))
+            action is { Kind: ActionKind.Event, NeedsNewPlan: true }
+            && InstanceId.ResourceOf(action.ResourceId) == one.Id))
         .Select(one => one.Id).ToList() is [_, ..] ids
         ? $" The cluster then tries again to start {string.Join(", ", ids)}." : "";
 

@@ -95,7 +95,8 @@ internal static class AddressCommand
             ? $"Would change the addresses to {text}."
             : $"The cluster now uses {text}. " + (offline.Count > 0
                 ? $"Run the same command on {string.Join(", ", offline)} before you start ha there. {Apply}"
-                : $"Check 'ha status' before you remove the old address from the host. If both are in one IPv4 subnet, first run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, or the kernel removes both. {Apply}"));
+                : $"Check 'ha status' before you remove the old address from the host. "
+                    + $"If both are in one IPv4 subnet, first run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, or the kernel removes both. {Apply}"));
     }
 
     private static async Task<int> WriteFile(MemberSession session, List<EngineNode> changed)

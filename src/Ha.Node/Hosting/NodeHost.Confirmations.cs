@@ -29,9 +29,11 @@ internal sealed partial class NodeHost
             .Where(name => !NodeExplanations.IsConnected(view, name)
                 && _confirmedAt.GetValueOrDefault(name, -1) != view.CommitIndex
                 && view.Cib.Status.Find(name) is { Expected: "member" }
-                && !view.UnloggedFencing.Any(one => one.Target == name && one.State == FencingState.Succeeded)).ToList();
+                && !view.UnloggedFencing.Any(one => one.Target == name && one.State == FencingState.Succeeded))
+            .ToList();
         return others.Count == 0 || NodeExplanations.SpareVotes(view) != 0 ? null
-            : $"The confirmation for {node} is stored on this node, but quorum also needs one for {string.Join(", ", others)}. If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node.";
+            : $"The confirmation for {node} is stored on this node, but quorum also needs one for {string.Join(", ", others)}. "
+                + $"If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node.";
     }
 
     private ChangeOutcome Explained(CibChange change, ChangeOutcome outcome) =>

@@ -27,7 +27,8 @@ internal static class RenameOrders
         // The stops of a daemon that has just started wait for its probes, so the reverse order would be a deadlock.
         var probes = synapses.Select(synapse => synapse.Action)
             .Where(action => action is { IntervalMs: 0, Resource: { IsRemoved: false } }
-                && action.Is(Tasks.Monitor) && orphanStops.Contains(action.Node) && !LiveHolds.IsFirstProbe(run, action))
+                && action.Is(Tasks.Monitor) && orphanStops.Contains(action.Node)
+                && !LiveHolds.IsFirstProbe(run, action))
             .ToHashSet();
         var renamed = probes.SelectMany(probe => orphanStops[probe.Node]).ToHashSet();
         var dependents = StopsAfter(probes, synapses).Except(renamed).ToHashSet();

@@ -33,7 +33,7 @@ public sealed class FenceRaceRulesTests
     {
         var probe = new HistoryEntry { Id = "db_last_0", Operation = "monitor", ExitCode = OcfExit.RunningPromoted };
         var history = new ResourceHistory { ResourceId = "db", Agent = new AgentName("ocf", "lab", "db"), Entries = [probe] };
-        var cib = Cib.Empty with { Status = Status.Empty.With(new NodeState { Name = "n2", History = [history] }) };
+        var cib = Cib.Empty with { Status = Status.Empty with { Nodes = [new NodeState { Name = "n2", Id = "2", History = [history] }] } };
         Assert.Equal((true, false), (FenceRaceRules.Loses(cib, "n1", "n2"), FenceRaceRules.Loses(cib, "n2", "n1")));
     }
 

@@ -10,7 +10,7 @@ using Ha.Tests.Policy;
 
 namespace Ha.Tests.Node;
 
-/// <summary>What events, alerts and the status report about a host that is up while its daemon is not a member.</summary>
+/// <summary>Events, alerts and the status for a host that is up while its daemon is not a member.</summary>
 public sealed class HostWithoutDaemonTests
 {
     private readonly PolicyWorld _world = new(0);

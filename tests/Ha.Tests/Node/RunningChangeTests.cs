@@ -58,7 +58,7 @@ public sealed class RunningChangeTests
     [InlineData("ha:vip", "192.0.2.100", true)]
     [InlineData("ocf:heartbeat:IPaddr2", "192.0.2.100", true)]
     [InlineData("ha:vip", "192.0.2.11", false)]
-    public void A_node_cannot_take_a_virtual_IP_as_its_address(string agent, string address, bool isRefused) => Assert.Equal(
+    public void A_virtual_IP_is_no_node_address(string agent, string address, bool isRefused) => Assert.Equal(
         isRefused,
         AddressChecks.WhyNotNodeAddress(
             Read(Guest + $"resources.ip {{ agent = \"{agent}\", params.ip = 192.0.2.100 }}"), [System.Net.IPAddress.Parse(address)]) is not null);

@@ -16,13 +16,7 @@ internal static class FailureExpiry
         var isLastFailure = entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal);
         if (entry.Status == OperationStatus.NotInstalled)
         {
-            // The built-in agents also report this for a parameter that names something missing, such as an interface.
-            if (run.IsLive && isLastFailure && entry is { Operation: Tasks.Start, Digest: not null }
-                && HaveParametersChanged(run, resource, node, entry))
-            {
-                AddClearing(run, resource, node, PacemakerReasons.ParametersChanged);
-            }
-
+            CheckNotInstalled(walk, entry, isLastFailure);
             return false;
         }
 
@@ -100,6 +94,17 @@ internal static class FailureExpiry
             {
                 HistoryCleanup.ClearFailures(run, resource, node, PacemakerReasons.ParametersChanged);
             }
+        }
+    }
+
+    // The built-in agents also report "not installed" for a parameter that names something missing, such as an
+    // interface.
+    private static void CheckNotInstalled(HistoryReplay walk, HistoryEntry entry, bool isLastFailure)
+    {
+        if (walk.Run.IsLive && isLastFailure && entry is { Operation: Tasks.Start, Digest: not null }
+            && HaveParametersChanged(walk.Run, walk.Resource, walk.Node, entry))
+        {
+            AddClearing(walk.Run, walk.Resource, walk.Node, PacemakerReasons.ParametersChanged);
         }
     }
 
