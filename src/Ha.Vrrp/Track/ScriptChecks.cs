@@ -1,11 +1,14 @@
+using System.Text.RegularExpressions;
 using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Track;
 
 /// <summary>Finds the check and notify scripts in a VRRP configuration that this host would refuse or fail to run, for
 /// example because their user does not exist. The problem can then be reported before a script is needed.</summary>
-public static class ScriptChecks
+public static partial class ScriptChecks
 {
+    private const int MaxScriptBytes = 256 * 1024;
+
     /// <summary>Returns one message for each script that would be refused.</summary>
     public static IReadOnlyList<string> Of(ResolvedVrrpConfig config)
     {
@@ -22,11 +25,40 @@ public static class ScriptChecks
         [
             .. from call in calls
                let refusal = ScriptAccount.Prepare(call.User, [.. call.Command], out _)
-               let problem = refusal.Length > 0 ? refusal : WhyNotExecutable(call.Command)
+               let problem = refusal.Length > 0 ? refusal
+                   : WhyNotExecutable(call.Command) ?? UseOfKeepalived(call.Command)
                where problem is not null
                select $"{call.Name}: {problem}",
         ];
     }
+
+    // Scripts that were written for keepalived often stop it to force a failover. That has no effect any more.
+    private static string? UseOfKeepalived(IReadOnlyList<string> command)
+    {
+        foreach (var path in command.Where(word => word.StartsWith('/')))
+        {
+            try
+            {
+                var number = new FileInfo(path) is { Exists: true, Length: > 0 and < MaxScriptBytes, LinkTarget: null }
+                    ? Array.FindIndex(File.ReadAllLines(path), line => KeepalivedCommand().IsMatch(line)) : -1;
+                if (number >= 0)
+                {
+                    return $"{path}:{number + 1} controls or tests keepalived, which does not run these routers. To cause a failover, a check without a weight must exit with status 1";
+                }
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or RegexMatchTimeoutException)
+            {
+                // The script's own user may be able to read it.
+            }
+        }
+
+        return null;
+    }
+
+    [GeneratedRegex(
+        @"^[^#]*(\b(systemctl|service|killall|pkill|pidof|pgrep)\b[^#;|&]*\s|/init\.d/)keepalived(\.service)?($|[\s;)`])",
+        RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex KeepalivedCommand();
 
     private static string? WhyNotExecutable(IReadOnlyList<string> command)
     {

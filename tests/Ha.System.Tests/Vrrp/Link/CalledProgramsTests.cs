@@ -153,6 +153,20 @@ public sealed class CalledProgramsTests
             ScriptChecks.Of(PlanOf([script], [new VrrpCheck { Id = "c", Command = [script] }])));
     }
 
+    [Theory]
+    [InlineData("pgrep nginx || systemctl stop keepalived", true)]
+    [InlineData("if true; then /etc/init.d/keepalived stop; fi", true)]
+    [InlineData("# systemctl stop keepalived", false)]
+    [InlineData("systemctl is-active nginx >> /var/log/keepalived.log", false)]
+    public void A_script_that_stops_keepalived_is_reported(string line, bool isReported)
+    {
+        using var folder = new AgentFolder();
+        var script = folder.Write("script", $"#!/bin/sh\n{line}\n", AgentFolder.Executable);
+        Assert.Equal(
+            isReported,
+            ScriptChecks.Of(PlanOf([script], [])).Any(text => text.Contains($"{script}:2 controls", StringComparison.Ordinal)));
+    }
+
     private static RoleChange Change(VirtualRouterRole from, VirtualRouterRole to) =>
         new("web", from, to, RoleCause.Silence, 100, DateTimeOffset.UnixEpoch);
 
