@@ -54,9 +54,13 @@ internal static class ChangeGuard
 
         static int CountOf(Cib state, string id) => state.Status.Nodes.Count(node => node.HistoryOf(id) is not null);
         var after = CibChanges.Apply(cib, change).Cib;
-        return PolicyEngine.Plan(cib, now, withReasons: false).Graph.Actions.FirstOrDefault(action =>
-            action.Task is OperationName.MigrateTo or OperationName.MigrateFrom
-            && CountOf(after, action.ResourceId) < CountOf(cib, action.ResourceId)) is { ResourceId: var id }
+        var running = cib.Status.Nodes.SelectMany(node => node.History).SelectMany(history => history.Entries
+            .Where(entry => entry.Status == OperationStatus.Pending)
+            .Select(entry => (Task: entry.Operation, history.ResourceId)));
+        return PolicyEngine.Plan(cib, now, withReasons: false).Graph.Actions
+            .Select(action => (action.Task, action.ResourceId)).Concat(running)
+            .FirstOrDefault(step => step.Task is OperationName.MigrateTo or OperationName.MigrateFrom
+                && CountOf(after, step.ResourceId) < CountOf(cib, step.ResourceId)) is { ResourceId: { } id }
             ? $"{id} is being migrated, and a cleanup now could start it twice. Try again when the migration has finished."
             : null;
     }

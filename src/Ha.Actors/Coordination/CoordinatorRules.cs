@@ -58,7 +58,7 @@ public static class CoordinatorRules
                 HasArrived(move, resource, isByRole ? resource.PromotedOn : resource.ActiveOn));
             var isHeld = arrived && isByRole && now < move.At + ScoresGraceSeconds && !StaysPromotedWithoutMove(
                 cib, move, parts, now);
-            if (!isHeld && (arrived || isQuiet))
+            if (!isHeld && (arrived || isQuiet || HasFailedSince(cib, parts, move.At)))
             {
                 yield return new CibChange.EndMove(move.ResourceId, arrived ? "it has moved" : "it cannot move");
             }
@@ -74,6 +74,13 @@ public static class CoordinatorRules
         !PolicyEngine.Plan(CibChanges.Apply(cib, new CibChange.EndMove(move.ResourceId, "")).Cib, now, withReasons: false)
             .Graph.Actions.Any(action => action.Task == OperationName.Demote && parts.Contains(
                 InstanceId.ResourceOf(action.ResourceId)));
+
+    // The move would keep the resource from returning to a node on which it works.
+    private static bool HasFailedSince(Cib cib, HashSet<string> parts, long at) => cib.Status.Nodes
+        .SelectMany(node => node.History).Where(history => parts.Contains(InstanceId.ResourceOf(history.ResourceId)))
+        .SelectMany(history => history.Entries).Any(entry =>
+            entry is { Operation: OperationName.Start, ExitCode: not 0, Status: not OperationStatus.Pending }
+            && entry.LastChange > at);
 
     private static bool HasArrived(MoveRequest move, ResourcePlan resource, ValueList<string> places) =>
         places.Count >= 1 && (places.Count == 1 || resource.IsCloned) && resource.InFlight.Length == 0

@@ -101,7 +101,9 @@ public static class WatchdogPromise
     public static bool ToleratesOneFailure(IReadOnlyCollection<int> votes) =>
         votes.Count > 0 && votes.Sum() - votes.Max() > votes.Sum() / 2;
 
-    private static List<int> VotesOf(Cib cib) => cib.Configuration.Nodes.Any(node => node.Kind == NodeKind.Member)
+    /// <summary>Returns the votes of each member.</summary>
+    public static IReadOnlyList<int> VotesOf(Cib cib) =>
+        cib.Configuration.Nodes.Any(node => node.Kind == NodeKind.Member)
         ? [.. cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Select(node => node.Votes)]
         : [.. cib.Status.Nodes.Where(node => !node.IsRemote).Select(_ => 1)];
 }

@@ -25,8 +25,12 @@ internal sealed record FailureStreak(
     /// <summary>True if the node has retried since the failure.</summary>
     public bool IsRetried => History.Entries.Any(entry =>
         (entry.Status == OperationStatus.Pending || entry.CallId > Failure.CallId) && (WasPromoted
-            ? entry.Operation == OperationName.Promote
-            : entry.Operation is OperationName.Start or OperationName.MigrateFrom));
+            ? entry.Operation == OperationName.Promote || IsResumeProbe(entry, OcfExit.RunningPromoted)
+            : entry.Operation is OperationName.Start or OperationName.MigrateFrom || IsResumeProbe(entry, 0)));
+
+    // Such a probe replaces the record of the start or promotion; see ResumeProbes.
+    private static bool IsResumeProbe(HistoryEntry entry, int expected) =>
+        entry is { Operation: OperationName.Monitor, Interval.Ticks: 0 } && entry.ExpectedExitCode == expected;
 }
 
 /// <summary>Detects resources that keep failing on a node, so that their recovery backs off.</summary>

@@ -16,7 +16,7 @@ internal static class LiveGraph
 
     public static TransitionGraph Of(PolicyRun run, Status status, List<Synapse> synapses, LiveHolds holds)
     {
-        synapses = RemovalOrders.AddTo(RenameOrders.AddTo(synapses, run), status);
+        synapses = RenameOrders.AddTo(RemovalOrders.AddTo(synapses, status), run);
         var numbers = new Dictionary<PolicyAction, int>(synapses.Count, ReferenceEqualityComparer.Instance);
         foreach (var synapse in synapses)
         {

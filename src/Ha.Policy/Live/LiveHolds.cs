@@ -159,6 +159,14 @@ internal sealed class LiveHolds
     {
         foreach (var migration in Migrations)
         {
+            // The resource was renamed during its migration, and is about to arrive here under its old name.
+            if (migration.Target == node.Name && !migration.HasFailed && action.IntervalMs == 0
+                && action.Is(Tasks.Monitor) && !resource.IsRemoved && !IsFirstProbe(_run, action)
+                && _run.Find(migration.ResourceId) is { } old && RenamedResources.MayBeOldName(_run, old, resource))
+            {
+                holds.Add(new Hold(new Why(Cause.Running, $"{old.Id} is migrating to {node.Name}"), null));
+            }
+
             if (migration.ResourceId != resource.HistoryId || migration.Target != node.Name
                 || _run.FindNode(migration.Source.Name) is not { } source)
             {
@@ -195,7 +203,8 @@ internal sealed class LiveHolds
 
     // RenameOrders runs such a probe after stops that may wait for the probes on other nodes.
     private bool WaitsForOldName(PolicyAction probe) => !IsFirstProbe(_run, probe) && _run.Resources.Any(
-        old => old.IsRemoved && old.ActiveOn.Contains(probe.Node!));
+        old => old.IsRemoved && old.ActiveOn.Contains(probe.Node!)
+            && RenamedResources.MayBeOldName(_run, old, probe.Resource!));
 
     private void AddBackOff(PolicyAction action, PolicyResource resource, PolicyNode node, List<Hold> holds)
     {

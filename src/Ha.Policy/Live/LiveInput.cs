@@ -16,11 +16,13 @@ internal static class LiveInput
     public const int DaemonGraceSeconds = 20;
 
     private const string Shutdown = "shutdown";
+    private const string StartupProbes = "enable-startup-probes";
     private const string FailureRecord = "_last_failure_0";
 
     /// <summary>Returns the CIB in the form that <see cref="Scheduler"/> expects.</summary>
     public static Cib Of(Cib cib, long now)
     {
+        var overrides = OverridesOf(cib);
         cib = WithoutLapsedMaintenance(Witnesses.HiddenFrom(MemberList.WithStartupFencingDefault(cib)));
         var isStartupFencing = IsStartupFencing(cib.Configuration);
         var nodes = new List<NodeState>(cib.Status.Nodes.Count);
@@ -43,8 +45,7 @@ internal static class LiveInput
             Configuration = RestartRequests.WithStops(DefaultMonitors.AddTo(cib.Configuration)) with
             {
                 Constraints = ConstraintsOf(cib),
-                Properties = WatchdogPromise.ConfiguredTimeout(cib.Configuration) is null
-                    ? cib.Configuration.Properties : cib.Configuration.Properties.Add(HaveWatchdogProperty(cib)),
+                Properties = cib.Configuration.Properties.AddRange(overrides),
             },
             // A coordinator exists only after the cluster has had quorum. This attribute records that fact, which
             // no-quorum-policy=fence requires before it fences nodes.
@@ -79,20 +80,34 @@ internal static class LiveInput
         };
     }
 
-    // Derives Pacemaker's have-watchdog property from what the nodes report. One node with a watchdog is enough to let
-    // resources start; a node without one stays unclean if it fails.
-    private static AttributeSet HaveWatchdogProperty(Cib cib)
+    // Returns the cluster options that a running cluster determines itself.
+    private static ValueList<AttributeSet> OverridesOf(Cib cib)
     {
-        var isThere = cib.Status.Nodes.Any(state => WatchdogPromise.Of(state) is not null);
-        return new AttributeSet
+        var values = new List<NameValue>();
+        if (WatchdogPromise.ConfiguredTimeout(cib.Configuration) is not null)
         {
-            // The set with the ID cib-bootstrap-options takes precedence, so this value overrides any have-watchdog in
-            // the configuration file.
-            Id = AttributeSets.BootstrapId,
-            Score = Score.Infinity,
-            Values = [new NameValue("have-watchdog", isThere ? "true" : "false")],
-        };
+            // One node with a watchdog is enough to let resources start; a node without one stays unclean if it fails.
+            // With too few votes left, no node can have one, but the resources must still be managed.
+            var isThere = cib.Status.Nodes.Any(state => WatchdogPromise.Of(state) is not null)
+                || !WatchdogPromise.ToleratesOneFailure(WatchdogPromise.VotesOf(cib));
+            values.Add(new NameValue("have-watchdog", isThere ? "true" : "false"));
+        }
+
+        // Resources outlive a restart of the daemon, but their history does not. Only a probe finds them again.
+        if (BooleanText.IsFalse(cib.Configuration.Property(StartupProbes)))
+        {
+            values.Add(new NameValue(StartupProbes, "true"));
+        }
+
+        // The set with the ID cib-bootstrap-options takes precedence over the configuration file.
+        return values.Count == 0 ? [] :
+            [new() { Id = AttributeSets.BootstrapId, Score = Score.Infinity, Values = values.ToValueList() }];
     }
+
+    // For the same reason, a resource is probed on every node on which it may run.
+    private static Constraint WithProbes(Constraint constraint) =>
+        constraint is LocationConstraint { ResourceDiscovery: "never", Score: { } score } location
+        && !score.StartsWith('-') ? location with { ResourceDiscovery = null } : constraint;
 
     /// <summary>Returns the Unix time at which a member without a daemon counts as failed; null if the daemon is up or
     /// the node is not a member.</summary>
@@ -270,7 +285,7 @@ internal static class LiveInput
     private static ValueList<Constraint> ConstraintsOf(Cib cib)
     {
         var constraints = new List<Constraint>(cib.Configuration.Constraints.Count);
-        constraints.AddRange(cib.Configuration.Constraints);
+        constraints.AddRange(cib.Configuration.Constraints.Select(WithProbes));
         constraints.AddRange(RoutedAddressBans.Of(cib));
         foreach (var move in cib.Status.Moves)
         {

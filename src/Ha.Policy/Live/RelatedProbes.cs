@@ -27,10 +27,10 @@ internal sealed class RelatedProbes
         }
 
         // A probe that waits for another action might wait for this stop; see also RenameOrders.
-        var renaming = run.Resources.Where(resource => resource.IsRemoved)
-            .SelectMany(resource => resource.ActiveOn).ToHashSet();
+        var removed = run.Resources.Where(resource => resource.IsRemoved).ToList();
         _probes = probes
-            .Where(probe => !renaming.Contains(probe.Node!) && GraphSelection.InputsOf(probe).Count == 0)
+            .Where(probe => GraphSelection.InputsOf(probe).Count == 0 && !removed.Exists(old =>
+                old.ActiveOn.Contains(probe.Node!) && RenamedResources.MayBeOldName(run, old, probe.Resource!)))
             .ToLookup(probe => RootOf(probe.Resource!));
     }
 

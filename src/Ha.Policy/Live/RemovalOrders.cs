@@ -69,7 +69,8 @@ internal static class RemovalOrders
         }
     }
 
-    private static bool WaitsFor(
+    /// <summary>True if an action waits for another, directly or through others.</summary>
+    public static bool WaitsFor(
         PolicyAction action, PolicyAction other, Dictionary<PolicyAction, List<PolicyAction>> inputs)
     {
         var (seen, open) = (new HashSet<PolicyAction> { action }, new Stack<PolicyAction>([action]));

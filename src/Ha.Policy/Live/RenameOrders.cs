@@ -7,8 +7,7 @@ namespace Ha.Policy.Live;
 /// name probed.</summary>
 /// <remarks>The scheduler sees an unrelated removed resource and a new one. The probe would find the service running,
 /// and the monitor would then count the stop of the old name as a failure. A file system would also be unmounted under
-/// its users. A new resource counts as renamed if a removed one stops on its node, because the agent and the
-/// parameters may have changed too.</remarks>
+/// its users. <see cref="RenamedResources.MayBeOldName"/> decides what counts as a rename.</remarks>
 internal static class RenameOrders
 {
     /// <summary>Returns the graph with the additional orderings.</summary>
@@ -25,22 +24,31 @@ internal static class RenameOrders
         }
 
         // The stops of a daemon that has just started wait for its probes, so the reverse order would be a deadlock.
-        var probes = synapses.Select(synapse => synapse.Action)
-            .Where(action => action is { IntervalMs: 0, Resource: { IsRemoved: false } }
-                && action.Is(Tasks.Monitor) && orphanStops.Contains(action.Node)
-                && !LiveHolds.IsFirstProbe(run, action))
-            .ToHashSet();
-        var renamed = probes.SelectMany(probe => orphanStops[probe.Node]).ToHashSet();
+        var oldNames = (
+            from probe in synapses.Select(synapse => synapse.Action)
+            where probe is { IntervalMs: 0, Resource.IsRemoved: false } && probe.Is(Tasks.Monitor)
+            from stop in orphanStops[probe.Node]
+            where RenamedResources.MayBeOldName(run, stop.Resource!, probe.Resource!)
+                && !LiveHolds.IsFirstProbe(run, probe)
+            select (Probe: probe, Stop: stop)).ToList();
+        var probes = oldNames.Select(pair => pair.Probe).ToHashSet();
+        var renamed = oldNames.Select(pair => pair.Stop).ToHashSet();
         var dependents = StopsAfter(probes, synapses).Except(renamed).ToHashSet();
-        return synapses.ConvertAll(synapse => synapse with
+        var inputs = synapses.ToDictionary(synapse => synapse.Action, synapse => synapse.Inputs.ToList());
+        oldNames.ForEach(pair => inputs[pair.Probe].Add(pair.Stop));
+        foreach (var dependent in dependents)
         {
-            Inputs = probes.Contains(synapse.Action)
-                ? [.. synapse.Inputs, .. orphanStops[synapse.Action.Node]]
-                : renamed.Contains(synapse.Action)
-                ? [.. synapse.Inputs, .. dependents.Where(stop => !stop.IsPseudo && stop.Node == synapse.Action.Node)]
-                : dependents.Contains(synapse.Action) ? [.. synapse.Inputs.Where(input => !probes.Contains(input))]
-                : synapse.Inputs,
-        });
+            inputs[dependent].RemoveAll(probes.Contains);
+        }
+
+        // A removed resource may itself have depended on one of them, and must then stop first.
+        foreach (var stop in oldNames.Select(pair => pair.Stop).Distinct())
+        {
+            inputs[stop].AddRange(dependents.Where(dependent => !dependent.IsPseudo && dependent.Node == stop.Node
+                && !RemovalOrders.WaitsFor(dependent, stop, inputs)).ToList());
+        }
+
+        return synapses.ConvertAll(synapse => synapse with { Inputs = [.. inputs[synapse.Action]] });
     }
 
     // The stops and demotions that the scheduler orders after the probes, because they depend on the probed resources.

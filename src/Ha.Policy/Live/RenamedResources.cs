@@ -26,6 +26,20 @@ public static class RenamedResources
         !cib.Status.Former.IsEmpty && probe.Node?.State is { } state && ActivityChecks.PossiblyRunning(state)
             .Any(old => ServiceIdentity.NewNameOf(cib, old) == probe.Resource!.Source.Id);
 
+    /// <summary>Returns true if a resource may be the same service as a removed one that the cluster stops: they have
+    /// the same agent type, or a parameter with the same value.</summary>
+    internal static bool MayBeOldName(PolicyRun run, PolicyResource old, PolicyResource added)
+    {
+        static string? TypeOf(PolicyResource resource) =>
+            resource.Agent?.Type.Replace(".service", "", StringComparison.Ordinal);
+        static IEnumerable<(string, string?)> ValuesOf(Resource? resource) =>
+            (resource?.Parameters ?? []).SelectMany(set => set.Values).Select(pair => (pair.Name, pair.Value));
+
+        return old is { IsRemoved: true, IsManaged: true, Parent: null } && (TypeOf(old) == TypeOf(added)
+            || ValuesOf(run.Cib.Status.Former.LastOrDefault(one => one.Id == InstanceId.ResourceOf(old.HistoryId)))
+                .Intersect(ValuesOf(added.Source)).Any());
+    }
+
     /// <summary>Returns true if the node's current daemon has started a resource that was removed since.</summary>
     internal static bool HasStartedRemoved(PolicyRun run, PolicyNode node) => !run.Cib.Status.Former.IsEmpty
         && run.Resources.Any(old => old.IsRemoved && node.State?.HistoryOf(old.HistoryId) is { } history

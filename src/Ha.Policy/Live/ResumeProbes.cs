@@ -27,9 +27,13 @@ public static class ResumeProbes
         var graph = PolicyEngine.Plan(
             cib with { Status = cib.Status with { Nodes = unknown.ToValueList() } }, now, withReasons: false).Graph;
         var probes = new List<GraphAction>();
+
+        // The pause has interrupted these migrations, and the administrator may have finished or undone them.
+        var interrupted = LiveMigrations.Of(cib.Status.Nodes).Select(one => one.ResourceId).ToList();
         foreach (var state in cib.Status.Nodes)
         {
-            foreach (var id in RenamedResources.NewNames(cib, state).Where(id => resumed.Remove((id, state.Name))))
+            foreach (var id in RenamedResources.NewNames(cib, state).Concat(interrupted)
+                .Where(id => resumed.Remove((id, state.Name))))
             {
                 probes.Add(new GraphAction
                 {
@@ -91,7 +95,9 @@ public static class ResumeProbes
     private static Dictionary<(string Resource, string Node), ResourceHistory> Resumed(Configuration before, Cib cib)
     {
         var paused = cib with { Configuration = before };
-        var migrating = LiveMigrations.Of(cib.Status.Nodes).Select(one => one.ResourceId).ToList();
+        var migrating = LiveMigrations.Of(cib.Status.Nodes).Select(one => one.ResourceId).Where(id =>
+            cib.Status.Nodes.SelectMany(state => state.HistoryOf(id)?.Entries ?? [])
+                .Any(entry => entry is { Status: OperationStatus.Pending, Interval.Ticks: 0 })).ToList();
         var byResource = new Dictionary<string, (bool Was, bool Is)>(StringComparer.Ordinal);
         var resumed = new Dictionary<(string, string), ResourceHistory>();
 

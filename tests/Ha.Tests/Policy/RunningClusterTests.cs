@@ -159,11 +159,63 @@ public sealed class RunningClusterTests
     [InlineData("other", 1)]
     public void A_renamed_resource_is_probed_only_after_its_old_name_has_stopped(string agent, int uptime)
     {
-        Begin(App);
+        Begin(App + "resources.app.params.port = 80");
         Do($"pass {uptime}");
-        Configure($"resources.aaa.agent = \"ocf:lab:{agent}\"");
+        Configure($"resources.aaa {{ agent = \"ocf:lab:{agent}\", params.port = {(agent == "app" ? 81 : 80)} }}");
         var log = Do("answer monitor aaa on n1 rc 0", "settle").Split('\n').ToList();
         Assert.InRange(log.IndexOf("stop app n1"), 0, log.FindIndex(line => line.StartsWith("probe aaa n1", StringComparison.Ordinal)) - 1);
+    }
+
+    [Fact]
+    public void A_new_resource_with_another_agent_does_not_wait_for_a_removed_one()
+    {
+        Begin(App);
+        Do("pass 30");
+        Configure("resources.other { agent = \"ocf:lab:other\" }");
+        var ready = PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Ready();
+        Assert.Equal(3, ready.Count(action => action is { ResourceId: "other", Task: "monitor" }));
+    }
+
+    [Theory]
+    [InlineData("cluster.properties.enable-startup-probes = false")]
+    [InlineData("constraints.location.home.resource-discovery = never")]
+    public void A_resource_is_probed_wherever_it_may_run(string setting)
+    {
+        Begin(App + setting);
+        Assert.Contains("probe app n1", Do("cleanup app", "settle"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Resources_stay_managed_when_too_few_votes_are_left_for_watchdog_fencing()
+    {
+        Assert.Equal("ok", _world.Do("cluster", "nodes.n1.id = 1\nresources.app.agent = \"ocf:lab:app\"\ncluster.properties.fencing-enabled = false"));
+        Do("property fencing-enabled true", "property fencing-watchdog-timeout 20s");
+        Assert.Equal("app on n1", Do("join n1", "settle", "state"));
+    }
+
+    [Fact]
+    public void A_move_ends_when_its_resource_fails_to_start_on_the_target()
+    {
+        Begin(App + "cluster.properties.start-failure-is-fatal = false\nresources.ip.agent = \"ocf:lab:ip\"\ngroups.g.members = [app, ip]");
+        Do("answer start app on n2 rc 1", "move g n2", "pass 2", "settle", "pass 5", "settle", "pass 10", "settle");
+        Assert.Empty(_world.Cib.Status.Moves);
+    }
+
+    [Fact]
+    public void The_end_of_maintenance_mode_does_not_reopen_a_resolved_failure()
+    {
+        Begin(Guest);
+        Do("answer migrate_from app on n2 rc 1", "move app n2", "settle");
+        Assert.DoesNotMatch(
+            "(stop|start) app", Do("property maintenance-mode true", "settle", "property maintenance-mode -", "settle"));
+    }
+
+    [Fact]
+    public void The_end_of_maintenance_mode_probes_a_guest_whose_migration_was_interrupted()
+    {
+        Begin(Guest);
+        Do("move app n2", "begin", "meta app maintenance true", "settle");
+        Assert.Contains("forget app n3", Do("meta app maintenance -", "settle"), StringComparison.Ordinal);
     }
 
     [Fact]

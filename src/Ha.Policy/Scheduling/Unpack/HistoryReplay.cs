@@ -239,6 +239,12 @@ internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resou
     {
         switch (entry.Operation)
         {
+            // The probe at the end of maintenance mode replaces the start or promotion that resolved earlier failures.
+            case Tasks.Monitor when Run.IsLive && entry.Interval == TimeSpan.Zero
+                && entry.ExitCode == entry.ExpectedExitCode && _lastFailure is { } earlier
+                && (earlier.Operation != Tasks.Monitor || earlier.ExpectedExitCode != entry.ExitCode):
+                resource.Role = entry.ExitCode == OcfExit.RunningPromoted ? Role.Promoted : Role.Started;
+                return true;
             case Tasks.Monitor:
                 SetActive();
                 return _lastFailure is { } failure && KeyOf(failure) == KeyOf(entry);
