@@ -12,6 +12,9 @@ namespace Ha.Actors.Fencing;
 /// off, or both are fenced.</remarks>
 public static class FenceRaceRules
 {
+    /// <summary>The start of the ID of an administrator's request to fence a node that is online.</summary>
+    public const string TestPrefix = "person-";
+
     /// <summary>The delay for a device that acts at once.</summary>
     public static readonly TimeSpan ShortestDelay = TimeSpan.FromSeconds(2);
 
@@ -96,11 +99,11 @@ public static class FenceRaceRules
         var delay = ShortestDelay + (measured < timeout ? measured : timeout);
 
         // A host that has failed may be off already, and its agent then returns much sooner than for a running host.
-        var isTested = records.Exists(record => IsManual(configuration, record));
+        var isTested = records.Exists(IsTest);
         return (view.DetectionTime / 2) + (isTested || delay > UnmeasuredDelay ? delay : UnmeasuredDelay);
     }
 
-    // Returns the successful fencing of each node, from the last one that an administrator requested.
+    // Returns the successful fencing of each node, from its last test on.
     private static List<FencingRecord> RecentFencing(ReplicaView view)
     {
         var configuration = view.Cib.Configuration;
@@ -110,9 +113,8 @@ public static class FenceRaceRules
             .Where(record => record is { State: FencingState.Succeeded, Action: not "on" }
                 && record.Device.Split('+').All(devices.Contains)).ToList();
         return records.FindAll(record => !records.Exists(later =>
-            later.Target == record.Target && later.CompletedAt > record.CompletedAt && IsManual(configuration, later)));
+            later.Target == record.Target && later.CompletedAt > record.CompletedAt && IsTest(later)));
     }
 
-    private static bool IsManual(Configuration configuration, FencingRecord record) =>
-        configuration.Nodes.All(node => node.Name != record.Origin);
+    private static bool IsTest(FencingRecord record) => record.Id.StartsWith(TestPrefix, StringComparison.Ordinal);
 }

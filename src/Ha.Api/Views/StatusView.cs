@@ -114,7 +114,8 @@ internal static class StatusView
         resource.Members.SelectMany(WithMembers).Prepend(resource);
 
     private static string StateOf(ReplicaView view, List<ResourceReply> resources, bool hasAttention) =>
-        resources.Exists(resource => resource.Down) ? "DOWN"
+        resources.Exists(resource => resource.Down) || (view.IsActive && ShutdownRules.IsClusterStopping(view.Cib)
+            && resources.Exists(resource => resource is { Kind: not "fencing", On.Count: 0 })) ? "DOWN"
         : !view.IsActive ? "UNKNOWN"
         : hasAttention ? "DEGRADED"
         : "HEALTHY";

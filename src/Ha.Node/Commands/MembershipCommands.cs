@@ -68,7 +68,8 @@ internal static class MembershipCommands
 
             var (node, error) = NodeArgument.Parse(given == name ? $"{name}={string.Join(',', old.Addresses)}" : given);
             error = node is null ? error
-                : NodeListChecks.FirstErrorOfNew(AddressCommand.With(session.NodeList, [node]));
+                : AddressChecks.WhyNotNodeAddress(session.Cib.Configuration, node.Addresses)
+                    ?? NodeListChecks.FirstErrorOfNew(AddressCommand.With(session.NodeList, [node]));
             if (node is null || error.Length > 0)
             {
                 return session.Call.Fail(ExitCode.Usage, error);

@@ -56,11 +56,10 @@ internal static class ClusterSamples
         snapshot.Add(ClusterMetrics.FencingEnabled, status.FencingEnabled);
         snapshot.Add(ClusterMetrics.Paused, StatusView.IsInMaintenance(view.Cib));
         snapshot.Add(ClusterMetrics.TransitionRunning, status.Transition != "settled");
-        AddVotes(snapshot, view.Cib);
+        AddVotes(snapshot, view);
         foreach (var node in status.Nodes)
         {
-            var isMember = view.Cib.Status.Find(node.Name) is { IsMember: true };
-            snapshot.Add(ClusterMetrics.MemberUp, isMember, ("node", node.Name));
+            snapshot.Add(ClusterMetrics.MemberUp, IsMember(view, node.Name), ("node", node.Name));
             snapshot.Add(ClusterMetrics.NodeDrained, node.State == "drained", ("node", node.Name));
             snapshot.Add(ClusterMetrics.NodeUnclean, node.State == "unclean", ("node", node.Name));
             snapshot.Add(
@@ -115,9 +114,9 @@ internal static class ClusterSamples
         }
     }
 
-    private static void AddVotes(MetricsSnapshot snapshot, Cib cib)
+    private static void AddVotes(MetricsSnapshot snapshot, ReplicaView view)
     {
-        var voters = cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
+        var voters = view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
         var expected = voters.Sum(node => node.Votes);
         if (expected > 0)
         {
@@ -125,10 +124,14 @@ internal static class ClusterSamples
             snapshot.Add(ClusterMetrics.Votes, (expected / 2) + 1, ("type", "needed"));
             snapshot.Add(
                 ClusterMetrics.Votes,
-                voters.Where(node => cib.Status.Find(node.Name) is { IsMember: true }).Sum(node => node.Votes),
+                voters.Where(node => IsMember(view, node.Name)).Sum(node => node.Votes),
                 ("type", "present"));
         }
     }
+
+    // The CIB also counts a host that is up without its daemon, although it has no vote.
+    private static bool IsMember(ReplicaView view, string node) => view.Cib.Status.Find(node) is { IsMember: true }
+        && (view.Epoch is not EpochState.Active active || active.Members.Contains(node));
 
     private static void AddStates(MetricsSnapshot snapshot, Plan plan, ResourceReply resource, string group)
     {

@@ -51,18 +51,17 @@ public sealed class FenceRaceRulesTests
     public void A_configured_delay_replaces_the_default() => Assert.Equal(
         TimeSpan.Zero, FenceRaceRules.Delay(View("n2", "", "delay-max = 9s"), "n1", hasCarrier: true));
 
-    // The history is a list of "TARGET DEVICE SECONDS [ORIGIN]", oldest first. The default origin is an administrator.
+    // The history is a list of "TARGET DEVICE SECONDS [COORDINATOR]", oldest first. Without a coordinator, it was a test.
     private static ReplicaView View(string self, string history, string setting = "")
     {
         var text = $"nodes {{ n1.id = 1, n2.id = 2 }}\nfencing.power {{ agent = fence_t\n{setting} }}";
         var records = history.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' '))
             .Select((words, number) => new FencingRecord
             {
-                Id = $"{number}",
+                Id = $"{words.ElementAtOrDefault(3) ?? FenceRaceRules.TestPrefix}{number}",
                 Target = words[0],
                 Action = "reboot",
                 Device = words[1],
-                Origin = words.ElementAtOrDefault(3) ?? "root",
                 State = FencingState.Succeeded,
                 RequestedAt = 10_000 * number,
                 CompletedAt = (10_000 * number) + int.Parse(words[2], null),

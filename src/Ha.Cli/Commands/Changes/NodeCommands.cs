@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Ha.Actors.Fencing;
 using Ha.Api;
 using Ha.InformationBase.Model;
 
@@ -69,14 +70,19 @@ internal static class NodeCommands
         command.SetAction((parsed, cancel) =>
         {
             var node = parsed.GetRequiredValue(name);
-            var action = parsed.GetValue(off) ? "off" : "reboot";
+            var (action, prefix) = (parsed.GetValue(off) ? "off" : "reboot", FenceRaceRules.TestPrefix);
             return Confirm(parsed, flags, $"This will {(action == "off" ? "power off" : "reboot")} {node} immediately, without stopping its resources first.")
                 ?? ChangeRun.Submit(
                     parsed, flags, cancel, named: null,
-                    cib => NameLookup.UnknownNode(cib, node),
+                    cib =>
+                    {
+                        // A host that may be off already does not show how long the device takes.
+                        prefix = cib.Status.Find(node) is { IsMember: true } ? prefix : "manual-";
+                        return NameLookup.UnknownNode(cib, node);
+                    },
                     (reason, now) => new CibChange.RequestFencing(new FencingRecord
                     {
-                        Id = string.Create(CultureInfo.InvariantCulture, $"person-{node}-{now}"),
+                        Id = string.Create(CultureInfo.InvariantCulture, $"{prefix}{node}-{now}"),
                         Target = node,
                         Action = action,
                         Reason = reason.Length == 0 ? "manual fencing" : reason,
