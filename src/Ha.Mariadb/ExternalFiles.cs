@@ -60,6 +60,10 @@ internal sealed class ExternalFiles(MariadbServer server)
     public async Task<string> FindMismatch(CancellationToken cancel) =>
         await Layout(cancel) is { } layout ? Mismatch(layout) : "";
 
+    /// <summary>Runs <see cref="CrashRecovery.Check"/> for the server's layout.</summary>
+    public async Task<bool> CheckRecovery(MariadbStatus status, CancellationToken cancel) =>
+        await server.Recovery.Check(status, await Layout(cancel) is { IsSplit: true }, cancel);
+
     /// <summary>Keeps the stamps of a running server current, in the background.</summary>
     public async Task Track(MariadbStatus status, CancellationToken cancel)
     {
@@ -88,6 +92,7 @@ internal sealed class ExternalFiles(MariadbServer server)
             _hasRun = false;
             if (Mismatch(layout).Length == 0)
             {
+                server.Recovery.Clear();
                 await server.Account.ImpersonateAsync(() => Stamp(layout));
             }
         }
@@ -122,16 +127,29 @@ internal sealed class ExternalFiles(MariadbServer server)
             return SafeText.Of($"{Describe(stamp, "storage engine files")}. Restore the data directory and the storage engine files from the same backup, and delete {stamp}");
         }
 
-        if (marker is not null)
+        // Crash recovery needs the binlog of a copy that was taken while its server ran.
+        var keepsBinlog = LayoutMismatch(layout).Length == 0;
+        BeginNewHistory();
+        if (!keepsBinlog)
         {
-            // The data's position is unknown, so no other node's data may be compared with it.
+            MoveLogsAside(layout, isPinned: true);
+            server.Account.Impersonate(() => File.Delete(OwnPath));
+        }
+
+        return "";
+    }
+
+    /// <summary>Gives data whose position is unknown an identity of its own, so that no other node's data is compared
+    /// with it.</summary>
+    public void BeginNewHistory()
+    {
+        if (server.DataDirectory.Marker is { } marker)
+        {
             var identity = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
             server.DataDirectory.Write(marker with { Identity = identity, Run = MariadbMarker.Clean });
         }
 
-        MoveLogsAside(layout, isPinned: true);
-        server.Account.Impersonate(() => File.Delete(OwnPath));
-        return "";
+        server.Recovery.Clear();
     }
 
     private async Task<ServerLayout?> Layout(CancellationToken cancel) =>
@@ -147,7 +165,10 @@ internal sealed class ExternalFiles(MariadbServer server)
         }
     }
 
-    private string Mismatch(ServerLayout layout)
+    private string Mismatch(ServerLayout layout) =>
+        LayoutMismatch(layout) is { Length: > 0 } mismatch ? mismatch : server.Recovery.Problem;
+
+    private string LayoutMismatch(ServerLayout layout)
     {
         var marker = server.DataDirectory.Marker;
         if (server.DataDirectory.Kind == DataKind.None || marker?.Run == MariadbMarker.Copy)

@@ -158,6 +158,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         await UnloggedWrites.Check(_server, status, cancel);
         var mayChange = !_server.Facts.IsPaused;
         status = status is null || !mayChange ? status : await _cloning.RestoreBinlogPosition(status, cancel);
+        status = status is null || await _server.External.CheckRecovery(status, cancel) ? status : null;
+        if (status is { IsOurs: true } && _server.External.MayBeginNewHistory && _server.Recovery.Problem.Length > 0)
+        {
+            _server.External.BeginNewHistory();
+        }
+
         var (kind, (identity, isOwn)) = (_server.DataDirectory.Kind, _server.Identify());
         var view = new ServerView(!isRunning ? ServerPhase.Down : status is null ? ServerPhase.Silent : ServerPhase.Up)
         {
@@ -182,6 +188,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         {
             var error = isRunning ? _server.LastError : _server.DataDirectory.ReadLastError();
             return view with { Problem = error, Divergence = _follower.DivergenceWhileDown(isRunning ? "" : error) };
+        }
+
+        if (role == ServerRole.Standby && status.IsOurs && _server.Recovery.Problem is { Length: > 0 } problem)
+        {
+            return view with { IsWritable = !status.IsSealed, IsComplete = false, Divergence = new(problem) };
         }
 
         await _server.External.Track(status, cancel);

@@ -21,6 +21,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
     /// fingerprint or an error message.</summary>
     private const string Given = "copy-given";
 
+    private const int KeepAliveSeconds = 30;
     private const string Backup = "/usr/bin/mariadb-backup";
     private const string Unpack = "/usr/bin/mbstream";
 
@@ -79,7 +80,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
     {
         try
         {
-            var error = await Receive(record.Primary, fresh, cancel);
+            var error = await ReceiveWhilePrimary(record, fresh, cancel);
             var domains = server.Facts.Published(record.Primary, Domains) ?? "";
             error = error.Length > 0 ? error : await Prepare(fresh, cancel);
             if (error.Length > 0)
@@ -102,6 +103,24 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
     /// <summary>True if the exception is an expected failure of a copy rather than a bug.</summary>
     public static bool IsExpected(Exception e) =>
         MariadbServer.IsExpected(e) || e is AuthenticationException or System.ComponentModel.Win32Exception;
+
+    // A host that loses power closes no connection, so the transfer would wait forever.
+    private async Task<string> ReceiveWhilePrimary(SyncRecord record, string fresh, CancellationToken cancel)
+    {
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var receiving = Receive(record.Primary, fresh, abort.Token);
+        while (await Task.WhenAny(receiving, Task.Delay(s_pollInterval, server.Time, default)) != receiving)
+        {
+            if (server.Facts.Record?.PromotionId != record.PromotionId || !server.Facts.IsPrimaryUp)
+            {
+                await abort.CancelAsync();
+                await ((Task)receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return $"{record.Primary} stopped being the primary during the copy";
+            }
+        }
+
+        return await receiving;
+    }
 
     private async Task<string> Receive(string primary, string fresh, CancellationToken cancel)
     {
@@ -131,6 +150,8 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             }
 
             using var socket = await listener.AcceptSocketAsync(deadline.Token);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             await using var stream = await link.AuthenticateAsServer(socket, other, deadline.Token);
             deadline.CancelAfter(Timeout.InfiniteTimeSpan);
             using var unpack = PipedProgram.Start(server.Account, [Unpack, "-x", "-C", fresh]);

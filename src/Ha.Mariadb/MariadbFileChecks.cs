@@ -34,6 +34,7 @@ internal static class MariadbFileChecks
                     "HA2132", alone.Origin, $"'{primitive.Id}': while no replica is connected, commits exist only on the primary", "", diagnostics);
             }
 
+            DatabaseFileChecks.CheckParameters(primitive, values => MariadbSettings.Read(values).Error, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
     }

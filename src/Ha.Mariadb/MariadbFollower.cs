@@ -14,6 +14,7 @@ internal sealed class MariadbFollower(MariadbServer server)
     private static readonly TimeSpan s_divergedAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_applyTimeout = TimeSpan.FromSeconds(2);
 
+    private readonly StallTimer _unapplied = new(server.Time);
     private long _healthyAt;
     private bool _truncatesBinlog;
     private string _followed = "";
@@ -95,6 +96,13 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (status is { IsQuiesced: true, IsWaiting: true })
         {
             await server.Control(sql => $"set global {sql.SemiSyncPrimary} = 0", cancel);
+        }
+
+        // A promotion candidate can fetch only the transactions that this server has applied.
+        if (_unapplied.Add(server.MustStayDetached && status.Number > status.AppliedNumber, status.AppliedNumber)
+            > MariadbServer.LockGrace)
+        {
+            await server.EndBlockingClients(cancel);
         }
 
         if (server.Facts.Record is not { } record || record.Primary == server.Facts.Cluster.Self
@@ -192,7 +200,13 @@ internal sealed class MariadbFollower(MariadbServer server)
     {
         var (era, self) = (record.Reached.Timeline, server.Facts.Cluster.Self);
         var own = new WalPosition(marker.Era, status.Number);
-        var isBeginning = SyncStandbyMachine.IsPrefix(record, own);
+
+        // If the same node was promoted again, the server may have reconnected by itself and received new transactions.
+        // The primary has then accepted its position.
+        var isBeginning = SyncStandbyMachine.IsPrefix(record, own)
+            || (marker.Era == era - 1 && IsPointed(record, status) && status.Source!.IsConnected
+                && status.Source.Received.Length > 0 && server.Facts.UncheckedAfter is null
+                && (status.Sets is not null || EndsWithTransactionOf(record.Primary, status)));
         if (!isBeginning && marker.Era >= era - 1)
         {
             Divergence = new Divergence(
@@ -255,6 +269,10 @@ internal sealed class MariadbFollower(MariadbServer server)
             (_followed, _healthyAt) = (record.PromotionId, server.Time.GetTimestamp());
         }
     }
+
+    private static bool EndsWithTransactionOf(string node, MariadbStatus status) =>
+        GtidText.Parts(status.Source!.Received).Exists(gtid => gtid.Domain == 0
+            && gtid.Server == MariadbPrograms.PrimaryIdOf(node) && gtid.Number == status.Number);
 
     private Task<string> SetAcknowledging(bool isOn, CancellationToken cancel) => server.Control(
         sql => $"stop {sql.Replica} io_thread; set global {sql.SemiSyncReplica} = {(isOn ? 1 : 0)}; start {sql.Replica} io_thread", cancel);

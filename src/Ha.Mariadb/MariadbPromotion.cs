@@ -8,6 +8,7 @@ namespace Ha.Mariadb;
 internal sealed class MariadbPromotion(MariadbServer server)
 {
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_reconnectInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(3);
 
     /// <summary>Applies the relay log, and returns the record for the promotion or an error message.</summary>
@@ -69,6 +70,12 @@ internal sealed class MariadbPromotion(MariadbServer server)
     public async Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
     {
         var address = server.Facts.Cluster.AddressOf(after.Node);
+        server.Recovery.Compare(after.Position);
+        if (server.Recovery.Problem is { Length: > 0 } problem)
+        {
+            return problem;
+        }
+
         if (await server.QueryStatus(cancel) is not { } status)
         {
             return server.LastError;
@@ -105,6 +112,13 @@ internal sealed class MariadbPromotion(MariadbServer server)
             if (server.Time.GetElapsedTime(began) > s_fetchTimeout)
             {
                 break;
+            }
+
+            if (now.Source is { HasNoPosition: true, Receiving: "No" })
+            {
+                // The other replica has received this server's position, but has not applied and logged it yet.
+                await Task.Delay(s_reconnectInterval, server.Time, cancel);
+                await server.Control(sql => $"start {sql.Replica} io_thread", cancel);
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);

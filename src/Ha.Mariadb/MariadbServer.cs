@@ -13,6 +13,9 @@ namespace Ha.Mariadb;
 /// operations on them.</summary>
 internal sealed class MariadbServer : DatabaseServer
 {
+    /// <summary>How long a client's lock may keep a replica from applying transactions that a failover needs.</summary>
+    public static readonly TimeSpan LockGrace = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan s_quickTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_controlTimeout = TimeSpan.FromSeconds(10);
     private static readonly string s_boot = BootOf();
@@ -29,6 +32,7 @@ internal sealed class MariadbServer : DatabaseServer
         : base(context, settings.Data, MariadbPrograms.ProcessNames)
     {
         (Lineage, External) = (new LineageAttributes(this), new ExternalFiles(this));
+        Recovery = new CrashRecovery(this);
         UpdateSettings(settings);
     }
 
@@ -41,6 +45,8 @@ internal sealed class MariadbServer : DatabaseServer
     public LineageAttributes Lineage { get; }
 
     public ExternalFiles External { get; }
+
+    public CrashRecovery Recovery { get; }
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
     /// stopped.</summary>
@@ -205,19 +211,20 @@ internal sealed class MariadbServer : DatabaseServer
             return new DataReport(self, 0, default, IsAtRest: true);
         }
 
+        if ((Process.IsAlive() ? Recovery.Problem : await External.FindMismatch(cancel)).Length > 0)
+        {
+            return new DataReport(self, identity, default, IsAtRest: true) { Trust = DataTrust.Partial };
+        }
+
         if (!Process.IsAlive())
         {
-            if ((await External.FindMismatch(cancel)).Length > 0)
-            {
-                return new DataReport(self, identity, default, IsAtRest: true) { Trust = DataTrust.Partial };
-            }
-
             return marker is { Run: MariadbMarker.Clean, Gtid.Length: > 0 }
                 ? new DataReport(self, identity, PositionAt(GtidText.NumberOf(marker.Gtid)), true) : null;
         }
 
         if ((!isOwn && Facts.Record is null && Facts.Reports(null).All(report => report.Node != FormerSource))
-            || await QueryStatus(cancel) is not { } status)
+            || await QueryStatus(cancel) is not { } status || !await External.CheckRecovery(status, cancel)
+            || Recovery.Problem.Length > 0)
         {
             return null;
         }
@@ -323,16 +330,38 @@ internal sealed class MariadbServer : DatabaseServer
             return $"the server cannot apply its relay log: {source.ApplyError.Text}";
         }
 
+        var step = limit < LockGrace ? limit : LockGrace;
         var text = string.Create(
             CultureInfo.InvariantCulture,
-            $"select {status.Dialect.WaitFunction}({MariadbSession.Quoted(GtidText.MergeAll(source.Received, ""))}, {limit.TotalSeconds})");
-        return await QueryText(text, limit + s_quickTimeout, cancel) switch
+            $"select {status.Dialect.WaitFunction}({MariadbSession.Quoted(GtidText.MergeAll(source.Received, ""))}, {step.TotalSeconds})");
+        var began = Time.GetTimestamp();
+        string? result;
+        while ((result = await QueryText(text, limit + s_quickTimeout, cancel)) is not ("0" or null)
+            && Time.GetElapsedTime(began) < limit)
+        {
+            MarkReplied();
+            await EndBlockingClients(cancel);
+        }
+
+        return result switch
         {
             "0" => "",
             null => LastError,
             _ => $"the server has not applied its relay log after {limit.TotalSeconds:0} s"
                 + (source.Delay == TimeSpan.Zero ? "" : $", because it has {status.Dialect.Delay.Option} = {source.Delay.TotalSeconds:0}"),
         };
+    }
+
+    /// <summary>Disconnects the clients if the applier is waiting for a lock, such as that of a backup. The server does
+    /// not show which client holds it.</summary>
+    public async Task EndBlockingClients(CancellationToken cancel)
+    {
+        if (await QueryColumn(
+            "select id from information_schema.processlist where user = 'system user' and state like 'Waiting for % lock' limit 1", cancel) is [_])
+        {
+            Log("disconnecting the clients, because one holds a lock that keeps the replica from applying its relay log");
+            await DisconnectClients(cancel);
+        }
     }
 
     /// <summary>Terminates the server, either with a clean shutdown or with SIGKILL.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 
@@ -143,7 +144,17 @@ public sealed record MariadbSettings
             return number;
         }
 
-        TimeSpan Seconds(string name) => TimeSpan.FromSeconds(Number(name, Value(name).TrimEnd('s'), 600, "a duration from 1s to 600s"));
+        TimeSpan Seconds(string name)
+        {
+            var value = DatabaseParameters.DurationOf(Value(name));
+            if (value is null)
+            {
+                Refuse(name, DatabaseParameters.Duration);
+            }
+
+            return value ?? default;
+        }
+
         bool Word(string name, string yes, string no)
         {
             if (Value(name) != yes && Value(name) != no)

@@ -74,10 +74,7 @@ internal sealed class LastRoleFile(PostgresDataDirectory files, ServerAccount ac
         {
             _hashed = (control, account.Impersonate(() =>
             {
-                var segments = new DirectoryInfo(Path.Combine(files.Path, "pg_wal"))
-                    .GetFiles($"{control.Timeline:X8}{control.Checkpoint >> 32:X8}????????");
-                using var last = Array.Find(segments, file => file.Length > 0
-                    && file.Name.EndsWith($"{(uint)control.Checkpoint / file.Length:X8}", StringComparison.Ordinal))?.OpenRead();
+                using var last = files.SegmentOf(new WalPosition(control.Timeline, control.Checkpoint))?.OpenRead();
                 return last is null ? UniqueIdentity : Convert.ToHexStringLower(SHA256.HashData(last), 0, 16);
             }));
         }

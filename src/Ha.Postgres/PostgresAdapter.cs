@@ -21,13 +21,17 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private readonly PostgresPrimaryLoop _primaryLoop = new(server);
     private readonly PostgresPromotion _promotion = new(server);
     private readonly StandbyData _data = new(server);
+    private readonly HighestPosition _highest = new(server);
+    private readonly CommitStalls _stalls = new(server.Time);
 
     private readonly PeriodicCheck<(string Overrides, string Pending)> _settings =
         new(server.Time, s_settingsInterval, ("", ""), PostgresServer.IsExpected);
 
     private int _orphansOf;
     private volatile int _lastProcess;
-    private ulong _highest;
+
+    // The process that was last seen running as the cluster's primary with its data intact; 0 if there is none.
+    private int _leader;
 
     public PostgresServer Postgres => server;
 
@@ -73,7 +77,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
     /// <inheritdoc/>
     public async Task<string> CheckBeforeStart(CancellationToken cancel) =>
-        server.DataDirectory.HasData && server.DataDirectory.Control().Error is { Length: > 0 } error ? error
+        server.DataDirectory.HasData && server.DataDirectory.Control().Error is { Length: > 0 } error
+        && server.Facts.Published(server.Facts.Cluster.Self, DatabaseNames.Request) != DatabaseNames.RecloneRequest
+            ? error
             : await server.Programs.CheckDataDirectory(cancel);
 
     /// <inheritdoc/>
@@ -103,7 +109,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         _follower.Reset();
         _primaryLoop.Reset(isPromoted ? _promotion.List : null);
         _settings.Reset();
-        _highest = 0;
+        _highest.Reset(isPromoted);
     }
 
     /// <inheritdoc/>
@@ -115,24 +121,35 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         var disk = server.DiskWarning();
         if (!server.Process.Find())
         {
+            _follower.WatchReplay(ServerPhase.Down);
             return ObserveFiles() with { DiskWarning = disk };
         }
 
         _lastProcess = server.Process.Id;
         if (await server.QueryStatus(cancel) is not { } status)
         {
-            return new ServerView(ServerPhase.Silent) { Problem = server.LastError, DiskWarning = disk };
+            _follower.WatchReplay(ServerPhase.Silent);
+            return new ServerView(ServerPhase.Silent)
+            {
+                Problem = server.LastError,
+                DiskWarning = disk,
+                Divergence = role == ServerRole.Standby && server.LastStatus is null ? _follower.Divergence : null,
+            };
         }
 
+        _follower.WatchReplay(ServerPhase.Up);
         await _data.Examine(status, cancel);
         var (overrides, pending) = _settings.Poll(QuerySettings);
         var isLeading = role == ServerRole.Primary && status.IsPrimary;
-        _highest = isLeading ? LogRules.Highest(_highest, status.Lsn) : _highest;
+        var hasGoneBack = isLeading && _highest.HasGoneBack(status.Lsn);
+        _leader = isLeading && !hasGoneBack ? server.Process.Id : 0;
         var isReplicating = status.IsStreaming && IsConnectedToPrimary(status)
             && (!_follower.NeedsRepoint || server.Facts.IsPaused);
         var timeline = server.DataDirectory.LatestTimeline();
+        var (stall, hasStalled) = _stalls.Add(status, server.Settings.SilenceTimeout);
         return new ServerView(ServerPhase.Up)
         {
+            IsComplete = RequiredPosition.IsReached(server, new WalPosition(timeline, status.Lsn)),
             IsWritable = status.IsPrimary,
             Identity = status.SystemId,
             Position = new WalPosition(timeline, status.Lsn),
@@ -143,7 +160,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             OwnLog = server.OwnLog,
             MissingData = MissingData,
             Failure = !isLeading ? "" : IsForeign(status) ? ForeignServerError
-                : _highest == LogRules.WentBack ? "the primary was restarted outside the cluster with older data" : "",
+                : hasGoneBack ? "the primary was restarted outside the cluster with older data"
+                : hasStalled && ReadinessRules.FailoverRisk(server.Facts.View(null)).Length == 0 ? stall : "",
             SkipsReplicas = isLeading && server.Facts.Record is { } record
                 && !(CommitChecks.WaitsForStandbys(status.Commit) && SyncList.Parse(status.SyncNames).Keeps(record)),
             IsAcknowledging = true,
@@ -151,7 +169,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             Divergence = IsFollowing(status) ? null : _follower.Divergence,
             Problem = status.IsStreaming ? "" : _follower.Error,
             DiskWarning = disk,
-            Drifts = DriftsOf(role, status, overrides, isReplicating).ToValueList(),
+            Drifts = DriftsOf(role, status, overrides, isReplicating)
+                .Concat(stall.Length == 0 ? [] : [new SettingDrift("", stall, CanRestore: false)]).ToValueList(),
             RestartReason = pending.Length > 0 ? $"changed settings: {pending}" : "",
         };
     }
@@ -238,17 +257,21 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         _promotion.RequireStandbys(limit, cancel);
 
     /// <inheritdoc/>
-    public Task<string> EnableWrites(SyncRecord record, TimeSpan limit, CancellationToken cancel) =>
-        _promotion.Promote(limit, cancel);
+    public Task<string> EnableWrites(SyncRecord record, TimeSpan limit, CancellationToken cancel)
+    {
+        server.Checkpoint.Clear();
+        RequiredPosition.Clear(server);
+        return _promotion.Promote(limit, cancel);
+    }
 
     /// <inheritdoc/>
     public Task<long?> CountCommits() => server.CountCommits();
 
     /// <summary>Stops the server, because PostgreSQL cannot be demoted while it runs.</summary>
-    public Task<StopOutcome> Demote(TimeSpan limit) => server.Terminate(limit);
+    public Task<StopOutcome> Demote(TimeSpan limit) => Terminate(limit);
 
     /// <inheritdoc/>
-    public Task<StopOutcome> Stop(TimeSpan limit) => server.Terminate(limit);
+    public Task<StopOutcome> Stop(TimeSpan limit) => Terminate(limit);
 
     /// <summary>Kills the backends of a dead postmaster, which could otherwise keep serving their clients.</summary>
     public void OnExit()
@@ -259,6 +282,18 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             server.Process.KillOrphans();
             Volatile.Write(ref _orphansOf, id);
         }
+    }
+
+    private async Task<StopOutcome> Terminate(TimeSpan limit)
+    {
+        var wasLeading = server.Process.Find() && server.Process.Id == _leader;
+        var outcome = await server.Terminate(limit);
+        if (wasLeading && outcome == StopOutcome.Clean)
+        {
+            server.Checkpoint.TrustShutdown();
+        }
+
+        return outcome;
     }
 
     // PostgreSQL retries a diverged standby's connection every few seconds, and reports it as streaming each time.

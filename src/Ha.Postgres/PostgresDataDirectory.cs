@@ -17,6 +17,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         ["recovery_target", "recovery_target_name", "recovery_target_time", "recovery_target_xid", "recovery_target_lsn"];
 
     private Fork? _fork;
+    private long _launchedAt;
 
     private sealed record Fork(int Timeline, ulong At);
 
@@ -117,6 +118,13 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
     }
 
+    /// <summary>Returns the WAL segment that has a position, or null if it is missing. Call it with the
+    /// privileges of the server's account.</summary>
+    public FileInfo? SegmentOf(WalPosition at) => Array.Find(
+        new DirectoryInfo(PathOf("pg_wal")).GetFiles($"{at.Timeline:X8}{at.Lsn >> 32:X8}????????"),
+        file => file.Length > 0
+            && file.Name.EndsWith($"{(uint)at.Lsn / file.Length:X8}", StringComparison.Ordinal));
+
     /// <summary>True if there is a history file for the timeline after the given one. A standby fetches its primary's
     /// history files before any WAL.</summary>
     public bool KnowsTimelineAfter(long timeline) => account.Impersonate(
@@ -161,12 +169,26 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     /// <summary>The file that receives the server's output until its own logging has started.</summary>
     public string StartLog => PathOf("ha-start.log");
 
+    /// <summary>Makes <see cref="ReadLastError"/> ignore what earlier runs have written to the start log.</summary>
+    public void MarkLaunch() =>
+        _launchedAt = account.Impersonate(() => new FileInfo(StartLog) is { Exists: true } log ? log.Length : 0);
+
     /// <summary>Returns the last fatal errors of the server's latest run, or the path of its log if there are
     /// none.</summary>
     public string ReadLastError() =>
-        ErrorsIn(StartLog) is { Length: > 0 } early ? early
+        ErrorsIn(StartLog, _launchedAt) is { Length: > 0 } early ? early
         : CollectorLog() is not { } log ? $"see {StartLog}"
         : ErrorsIn(log) is { Length: > 0 } later ? later : $"see {log}";
+
+    /// <summary>Returns what the server has logged since an earlier call, and where its log ends now.</summary>
+    /// <param name="end">The earlier call's result; the default value to read nothing.</param>
+    public (List<string> Lines, (string? Path, long Length) End) ReadLogAfter((string? Path, long Length) end)
+    {
+        var path = CollectorLog() ?? StartLog;
+        return account.Impersonate(() => new FileInfo(path) is { Exists: true, Length: var length }
+            ? (path == end.Path && length > end.Length ? LogFile.LastLines(path, end.Length) : [], (path, length))
+            : (new List<string>(), default((string?, long))));
+    }
 
     // With logging_collector, the server names its log in current_logfiles, which it removes at each start.
     private string? CollectorLog()
@@ -182,12 +204,12 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
     }
 
-    private string ErrorsIn(string log)
+    private string ErrorsIn(string log, long from = 0)
     {
         var messages = new List<string>();
         try
         {
-            foreach (var line in account.Impersonate(() => LogFile.LastLines(log)))
+            foreach (var line in account.Impersonate(() => LogFile.LastLines(log, from)))
             {
                 var at = new[] { "FATAL: ", "PANIC: ", "DETAIL: " }
                     .Select(word => line.IndexOf(word, StringComparison.Ordinal)).Max();

@@ -28,6 +28,7 @@ internal static class PostgresFileChecks
                     "", diagnostics);
             }
 
+            DatabaseFileChecks.CheckParameters(primitive, values => PostgresSettings.Read(values).Error, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
     }

@@ -21,11 +21,16 @@ internal sealed class PostgresFollower(PostgresServer server)
     private static readonly TimeSpan s_appearTimeout = TimeSpan.FromSeconds(2);
 
     private readonly PeriodicCheck<string> _login = new(server.Time, s_loginInterval, "", PostgresServer.IsExpected);
+    private readonly ReplayErrors _replayErrors = new();
+    private (string? Path, long Length) _logEnd;
     private long _streamedAt;
     private (string Promotion, Divergence Cause)? _diverged;
     private Divergence? _damaged;
     private bool _wasRestored;
     private bool _wasLaunched;
+    private bool _isStarting;
+    private ulong _applied;
+    private bool _dropsRestoreCommand;
     private string? _configuredPrimary = "";
     private int _detachCount;
     private Task<ReplicationAnswer>? _probe;
@@ -36,7 +41,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     /// <summary>Set if the data cannot stream from the current primary, or if a failed rewind may have damaged
     /// it.</summary>
     public Divergence? Divergence =>
-        _damaged
+        _damaged ?? server.Checkpoint.Divergence
             ?? (_diverged is { } found && found.Promotion == server.Facts.Record?.PromotionId ? found.Cause : null);
 
     /// <summary>Set if a backup from <c>clone_command</c> was started and has never streamed. If the server is not
@@ -49,7 +54,42 @@ internal sealed class PostgresFollower(PostgresServer server)
     {
         (_streamedAt, _diverged, _wasLaunched, Error) = (server.Time.GetTimestamp(), null, false, "");
         server.HasSlots = true;
+        _isStarting = false;
+        if (!server.Process.IsAlive())
+        {
+            server.Checkpoint.Forget();
+        }
+
         _login.Reset();
+    }
+
+    /// <summary>Detects a server whose replay cannot get past an error, although there is a primary.</summary>
+    public void WatchReplay(ServerPhase phase)
+    {
+        _isStarting &= phase != ServerPhase.Up;
+        var (received, applied) = server.LastStatus?.Progress ?? default;
+        var mayBeStuck = phase switch
+        {
+            ServerPhase.Down => _isStarting,
+            ServerPhase.Silent => server.LastStatus is null,
+            _ => received > applied && applied == _applied,
+        };
+        _applied = applied;
+        if (!mayBeStuck || server.Facts is not { Record: { } record, IsPrimaryUp: true }
+            || record.Primary == server.Facts.Cluster.Self || server.DiskWarning().Length > 0)
+        {
+            _logEnd = default;
+            _replayErrors.Reset();
+            return;
+        }
+
+        (var lines, _logEnd) = server.DataDirectory.ReadLogAfter(_logEnd);
+        var error = phase != ServerPhase.Down ? _replayErrors.Add(lines, server.Time.GetElapsedTime(0))
+            : server.DataDirectory.ReadLastError() is var last && ReplayErrors.IsFatal(last) ? last : "";
+        if (error.Length > 0)
+        {
+            _diverged = (record.PromotionId, new Divergence($"the standby cannot replay its WAL ({error})"));
+        }
     }
 
     /// <summary>Returns the reason why the primary would refuse a new replication connection, or empty. An existing
@@ -69,6 +109,12 @@ internal sealed class PostgresFollower(PostgresServer server)
             return;
         }
 
+        if (server.Checkpoint.IsPending && facts is { IsPrimaryUp: true, Record.Primary: var source })
+        {
+            await server.Checkpoint.Compare(source, cancel);
+            _configuredPrimary = server.Checkpoint.IsPending ? _configuredPrimary : "";
+        }
+
         Repoint();
         if (server.HasSlots && await server.Session(cancel) is { } session)
         {
@@ -84,10 +130,17 @@ internal sealed class PostgresFollower(PostgresServer server)
         {
             (_diverged, _damaged, _wasRestored, Error) = (null, null, false, "");
             server.LastRole.RecordStandby();
+            if (_dropsRestoreCommand)
+            {
+                // A promotion would wait for the WAL archive, which may have failed together with the primary.
+                server.Configure(("restore_command", null));
+                _dropsRestoreCommand = false;
+            }
         }
         else if (facts.IsPrimaryUp)
         {
             await ResumeReplay(cancel);
+            await server.EndBlockingQueries(cancel);
         }
 
         if (status.IsStreaming || facts.Record is not { } record
@@ -253,7 +306,18 @@ internal sealed class PostgresFollower(PostgresServer server)
             return unfinished;
         }
 
-        _wasLaunched = true;
+        (_wasLaunched, _isStarting) = (true, true);
+        server.DataDirectory.MarkLaunch();
+        server.Checkpoint.Save();
+        if (server.Facts is { IsPrimaryUp: true, Record.Primary: var source } && !server.HasOwnLog)
+        {
+            await server.Checkpoint.Compare(source, cancel);
+            if (server.Checkpoint.Divergence is { } divergence)
+            {
+                return divergence.Reason;
+            }
+        }
+
         if (server.HasOwnLog)
         {
             server.LastRole.RecordOutside();
@@ -306,6 +370,7 @@ internal sealed class PostgresFollower(PostgresServer server)
             server.DataDirectory.MarkRecoveredForRewind(isSet: true);
         }
 
+        var own = server.DataDirectory.Settings;
         var error = await server.Programs.Rewind(server.Facts.Cluster.AddressOf(primary), s_jobTimeout, cancel);
         if (error.Length == 0 && hadCrashed && !server.DataDirectory.IsBackup)
         {
@@ -317,7 +382,9 @@ internal sealed class PostgresFollower(PostgresServer server)
 
         if (error.Length == 0)
         {
-            (_diverged, _damaged) = (null, null);
+            (_diverged, _damaged, _isStarting) = (null, null, false);
+            server.Checkpoint.Clear();
+            server.DataDirectory.Set(ServerConfiguration.KeptParameters(own));
             server.DataDirectory.MarkStandby();
         }
 
@@ -342,6 +409,8 @@ internal sealed class PostgresFollower(PostgresServer server)
             return RepairResult.NotStarted(refusal);
         }
 
+        var own = server.DataDirectory.Settings;
+
         // A backup is tried only once in a row, because it may be too old to catch up from.
         _wasRestored = settings.CloneCommand is { } command && !_wasRestored && tablespaces.Count == 0
             && await RestoreBackup(command, record, keptName, cancel);
@@ -357,15 +426,25 @@ internal sealed class PostgresFollower(PostgresServer server)
             }
         }
 
-        (_diverged, _damaged, _wasLaunched) = (null, null, false);
+        (_diverged, _damaged, _wasLaunched, _isStarting) = (null, null, false, false);
+        _dropsRestoreCommand = _wasRestored && ServerConfiguration.ValueOf(own, "restore_command").Length == 0;
+        server.Checkpoint.Clear();
+        server.DataDirectory.Set(ServerConfiguration.KeptParameters(own));
         server.DataDirectory.MarkStandby();
         return RepairResult.Done;
     }
 
     private async Task<bool> RestoreBackup(string command, SyncRecord record, string keptName, CancellationToken cancel)
     {
+        var address = server.Facts.Cluster.AddressOf(record.Primary);
+        if (await ReplicationProbe.Run(server.Settings, address, from: null, cancel)
+            is not ReplicationAnswer.Accepted primary)
+        {
+            return false;
+        }
+
         server.Log("restoring a backup with clone_command");
-        var error = await server.Programs.RestoreBackup(command, record.SystemId, keptName, s_jobTimeout, cancel);
+        var error = await server.Programs.RestoreBackup(command, primary, keptName, s_jobTimeout, cancel);
         if (error.Length > 0)
         {
             server.Log(error);

@@ -96,6 +96,27 @@ internal sealed class PostgresPrograms(
     /// <returns>An error message, or empty on success.</returns>
     public async Task<string> Rewind(string address, TimeSpan timeout, CancellationToken cancel)
     {
+        // The checkpoint of crash recovery would remove the WAL that pg_rewind must read.
+        const string name = "wal_keep_size";
+        const string everything = "999TB";
+        var before = ServerConfiguration.ValueOf(dataDirectory.Settings, name);
+        dataDirectory.Set((name, everything));
+        try
+        {
+            return await RunRewind(address, timeout, cancel);
+        }
+        finally
+        {
+            // A rewind that changes the data also replaces the file.
+            if (ServerConfiguration.ValueOf(dataDirectory.Settings, name) == everything)
+            {
+                dataDirectory.Set((name, before is "" or everything ? null : before));
+            }
+        }
+    }
+
+    private async Task<string> RunRewind(string address, TimeSpan timeout, CancellationToken cancel)
+    {
         string[] config = [];
         if (settings.ConfigFile is { } file && PostgresVersions.CanRewindWithConfig(dataDirectory.Version ?? 0))
         {
@@ -146,10 +167,12 @@ internal sealed class PostgresPrograms(
 
     /// <summary>Runs the resource's <c>clone_command</c> and replaces the local data with the backup that it
     /// restores.</summary>
-    /// <param name="systemId">The system identifier that the backup must have.</param>
+    /// <param name="primary">The system identifier that the backup must have, and its
+    /// <see cref="RequiredPosition"/>.</param>
     /// <returns>An error message, or empty on success.</returns>
     public Task<string> RestoreBackup(
-        string command, ulong systemId, string keptName, TimeSpan timeout, CancellationToken cancel) =>
+        string command, ReplicationAnswer.Accepted primary, string keptName, TimeSpan timeout,
+        CancellationToken cancel) =>
         Replace([], keptName, async copy =>
         {
             account.CreateDirectory(copy.StagingPath, OwnerOnly);
@@ -162,12 +185,14 @@ internal sealed class PostgresPrograms(
 
             if (new PostgresDataDirectory(settings with { Data = copy.StagingPath }, account).Control()
                 .Control?.SystemId
-                != systemId)
+                != primary.SystemId)
             {
                 return "clone_command did not restore a backup of this database into $HA_TARGET";
             }
 
             account.Impersonate(copy.AdaptRestored);
+        account.Impersonate(() => DurableFile.Write(
+            Path.Combine(copy.StagingPath, RequiredPosition.FileName), $"{primary.Position}\n"));
             return "";
         });
 

@@ -8,6 +8,8 @@ namespace Ha.Postgres;
 /// recovery.</summary>
 internal sealed class PostgresPromotion(PostgresServer server)
 {
+    private const string ReadsArchiveSql = "select exists (select from pg_stat_activity where wait_event = 'RestoreCommand')";
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
 
@@ -83,13 +85,30 @@ internal sealed class PostgresPromotion(PostgresServer server)
     public async Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
     {
         var cluster = server.Facts.Cluster;
-        server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
         var began = server.Time.GetTimestamp();
+        if (server.Facts.Record?.Primary == cluster.Self)
+        {
+            server.Checkpoint.CompareWithStandby(after.Position);
+        }
+
+        await server.Checkpoint.Compare(after.Node, cancel);
+        if (server.Checkpoint.IsPending)
+        {
+            return server.Checkpoint.Divergence?.Reason
+                ?? $"{after.Node} has newer data ({after.Position}), but did not send the WAL that must be compared with this server's";
+        }
+
+        server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
         while (server.Time.GetElapsedTime(began) < s_fetchTimeout)
         {
             if (await server.GetDataReport(cancel) is { } own && own.Position >= after.Position)
             {
                 return "";
+            }
+
+            if (server.Time.GetElapsedTime(began) > PostgresServer.QueryGrace)
+            {
+                await server.EndBlockingQueries(cancel);
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);
@@ -101,7 +120,8 @@ internal sealed class PostgresPromotion(PostgresServer server)
     private async Task CreateSlots(CancellationToken cancel)
     {
         var cluster = server.Facts.Cluster;
-        var text = PostgresPrimaryLoop.SlotsSql(cluster.Nodes.Where(node => node != cluster.Self).ToValueList());
+        var text = PostgresPrimaryLoop.SlotsSql(
+            cluster.Nodes.Where(node => node != cluster.Self).ToValueList(), server.Facts.Record?.Primary);
         try
         {
             if (await server.Session(cancel) is { } session)
@@ -171,7 +191,13 @@ internal sealed class PostgresPromotion(PostgresServer server)
                 var waited = server.Time.GetElapsedTime(began);
                 if (waited > limit)
                 {
-                    return $"the server is still in recovery after {limit.TotalSeconds:0} s";
+                    return $"the server is still in recovery after {limit.TotalSeconds:0} s" + (await session.QueryBool(ReadsArchiveSql, cancel)
+                        ? ", because its restore_command does not return. Make the WAL archive reachable, or remove that setting" : "");
+                }
+
+                if (waited > PostgresServer.QueryGrace)
+                {
+                    await server.EndBlockingQueries(cancel);
                 }
 
                 if (waited > poke)

@@ -11,12 +11,21 @@ namespace Ha.Postgres;
 /// operations on them.</summary>
 internal sealed class PostgresServer : DatabaseServer
 {
+    /// <summary>How long a failover waits for a standby before it looks for queries that block the replay.</summary>
+    public static readonly TimeSpan QueryGrace = TimeSpan.FromMilliseconds(500);
+
     private readonly SemaphoreSlim _opening = new(1, 1);
     private PostgresSession? _session;
     private int _configured;
 
     public PostgresServer(PostgresSettings settings, ServerContext context)
-        : base(context, settings.Data, programs: null) => UpdateSettings(settings);
+        : base(context, settings.Data, programs: null)
+    {
+        Checkpoint = new LastCheckpoint(this);
+        UpdateSettings(settings);
+    }
+
+    public LastCheckpoint Checkpoint { get; }
 
     public PostgresSettings Settings { get; private set; }
 
@@ -41,7 +50,8 @@ internal sealed class PostgresServer : DatabaseServer
     /// <summary>True if the server rejected the agent's latest connection because it had no free one.</summary>
     public bool IsFull { get; private set; }
 
-    private bool MayStream => LogRules.MayStream(Facts.AcceptedLoss, Facts.UncheckedAfter, HasOwnLog);
+    private bool MayStream =>
+        LogRules.MayStream(Facts.AcceptedLoss, Facts.UncheckedAfter, HasOwnLog) && !Checkpoint.IsPending;
 
     /// <summary>The configured nodes that may be synchronous standbys.</summary>
     public ValueList<string> EligibleNodes =>
@@ -91,7 +101,7 @@ internal sealed class PostgresServer : DatabaseServer
         catch (Exception e) when (IsExpected(e))
         {
             IsFull = e is PostgresException { SqlState: PostgresErrorCodes.TooManyConnections };
-            LastError = $"the server does not accept connections: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
+            LastError = $"the server does not accept connections: {SafeText.Of((e.InnerException?.Message ?? e.Message).Split('\n')[0])}";
             return null;
         }
         finally
@@ -129,6 +139,23 @@ internal sealed class PostgresServer : DatabaseServer
         || !await session.QueryBool(
             "select exists (select from pg_stat_activity where backend_type = 'startup' "
             + "and wait_event in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))", cancel);
+
+    /// <summary>Ends the sessions for which a standby's replay is waiting. Until replay continues, the standby can
+    /// neither be promoted nor connect to a primary, and <c>max_standby_streaming_delay</c> may be unlimited.</summary>
+    public async Task EndBlockingQueries(CancellationToken cancel)
+    {
+        // Only for a lock does the server show who causes the conflict.
+        const string sql = "select string_agg(client.pid::text, ', ') from pg_stat_activity replay, pg_stat_activity client "
+            + "where replay.backend_type = 'startup' and case when client.backend_type = 'client backend' and client.pid <> pg_backend_pid() "
+            + "and case when replay.wait_event_type = 'Lock' then exists (select from pg_locks wanted join pg_locks held using (database, relation) "
+            + "where wanted.pid = replay.pid and not wanted.granted and held.pid = client.pid and held.granted) "
+            + "else client.xact_start is not null and (replay.wait_event_type = 'BufferPin' or replay.wait_event like 'RecoveryConflict%') end "
+            + "then pg_terminate_backend(client.pid) end";
+        if (await Session(cancel) is { } session && await session.QueryText(sql, cancel) is { Length: > 0 } ended)
+        {
+            Log($"ended the sessions {ended}, because their queries blocked the WAL replay that the standby must finish");
+        }
+    }
 
     /// <summary>Returns a counter, based on transaction IDs, that increases as writing transactions complete. Returns
     /// null if the query fails.</summary>
@@ -195,8 +222,12 @@ internal sealed class PostgresServer : DatabaseServer
         if (Process.IsAlive())
         {
             return await QueryStatus(cancel) is { } status
-                ? new DataReport(self, status.SystemId, new WalPosition(DataDirectory.LatestTimeline(), status.Lsn),
-                    !status.IsPrimary) { OwnLog = OwnLog }
+                && new WalPosition(DataDirectory.LatestTimeline(), status.Lsn) is var position
+                ? new DataReport(self, status.SystemId, position, !status.IsPrimary)
+                {
+                    OwnLog = OwnLog,
+                    Trust = RequiredPosition.IsReached(this, position) ? DataTrust.Complete : DataTrust.Partial,
+                }
                 : null;
         }
 
@@ -236,6 +267,11 @@ internal sealed class PostgresServer : DatabaseServer
                 if (Time.GetElapsedTime(began) > TimeSpan.FromSeconds(3))
                 {
                     return false;
+                }
+
+                if (Time.GetElapsedTime(began) > QueryGrace)
+                {
+                    await EndBlockingQueries(cancel);
                 }
 
                 await Task.Delay(TimeSpan.FromMilliseconds(2), Time, cancel);

@@ -28,6 +28,12 @@ internal sealed record PostgresStatus(
 
     /// <summary>True if <c>recovery_min_apply_delay</c> is set.</summary>
     public bool IsDelayed { get; init; }
+
+    /// <summary>True if a process is waiting for WAL to be written to disk.</summary>
+    public bool WaitsForDisk { get; init; }
+
+    /// <summary>True if a commit is waiting for a standby.</summary>
+    public bool WaitsForStandby { get; init; }
 }
 
 /// <summary>An SQL connection to the local PostgreSQL server. It runs one statement at a time.</summary>
@@ -45,7 +51,9 @@ internal sealed class PostgresSession : IDisposable
         // A new WAL receiver sets both times to its start time. They differ once the primary has sent a message.
         + "coalesce((select received_tli from pg_stat_wal_receiver where latest_end_lsn is not null "
         + "and last_msg_send_time <> last_msg_receipt_time), 0)::bigint, "
-        + "coalesce((select sender_host from pg_stat_wal_receiver), ''), current_setting('recovery_min_apply_delay') <> '0'";
+        + "coalesce((select sender_host from pg_stat_wal_receiver), ''), current_setting('recovery_min_apply_delay') <> '0', "
+        + "exists (select from pg_stat_get_activity(null) where lower(wait_event) in ('walwrite', 'walsync')), "
+        + "exists (select from pg_stat_get_activity(null) where wait_event = 'SyncRep')";
 
     /// <summary>The options that keep an application's defaults from affecting the agent. A standby refuses
     /// serializable transactions, for example.</summary>
@@ -123,6 +131,8 @@ internal sealed class PostgresSession : IDisposable
             ReceivedTimeline = reader.GetInt64(9),
             Sender = reader.GetString(10),
             IsDelayed = reader.GetBoolean(11),
+            WaitsForDisk = reader.GetBoolean(12),
+            WaitsForStandby = reader.GetBoolean(13),
         };
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Database;
+using static Ha.Resources.Database.DatabaseParameters;
 
 namespace Ha.Postgres;
 
@@ -182,10 +183,10 @@ public sealed record PostgresSettings
             MaxLoss = Value("max_loss") is null ? null : Must("max_loss", "a number of bytes", 0UL, text =>
                 ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes : null),
             Rejoin = Must<RejoinPolicy>("rejoin", "clone, rewind or none", RejoinPolicy.Clone, RejoinOf),
-            MaxLag = Value("max_lag") is null ? null : Must("max_lag", "a duration from 1s to 600s", TimeSpan.Zero, Seconds),
+            MaxLag = Value("max_lag") is null ? null : Must("max_lag", Duration, TimeSpan.Zero, DurationOf),
             CloneCommand = Value("clone_command"),
-            SilenceTimeout = Must("silence_timeout", "a duration from 1s to 600s", TimeSpan.FromSeconds(5), Seconds),
-            DrainTimeout = Must("drain_timeout", "a duration from 1s to 600s", TimeSpan.FromSeconds(1), Seconds),
+            SilenceTimeout = Must("silence_timeout", Duration, TimeSpan.FromSeconds(5), DurationOf),
+            DrainTimeout = Must("drain_timeout", Duration, TimeSpan.FromSeconds(1), DurationOf),
         };
         return error.Length > 0 ? (null, error) : (settings, "");
     }
@@ -201,7 +202,4 @@ public sealed record PostgresSettings
     private static Func<string, int?> Number(int least, int max) => text =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least
             && number <= max ? number : null;
-
-    private static TimeSpan? Seconds(string text) =>
-        Number(1, 600)(text.EndsWith('s') ? text[..^1] : text) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
 }

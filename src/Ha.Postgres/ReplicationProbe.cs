@@ -16,7 +16,11 @@ public abstract record ReplicationAnswer
 
     /// <summary>The server accepts replication connections.</summary>
     /// <param name="SystemId">The server's system identifier.</param>
-    public sealed record Accepted(ulong SystemId) : ReplicationAnswer;
+    public sealed record Accepted(ulong SystemId) : ReplicationAnswer
+    {
+        /// <summary>The end of the server's WAL.</summary>
+        public WalPosition Position { get; init; }
+    }
 
     /// <summary>The server accepts the connection but cannot stream WAL from the requested position.</summary>
     /// <param name="IsRemoved">True if that WAL has been removed; false if the histories have diverged.</param>
@@ -52,6 +56,8 @@ public abstract record ReplicationAnswer
 public static class ReplicationProbe
 {
     private const int TimeoutSeconds = 2;
+    private const string NoSuchFile = "58P01";
+    private const string OtherHistory = "XX000";
 
     /// <summary>Opens a replication connection and runs IDENTIFY_SYSTEM. Throws only on cancellation.</summary>
     /// <param name="address">The server's host.</param>
@@ -68,7 +74,10 @@ public static class ReplicationProbe
             return !ulong.TryParse(identity.SystemId, out var id)
                 ? new ReplicationAnswer.Unreachable($"the server returned the invalid system identifier '{SafeText.Of(identity.SystemId)}'")
                 : (from is { } position ? await TryStreamFrom(connection, position, cancel) : null)
-                    ?? new ReplicationAnswer.Accepted(id);
+                    ?? new ReplicationAnswer.Accepted(id)
+                    {
+                        Position = new WalPosition((int)identity.Timeline, (ulong)identity.XLogPos),
+                    };
         }
         catch (PostgresException e)
         {
@@ -85,6 +94,43 @@ public static class ReplicationProbe
             cancel.ThrowIfCancellationRequested();
             return new ReplicationAnswer.Unreachable(SafeText.Of(e.InnerException?.Message ?? e.Message));
         }
+    }
+
+    /// <summary>Returns up to <paramref name="count"/> bytes of a server's WAL. The result is empty if the server's
+    /// history does not have that position or its WAL is gone, and null if the server does not respond.</summary>
+    public static async Task<byte[]?> ReadWal(
+        PostgresSettings settings, string address, WalPosition from, int count, CancellationToken cancel)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(TimeSpan.FromSeconds(TimeoutSeconds));
+        var bytes = new List<byte>();
+        try
+        {
+            await using var connection = new PhysicalReplicationConnection(ConnectionTo(settings, address));
+            await connection.Open(deadline.Token);
+            await foreach (var message in connection.StartReplication(
+                new NpgsqlLogSequenceNumber(from.Lsn), deadline.Token, (uint)from.Timeline))
+            {
+                var part = new byte[count - bytes.Count];
+                bytes.AddRange(part[..await message.Data.ReadAtLeastAsync(part, part.Length, false, deadline.Token)]);
+                if (bytes.Count == count)
+                {
+                    break;
+                }
+            }
+        }
+        catch (Exception e) when (e is PostgresException { SqlState: NoSuchFile or OtherHistory }
+            || e.GetType() == typeof(Exception))
+        {
+            // For the base type, see TryStreamFrom.
+        }
+        catch (Exception e) when (PostgresServer.IsExpected(e) || e is OperationCanceledException)
+        {
+            cancel.ThrowIfCancellationRequested();
+            return bytes.Count > 0 ? [.. bytes] : null;
+        }
+
+        return [.. bytes];
     }
 
     /// <summary>Returns the connection options that disable a server's timeouts, for connections that last as long as
@@ -162,8 +208,6 @@ public static class ReplicationProbe
     private static async Task<ReplicationAnswer?> TryStreamFrom(
         PhysicalReplicationConnection connection, WalPosition position, CancellationToken cancel)
     {
-        const string noSuchFile = "58P01";
-        const string otherHistory = "XX000";
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         deadline.CancelAfter(TimeSpan.FromSeconds(TimeoutSeconds));
         try
@@ -175,9 +219,9 @@ public static class ReplicationProbe
                 break;
             }
         }
-        catch (PostgresException e) when (e.SqlState is noSuchFile or otherHistory)
+        catch (PostgresException e) when (e.SqlState is NoSuchFile or OtherHistory)
         {
-            return new ReplicationAnswer.WalUnavailable(e.SqlState == noSuchFile, SafeText.Of(e.MessageText));
+            return new ReplicationAnswer.WalUnavailable(e.SqlState == NoSuchFile, SafeText.Of(e.MessageText));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

@@ -63,6 +63,12 @@ public static class ServerConfiguration
         ];
     }
 
+    /// <summary>Returns the settings that carry the administrator's connection parameters over to a new
+    /// <c>postgresql.auto.conf</c>, which a rewind or a copy takes from another server.</summary>
+    public static IReadOnlyList<(string Name, string? Value)> KeptParameters(string before) =>
+        AddedParameters(before) is { IsEmpty: false } added
+            ? [("primary_conninfo", ""), (SavedParameters, ConnInfo.Text(added))] : [];
+
     /// <summary>Returns the connection string for a standby, pg_basebackup or pg_rewind. It omits the password, because
     /// command lines are world-readable and settings appear in the server log.</summary>
     /// <param name="self">The <c>application_name</c> to use.</param>

@@ -42,6 +42,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     private readonly PeriodicCheck<string> _permissions = new(
         server.Time, s_configInterval, "", RedisServer.IsExpected);
 
+    private readonly StallTimer _aofError = new(server.Time);
+
     private WalPosition _saved;
     private (WalPosition Older, WalPosition Newer) _sampled;
 
@@ -173,7 +175,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             IsReplicating = isReplicating,
             IsAcknowledging = true,
             Failure = role == ServerRole.Primary && files.Marker is not null && !server.IsComplete(status)
-                ? "the primary was restarted outside the cluster, and may have lost writes" : "",
+                ? "the primary was restarted outside the cluster, and may have lost writes"
+                : HasLostDisk(role, status, disk) ? "the primary cannot write its append-only file, although its disk has space" : "",
             Divergence = role == ServerRole.Standby ? FindDivergence(status) : null,
             Problem = role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
@@ -314,6 +317,11 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             server.RecordLatest(RedisFile.Rdb);
         }
     }
+
+    // A full disk is no reason for a failover, because the replicas have as much data.
+    private bool HasLostDisk(ServerRole role, RedisStatus status, string diskWarning) =>
+        _aofError.Add(role == ServerRole.Primary && status.HasAofError && diskWarning.Length == 0)
+            > server.Settings.SilenceTimeout && ReadinessRules.FailoverRisk(server.Facts.View(null)).Length == 0;
 
     private Divergence? FindDivergence(RedisStatus status) => server.Files.Marker?.Run == RedisMarker.Written
         ? new Divergence("replica-read-only was set to no or REPLICAOF was run by hand, so the data of this replica may have changed") { HasOwnWrites = true }

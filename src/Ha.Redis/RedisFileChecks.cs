@@ -26,6 +26,7 @@ internal static class RedisFileChecks
                     + "the last two seconds of other writes", "use WAIT after important writes, and set accept_loss = true to silence this warning", diagnostics);
             }
 
+            DatabaseFileChecks.CheckParameters(primitive, values => RedisSettings.Read(values).Error, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
     }

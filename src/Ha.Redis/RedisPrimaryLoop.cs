@@ -50,7 +50,9 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         var notes = (string[])
         [
             await UpdateSyncStandbys(status, record, addresses, cancel),
-            status.HasDiskError ? "the server refuses writes because it cannot write to its disk. Free some space" : "",
+            status.HasDiskError ? "the server refuses writes because it cannot write to its disk. Free some space, or see the server's log for the cause and switch over with 'ha move'" : "",
+            status.Replicas.Where(one => one.IsOnline).Min(one => (ulong?)one.LagSeconds) > 1
+                ? $"no replica has responded in the last second, so writes {(server.Settings.ContinuesWithoutReplicas ? "may exist only on the primary" : "are refused (NOREPLICAS)")}" : "",
             unknown.Count > 0 ? $"{string.Join(", ", unknown)} is a replica outside the cluster. WAIT counts it, so a failover can lose confirmed writes" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
@@ -137,8 +139,12 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         RedisStatus status, SyncRecord record, Dictionary<string, string> addresses)
     {
         var seen = new List<RedisReplicaView>();
-        foreach (var (node, address) in addresses)
+
+        // The record may list a node that has been removed from the cluster.
+        foreach (var node in addresses.Keys.Union(record.SyncStandbys.Where(node => node != record.Primary)))
         {
+            var address = addresses.GetValueOrDefault(node);
+
             // A replica that is receiving its first copy is connected, but not online. That can take hours.
             var follower = status.Replicas.FirstOrDefault(one => one.Address == address && one.IsOnline);
             if (status.Replicas.Any(one => one.Address == address) || !_seen.ContainsKey(node))

@@ -23,6 +23,7 @@ internal sealed class RedisServer : DatabaseServer
     private const string TooMany = "1000000";
 
     private const string Started = "started";
+    private const string Outdated = "outdated";
 
     private const int RunDirectoryMode = 0b111_101_101;
 
@@ -70,6 +71,10 @@ internal sealed class RedisServer : DatabaseServer
     /// <summary>True if the server's data contains every write that it ever acknowledged.</summary>
     public bool IsComplete(RedisStatus status) => Marker is { } marker && marker.Run == status.RunId;
 
+    // The record keeps listing the last replica while the primary accepts writes without it.
+    private bool MayHaveMissedWrites =>
+        Settings.ContinuesWithoutReplicas && Facts.Record is { } record && record.Primary != Facts.Cluster.Self;
+
     /// <summary>True if the running server may continue as the primary: the cluster has promoted or adopted it, or the
     /// cluster has no primary yet and this server already has replicas.</summary>
     public bool MayStayPrimary(RedisStatus status) => status.IsPrimary && (Facts.Record is { } record
@@ -108,7 +113,7 @@ internal sealed class RedisServer : DatabaseServer
         {
             // Clear the clean-shutdown marker first, because the server could acknowledge a write and crash before the
             // agent next checks it.
-            Files.Write(rest with { Run = Started });
+            Files.Write(rest with { Run = MayHaveMissedWrites ? Outdated : Started });
         }
 
         CreateRunDirectory();
@@ -278,7 +283,8 @@ internal sealed class RedisServer : DatabaseServer
         {
             return Files.DataFiles(Config).Count == 0 ? new DataReport(self, 0, default, IsAtRest: true)
                 : Marker is not { } marker ? null
-                : marker.Run == RedisMarker.Clean ? new DataReport(self, marker.Identity, marker.PositionAt(0), true)
+                : marker.Run == RedisMarker.Clean && !MayHaveMissedWrites
+                    ? new DataReport(self, marker.Identity, marker.PositionAt(0), true)
                 : new DataReport(
                     self, marker.Identity, new WalPosition(marker.Era, 0), true) { Trust = DataTrust.Partial };
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Database;
 
 namespace Ha.Redis;
 
@@ -117,7 +118,7 @@ public sealed record RedisSettings
 
         int Number(string name, string otherwise, int max, string expected)
         {
-            var text = (Value(name) ?? otherwise).TrimEnd('s');
+            var text = Value(name) ?? otherwise;
             if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 || number < 1 || number > max)
             {
@@ -125,6 +126,17 @@ public sealed record RedisSettings
             }
 
             return number;
+        }
+
+        TimeSpan Seconds(string name)
+        {
+            var value = DatabaseParameters.DurationOf(Value(name) ?? "5s");
+            if (value is null)
+            {
+                Refuse(name, DatabaseParameters.Duration);
+            }
+
+            return value ?? default;
         }
 
         if (Value("when_alone") is not (null or "wait" or "go-on"))
@@ -146,9 +158,9 @@ public sealed record RedisSettings
             Password = Value("password"),
             AclUser = Value("acl_user") ?? "default",
             UsesTls = BooleanText.IsTrue(Value("tls")),
-            MaxLag = Value("max_lag") is null ? null : TimeSpan.FromSeconds(Number("max_lag", "", 600, "a duration from 1s to 600s")),
+            MaxLag = Value("max_lag") is null ? null : Seconds("max_lag"),
             ContinuesWithoutReplicas = Value("when_alone") == "go-on",
-            SilenceTimeout = TimeSpan.FromSeconds(Number("silence_timeout", "5s", 600, "a duration from 1s to 600s")),
+            SilenceTimeout = Seconds("silence_timeout"),
         };
         return error.Length > 0 ? (null, error) : (settings, "");
     }

@@ -7,7 +7,11 @@ namespace Ha.Redis;
 /// <param name="Address">The address that the replica announces.</param>
 /// <param name="IsOnline">True if it has finished its initial sync, so that its acknowledgments count.</param>
 /// <param name="Acknowledged">The replication offset that it last acknowledged.</param>
-public sealed record RedisReplica(string Address, bool IsOnline, ulong Acknowledged);
+public sealed record RedisReplica(string Address, bool IsOnline, ulong Acknowledged)
+{
+    /// <summary>The time since its last acknowledgment, which it sends every second.</summary>
+    public ulong LagSeconds { get; init; }
+}
 
 /// <summary>A snapshot of a Redis server's state, parsed from INFO.</summary>
 public sealed record RedisStatus
@@ -64,6 +68,9 @@ public sealed record RedisStatus
     /// <summary>True if the last AOF write or snapshot failed. The server rejects writes until one succeeds.</summary>
     public bool HasDiskError { get; init; }
 
+    /// <summary>True if the last write to the append-only file failed.</summary>
+    public bool HasAofError { get; init; }
+
     /// <summary>The connected replicas.</summary>
     public ValueList<RedisReplica> Replicas { get; init; }
 
@@ -102,6 +109,7 @@ public sealed record RedisStatus
             HasKeys = fields.Keys.Any(name => name.StartsWith("db", StringComparison.Ordinal) && char.IsAsciiDigit(name[^1])),
             IsAofEnabled = Field("aof_enabled") == "1",
             IsRewritingAof = Field("aof_rewrite_in_progress") == "1" || Field("aof_rewrite_scheduled") == "1",
+            HasAofError = Field("aof_enabled") == "1" && Field("aof_last_write_status") == "err",
             HasDiskError = (Field("aof_enabled") == "1" && Field("aof_last_write_status") == "err")
                 || Field("rdb_last_bgsave_status") == "err",
             Replicas = fields.Where(pair => pair.Key.StartsWith("slave", StringComparison.Ordinal) && char.IsAsciiDigit(pair.Key[^1]))
@@ -116,7 +124,10 @@ public sealed record RedisStatus
         var fields = text.Split(',').Select(part => part.Split('=', 2)).Where(part => part.Length == 2)
             .ToLookup(part => part[0], part => part[1]);
         string Field(string name) => fields[name].FirstOrDefault("");
-        return new RedisReplica(Field("ip"), Field("state") == "online", Number(Field("offset")));
+        return new RedisReplica(Field("ip"), Field("state") == "online", Number(Field("offset")))
+        {
+            LagSeconds = Number(Field("lag")),
+        };
     }
 
     private static ulong Number(string text) =>

@@ -27,6 +27,7 @@ internal enum Need
     Mysql,
     Redis,
     Patroni,
+    Pgbackrest,
     Haproxy,
     Corosync,
     Pacemaker,

@@ -45,6 +45,7 @@ internal static class Requirements
         Need.Patroni => Package(
             "patroni etcd-server etcd-client python3-etcd python3-psycopg2", "/usr/bin/patroni", "/usr/bin/etcd",
             "/usr/bin/etcdctl"),
+        Need.Pgbackrest => Package("pgbackrest", "/usr/bin/pgbackrest"),
         Need.Corosync => Package("corosync", "/usr/sbin/corosync"),
         Need.Pacemaker => WhyMissing(Need.Cibadmin) ?? Package("pacemaker", "/usr/sbin/pacemakerd"),
         Need.Cibadmin => Package("pacemaker-cli-utils", "/usr/sbin/cibadmin"),

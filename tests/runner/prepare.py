@@ -20,7 +20,7 @@ DEBIAN_PACKAGES = {
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd",
     "full/vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
     "full/routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
-    "full/databases": f"{LAB} {DATABASES} haproxy",
+    "full/databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest",
     "full/packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
     "full/manual": f"{LAB} debootstrap",
     "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",

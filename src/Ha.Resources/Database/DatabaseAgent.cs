@@ -73,7 +73,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
         var (settings, error) = Read(request.Parameters);
         if (settings is null)
         {
-            return (OcfExit.Misconfigured, error);
+            return request.Action == OperationName.Stop ? await StopKnown(request) : (OcfExit.Misconfigured, error);
         }
 
         if (!TryFind(InstanceId.ResourceOf(request.ResourceId), settings, request.Action == OperationName.Monitor,
@@ -103,6 +103,19 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
         {
             return (OcfExit.Failed, e.Message);
         }
+    }
+
+    // A failed stop would fence the node. No server was started with invalid parameters, but one that was started with
+    // earlier ones may still be running.
+    private async Task<(int Code, string Reason)> StopKnown(AgentRequest request)
+    {
+        DatabaseInstance? known;
+        lock (_gate)
+        {
+            known = _instances.GetValueOrDefault(InstanceId.ResourceOf(request.ResourceId));
+        }
+
+        return known is null ? (OcfExit.Ok, "") : await known.Stop(request.Timeout);
     }
 
     private bool TryFind(

@@ -16,13 +16,18 @@ internal sealed partial class DatabaseInstance
     private static readonly int[] s_lagSteps = [0, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600];
 
     private TimeSpan? _steppedAt;
-    private TimeSpan? _listedAt;
-    private (TimeSpan At, bool HasRoom)? _room;
     private (long Serial, ulong SystemId, DataTrust Trust, bool IsRunning)? _volunteered;
     private long _withoutQuorumAt;
     private string _logged = "";
     private string _restored = "";
-    private List<string>? _listed;
+
+    // True while the agent itself stops, rewinds or replaces the server, whose silence is then no failure.
+    private volatile bool _isRepairing;
+
+    private volatile Warning? _warning;
+
+    // The note that was last published, and since when there has been one.
+    private sealed record Warning(string Text, TimeSpan Since);
 
     private bool IsUrgent => _state.Role == ServerRole.Standby && _last.Action == DatabaseAction.Follow
         && Adapter.IsUrgent;
@@ -109,6 +114,7 @@ internal sealed partial class DatabaseInstance
     private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(
         CancellationToken cancel, bool ignoresPause = false)
     {
+        _server.MarkAsked();
         var observed = await Adapter.Observe(_state.Role, cancel);
         if (_isRoleAssumed && observed.Phase == ServerPhase.Up && (await Adapter.Probe(cancel)).Role is { } found)
         {
@@ -202,7 +208,16 @@ internal sealed partial class DatabaseInstance
                 _state = DatabaseMachine.Finish(_state, decision, new RepairResult(error), Now);
                 break;
             case DatabaseAction.Rewind or DatabaseAction.Clone or DatabaseAction.Restart:
-                await Repair(decision, cancel);
+                _isRepairing = true;
+                try
+                {
+                    await Repair(decision, cancel);
+                }
+                finally
+                {
+                    _isRepairing = false;
+                }
+
                 break;
             case DatabaseAction.MarkChecked:
                 await MarkChecked(cancel);
@@ -330,11 +345,15 @@ internal sealed partial class DatabaseInstance
 
         var restart = server.Phase != ServerPhase.Up ? "" : server.RestartReason.Length > 0 ? server.RestartReason
             : _server.Process.IsOutdated ? "the server's package was upgraded" : "";
-        var notes = decision.Notes.Prepend(warning).Where(note => note.Length > 0);
+        var note = NoteOf(decision, warning);
+        _warning = note.Length == 0 ? null : new Warning(note, _warning?.Since ?? Now);
         await Task.WhenAll(
-            _facts.PublishNote(string.Join("; ", notes), cancel), PublishService(decision, restart, cancel),
+            _facts.PublishNote(note, cancel), PublishService(decision, restart, cancel),
             decision.DropsRequest ? _facts.Publish(DatabaseNames.Request, null, cancel) : Task.CompletedTask);
     }
+
+    private string NoteOf(DatabaseDecision decision, string warning) => string.Join(
+        "; ", decision.Notes.Prepend(warning).Prepend(_awaitsMonitor ? decision.Problem : "").Where(note => note.Length > 0));
 
     private Task PublishService(DatabaseDecision decision, string restart, CancellationToken cancel) => Task.WhenAll(
         _facts.PublishReadable(decision.IsReadable, cancel),
@@ -364,71 +383,6 @@ internal sealed partial class DatabaseInstance
         {
             _volunteered = current;
         }
-    }
-
-    private async Task<bool> HasRoom(CancellationToken cancel)
-    {
-        if (_room is not { } known || Now - known.At >= s_diskInterval)
-        {
-            var hasRoom = Adapter.HasRoomForCopy();
-            if (!hasRoom && RepairRules.Expired(NamesOf(KeptPaths()), needsRoom: true) is { IsEmpty: false } expired)
-            {
-                await RemoveKept(expired, cancel);
-                hasRoom = Adapter.HasRoomForCopy();
-            }
-
-            _room = known = (Now, hasRoom);
-        }
-
-        return known.HasRoom;
-    }
-
-    private async Task ManageKeptData(CancellationToken cancel)
-    {
-        // An older 'ha db purge' uses the attribute of the other requests.
-        var purge = Array.Find(
-            [DatabaseNames.PurgeRequest, DatabaseNames.Request],
-            name => _facts.Published(_facts.Cluster.Self, name) == DatabaseNames.PurgeRequest);
-        if (purge is not null)
-        {
-            // Data that a re-clone has replaced since the last listing was not what the administrator meant.
-            await RemoveKept(NamesOf(_listed ?? KeptPaths()), cancel);
-        }
-
-        if (purge is not null || _listedAt is null || Now - _listedAt >= s_diskInterval)
-        {
-            (_listedAt, _listed) = (Now, KeptPaths());
-            var paths = string.Join(", ", _listed);
-            await _facts.Publish(DatabaseNames.Kept, paths.Length > 0 ? SafeText.Of(paths) : null, cancel);
-        }
-
-        if (purge is not null)
-        {
-            await _facts.Publish(purge, null, cancel);
-        }
-    }
-
-    private List<string> KeptPaths() => Adapter.DataDirectories is var directories
-        ? _server.Account.Impersonate(() => directories.SelectMany(KeptData.List).ToList()) : [];
-
-    private static List<string> NamesOf(List<string> paths) =>
-        [.. paths.Select(path => Path.GetFileName(path)).Distinct(StringComparer.Ordinal)];
-
-    private async Task RemoveKept(IReadOnlyList<string> names, CancellationToken cancel)
-    {
-        if (names.Count == 0)
-        {
-            return;
-        }
-
-        var directories = Adapter.DataDirectories;
-        await _server.Account.ImpersonateAsync(() =>
-        {
-            directories.ToList().ForEach(directory => KeptData.Remove(directory, names));
-            return true;
-        });
-        (_listedAt, _room) = (null, null);
-        await Announce($"deleted old data that a re-clone had moved aside: {string.Join(", ", names)}", cancel);
     }
 
     private Task<string> Announce(string text, CancellationToken cancel)

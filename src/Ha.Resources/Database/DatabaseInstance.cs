@@ -39,6 +39,10 @@ internal sealed partial class DatabaseInstance : IDisposable
     private long? _busyAt;
     private int _watched;
 
+    // True from a start until the next monitor. The result of a start cannot say that the replica is degraded, so the
+    // node's note does.
+    private volatile bool _awaitsMonitor;
+
     // True while a server counts as the primary only because of the record, until it first responds.
     private bool _isRoleAssumed;
 
@@ -90,6 +94,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         }
 
         Enter(ServerRole.Standby);
+        _awaitsMonitor = true;
         var (server, decision) = await Decide(cancel, ignoresPause: true);
         if (decision.Action == DatabaseAction.Launch)
         {
@@ -114,6 +119,8 @@ internal sealed partial class DatabaseInstance : IDisposable
             await ReconcileNow(cancel);
         }
 
+        await WithDeadline(later => _awaitsMonitor && _last.Problem.Length > 0
+            ? _facts.PublishNote(NoteOf(_last, ""), later) : Task.CompletedTask);
         return (Ok, "");
     }
 
@@ -121,13 +128,16 @@ internal sealed partial class DatabaseInstance : IDisposable
     public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
     {
         var began = Now;
-        using var locked = await _serverLock.Interrupt();
+        var interrupting = _serverLock.Interrupt();
+        var wasKilled = await KillUnlessRepairEnds(interrupting, limit);
+        using var locked = await interrupting;
         var wasPrimary = IsIntactPrimary;
         _stopTimeout = limit;
         Enter(ServerRole.Stopped);
         var publishing = PublishDemotion(score: null);
         var outcome = await OrKill(Adapter.Stop((limit - (Now - began)) * AdapterShare));
-        var (code, reason, warning) = MonitorRules.OfStop(outcome);
+        var (code, reason, warning) = MonitorRules.OfStop(
+            wasKilled && outcome != StopOutcome.Stuck ? StopOutcome.TimedOut : outcome);
         if (wasPrimary && outcome == StopOutcome.Clean)
         {
             await RecordFinalPosition();
@@ -191,6 +201,7 @@ internal sealed partial class DatabaseInstance : IDisposable
             return (Failed, error);
         }
 
+        _server.MarkReplied();
         Enter(ServerRole.Primary, isPromoted: true);
         WatchProcess();
         return (Ok, "");
@@ -200,6 +211,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     /// takes microseconds.</summary>
     public async Task<(int Code, string Reason)> Monitor(CancellationToken cancel)
     {
+        _awaitsMonitor = false;
         if (_server.Process.IsAlive() || _server.Process.Find())
         {
             if (_state.Role == ServerRole.Stopped)
@@ -207,13 +219,16 @@ internal sealed partial class DatabaseInstance : IDisposable
                 await Attach(cancel);
             }
 
-            var silence = ObservedSilence();
+            var silence = _isRepairing ? TimeSpan.Zero : ObservedSilence();
             _busyAt = silence > TimeSpan.FromSeconds(1) && Adapter.IsBusy ? _server.Time.GetTimestamp() : _busyAt;
-            return MonitorRules.OfRunning(
+            var running = MonitorRules.OfRunning(
                 Adapter.Policy, _state.Role, _failure.Length > 0 ? _last with { Failure = _failure } : _last, silence,
-                isBusy: _busyAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.SilenceTimeout,
+                isBusy: _server.Unanswered <= Adapter.Policy.SilenceTimeout
+                    || (_busyAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.SilenceTimeout),
                 isDiskFull: silence > Adapter.Policy.SilenceTimeout && _server.DiskWarning().Length > 0,
                 lastError: _server.LastError);
+            return _warning is { } warning
+                ? MonitorRules.WithWarning(running, warning.Text, Now - warning.Since) : running;
         }
 
         var state = _state;
@@ -257,13 +272,26 @@ internal sealed partial class DatabaseInstance : IDisposable
         }
     }
 
+    // A restart or a re-clone may be waiting for a shutdown with a longer time limit than that of the stop.
+    private async Task<bool> KillUnlessRepairEnds(Task interrupting, TimeSpan limit)
+    {
+        if (!_isRepairing
+            || await Task.WhenAny(interrupting, Task.Delay(MonitorRules.GraceOf(limit), _server.Time)) == interrupting)
+        {
+            return false;
+        }
+
+        await _server.Kill(StopOutcome.TimedOut, TimeSpan.Zero);
+        return true;
+    }
+
     private ClusterView View() => _facts.View(_final);
 
     private void Enter(ServerRole role, bool isPromoted = false)
     {
         (_state, _failure) = (DatabaseMachine.Enter(_state, role, Now), "");
         _last = role == ServerRole.Standby ? s_joining : s_idle;
-        _isRoleAssumed = false;
+        (_isRoleAssumed, _warning) = (false, null);
         _promotedAt = isPromoted ? _server.Time.GetTimestamp() : null;
         Adapter.Reset(isPromoted);
     }

@@ -16,6 +16,7 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
     private static readonly TimeSpan s_minKillTime = TimeSpan.FromSeconds(2);
 
     private long _repliedAt;
+    private long _askedAt;
 
     public ServerAccount Account => context.Account;
 
@@ -36,6 +37,10 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
 
     /// <summary>The time since the server last responded; zero if it has not responded since it was started.</summary>
     public TimeSpan Silence => Volatile.Read(ref _repliedAt) is var at and not 0 ? Time.GetElapsedTime(at) : default;
+
+    /// <summary>The part of <see cref="Silence"/> since the agent first asked without getting an answer. During the
+    /// rest, the agent was doing other work.</summary>
+    public TimeSpan Unanswered => Volatile.Read(ref _askedAt) is var at and not 0 ? Time.GetElapsedTime(at) : default;
 
     /// <summary>Why the most recent failed request to the server failed.</summary>
     public string LastError { get; protected set; } = "the server does not respond";
@@ -97,5 +102,12 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
     }
 
     /// <summary>Records that the server has responded, or must be treated as if it had until now.</summary>
-    public void MarkReplied() => Volatile.Write(ref _repliedAt, Time.GetTimestamp());
+    public void MarkReplied()
+    {
+        Volatile.Write(ref _repliedAt, Time.GetTimestamp());
+        Volatile.Write(ref _askedAt, 0);
+    }
+
+    /// <summary>Records that the agent is about to query the server.</summary>
+    public void MarkAsked() => Interlocked.CompareExchange(ref _askedAt, Time.GetTimestamp(), 0);
 }

@@ -35,6 +35,20 @@ internal sealed record FileStatus(ulong Device, ulong Inode, uint Owner, int Mod
         }
     }
 
+    /// <summary>Returns a word that stays the same for a file across renames and reboots, and differs for a copy: its
+    /// inode number and, if the file system has one, its creation time. Empty if the file does not exist.</summary>
+    public static string IdentityOf(string path)
+    {
+        const uint birthTime = 0x800;
+        unsafe
+        {
+            var answer = stackalloc uint[64];
+            return Libc.statx(AtFdCwd, path, 0, BasicMask | birthTime, answer) != 0 ? ""
+                : FormattableString.Invariant($"{*(ulong*)(answer + 8)}")
+                    + ((answer[0] & birthTime) == 0 ? "" : FormattableString.Invariant($":{*(long*)(answer + 20)}.{answer[22]}"));
+        }
+    }
+
     /// <summary>True if only root can change what this path resolves to: every directory along it is owned by root and
     /// is not writable by group or others.</summary>
     public static bool IsRootControlled(string path) => IsRootControlled(path, MaxLinks);

@@ -9,6 +9,8 @@ public static class MonitorRules
     /// <summary>A server that is visibly working may stay silent this many times longer than an idle one.</summary>
     public const int BusyFactor = 12;
 
+    private static readonly TimeSpan s_alertAfter = TimeSpan.FromSeconds(15);
+
     // The kernel can take seconds to free a large amount of memory.
     private static readonly TimeSpan s_killTime = TimeSpan.FromSeconds(10);
 
@@ -46,6 +48,12 @@ public static class MonitorRules
             : isPrimary ? (RunningPromoted, "")
             : last.Problem.Length > 0 ? (Degraded, last.Problem) : (Ok, "");
     }
+
+    /// <summary>Makes a running primary degraded once it has had a warning for longer than a failover or the return of
+    /// a replica takes. Unlike a node attribute, that result causes an alert.</summary>
+    public static (int Code, string Reason) WithWarning(
+        (int Code, string Reason) result, string warning, TimeSpan age) =>
+        result.Code == RunningPromoted && age >= s_alertAfter ? (DegradedPromoted, warning) : result;
 
     /// <summary>Returns the result of a monitor while there is no server process. A replica that the agent is still
     /// preparing counts as running, so that the scheduler does not interrupt a copy.</summary>

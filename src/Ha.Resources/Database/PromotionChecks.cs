@@ -31,6 +31,9 @@ public abstract record PromotionAnswer
 
         /// <summary>True if the promotion depends on an <see cref="AcceptedLoss"/>.</summary>
         public bool IsLossAccepted { get; init; }
+
+        /// <summary>True if the last primary may have accepted writes alone, and its position is unknown.</summary>
+        public bool MayLackLoneWrites { get; init; }
     }
 
     /// <summary>The node may be promoted once it has caught up with <paramref name="Node"/>.</summary>
@@ -260,7 +263,10 @@ public static class PromotionChecks
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
             : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the data yet", $"{HowToRecoverPrimary(view, record)}. {orAccept}")
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
-            : new PromotionAnswer.Yes($"it is the most up-to-date of the {voters.Count} synchronous standbys that responded");
+            : new PromotionAnswer.Yes($"it is the most up-to-date of the {voters.Count} synchronous standbys that responded")
+            {
+                MayLackLoneWrites = view.Policy.MayWriteAlone,
+            };
     }
 
     private static PromotionAnswer DecideAsynchronous(PromotionView view, SyncRecord record, string orAccept)

@@ -13,7 +13,7 @@ public sealed class PostgresAgentTests
         await farm.Done("n2", "start");
         Assert.Equal(190, (await farm.Order("n2", "monitor")).Code);
         await farm.Done("n1", "promote");
-        await farm.Until("n1 to be primary", async () => (await farm.Order("n1", "monitor")).Code == 8);
+        await farm.Until("n1 to be primary", async () => (await farm.Order("n1", "monitor")).Code is 8 or 191);
 
         // The second is cloned from the first, and counts once it has everything.
         await farm.Until("n2 to count", () => Task.FromResult(farm.Record is { Needed: 1, SyncStandbys: [ "n2" ] }));

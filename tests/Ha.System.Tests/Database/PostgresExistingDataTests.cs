@@ -160,6 +160,7 @@ public sealed class PostgresExistingDataTests
         using var farm = await ServerFarm.Make(["n1", "n2"]);
         await File.AppendAllTextAsync($"{farm.DataOf("n1")}/postgresql.auto.conf", "logging_collector = on\n");
         await File.WriteAllTextAsync($"{farm.DataOf("n1")}/backup_label", "damaged\n");
+        await ServerFarm.As("/bin/sh", "-c", $"echo 'FATAL:  an error of an earlier run' > {farm.DataOf("n1")}/ha-start.log");
         var (code, reason, _) = await farm.Order("n1", "start");
         Assert.Equal(1, code);
         Assert.Contains("backup_label", reason, StringComparison.Ordinal);

@@ -98,7 +98,7 @@ public sealed class PostgresHostInspectionTests
         await farm.Done("n1", "start");
         await farm.Done("n2", "start");
         await farm.Done("n1", "promote");
-        await farm.Until("n1 to be primary", async () => (await farm.Order("n1", "monitor")).Code == 8);
+        await farm.Until("n1 to be primary", async () => (await farm.Order("n1", "monitor")).Code is 8 or 191);
 
         // There is no such role: nothing is cloned, and the reason says what to do.
         await farm.Until("the reason", async () => (await farm.Order("n2", "monitor")).Reason.Contains(

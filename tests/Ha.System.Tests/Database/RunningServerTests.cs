@@ -21,7 +21,7 @@ public sealed class RunningServerTests
 
         File.Delete($"{data}/postmaster.pid");
         farm.Begin("n1");
-        await farm.Until("the server to be known", async () => (await farm.Order("n1", "monitor")).Code == 8);
+        await farm.Until("the server to be known", async () => (await farm.Order("n1", "monitor")).Code is 8 or 191);
         await farm.Done("n1", "stop");
         using var process = new ServerProcess(data + "-disk", ServerAccount.Find("postgres").Account!);
         Assert.Empty(process.All());

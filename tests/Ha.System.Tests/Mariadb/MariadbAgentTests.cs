@@ -51,7 +51,7 @@ public sealed class MariadbAgentTests
 
         // Its program begins anew and finds it; then its server is killed, and another takes its place.
         farm.Begin("n1");
-        await farm.Until("n1 to be known", async () => (await farm.Order("n1", "monitor")).Code == 8);
+        await farm.Until("n1 to be known", async () => (await farm.Order("n1", "monitor")).Code is 8 or 191);
         farm.Signal("n1", "KILL");
         await farm.Until("the end to be seen", async () => (await farm.Order("n1", "monitor")).Code == 7);
         await farm.Done("n2", "promote");

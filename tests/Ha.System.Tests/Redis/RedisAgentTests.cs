@@ -13,7 +13,7 @@ public sealed class RedisAgentTests
 
         // Its program begins anew and finds it; then its server is killed, and another takes its place.
         farm.Begin("n1");
-        await farm.Until("n1 to be known", async () => (await farm.Order("n1", "monitor")).Code == 8);
+        await farm.Until("n1 to be known", async () => (await farm.Order("n1", "monitor")).Code is 8 or 191);
         await farm.Kill("n1");
         Assert.Equal("-1", farm.Cluster.Attribute("n1", "master-db"));
         await farm.Done("n2", "promote");

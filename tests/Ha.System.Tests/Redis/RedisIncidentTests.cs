@@ -21,6 +21,43 @@ public sealed class RedisIncidentTests
     }
 
     [Fact, Requires(Need.Redis)]
+    public async Task A_replica_that_was_stopped_while_the_primary_wrote_alone_is_not_promoted()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        farm.Parameters["when_alone"] = "go-on";
+        await farm.StartAll("n1", "n2");
+        await farm.Done("n2", "stop");
+        await farm.Ask("n1", "config set appendfsync always", "set alone 1");
+        await farm.Until("the saved position", async () => (await farm.Ask("n1", "info replication")).Contains(
+            $"master_repl_offset:{Saved(farm, "n1/ha-offset").Lsn}", StringComparison.Ordinal));
+        await farm.Kill("n1");
+        await farm.Done("n2", "start");
+        Assert.Equal(1, (await farm.Order("n2", "promote")).Code);
+        await farm.Done("n1", "start");
+        await farm.Done("n1", "promote");
+        await farm.Answers("n2", "1", "get alone");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_listed_replica_that_is_no_longer_configured_leaves_the_record()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Healthy("n1", "n2");
+        var record = farm.Record!;
+        farm.Cluster.SetOption("redis-record-db", (record with { Serial = record.Serial + 1, SyncStandbys = ["n2", "n9"] }).Text);
+        await farm.Voters("n2");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_connected_replica_that_does_not_respond_is_reported_by_the_primary()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Healthy("n1", "n2");
+        farm.Signal("n2", "STOP");
+        await farm.Reports("n1", "no replica has responded in the last second, so writes are refused");
+    }
+
+    [Fact, Requires(Need.Redis)]
     public async Task A_slow_first_copy_completes_while_another_replica_is_online()
     {
         using var farm = await RedisFarm.Make("n1", "n2", "n3");

@@ -56,6 +56,20 @@ public sealed class DatabaseStatusTests
     }
 
     [Fact]
+    public void The_cluster_is_not_healthy_until_the_server_of_a_new_member_has_started()
+    {
+        string State()
+        {
+            var view = new ReplicaView("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2", "n3"], "n1"), 9, ["n1", "n2", "n3"]);
+            return StatusText.Of(StatusView.Of(view, PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now, null));
+        }
+
+        Assert.Contains("HEALTHY", State(), StringComparison.Ordinal);
+        _world.Do("join n3", "");
+        Assert.Fail(State());
+    }
+
+    [Fact]
     public void Only_the_last_synchronous_replica_is_needed()
     {
         Assert.False(DatabaseView.Find(With(), "db")!.NeedsSynchronous("n2"));
@@ -74,6 +88,19 @@ public sealed class DatabaseStatusTests
             new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
         Assert.NotNull(file.Configuration);
         Assert.Equal(isWarned, file.Diagnostics.Any(item => item.Code == "HA2165"));
+    }
+
+    [Theory]
+    [InlineData("max_lag = 1m", 0)]
+    [InlineData("max_lag = 900s", 1)]
+    [InlineData("silence_timeout = 500ms", 1)]
+    [InlineData("rejoin = never", 1)]
+    public void A_value_that_the_agent_would_refuse_is_an_error(string parameter, int errors)
+    {
+        var file = ClusterFileReader.Read(
+            [("cluster.conf", System.Text.Encoding.UTF8.GetBytes($"{Database}resources.db.params.{parameter}"))], new NoHoconFiles(),
+            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
+        Assert.Equal(errors, file.Diagnostics.Count(item => item.Code == "HA2124"));
     }
 
     private Cib With(params CibChange[] changes) => changes

@@ -34,6 +34,28 @@ public static class DatabaseFileChecks
         }
     }
 
+    /// <summary>Reports a parameter value that the agent would refuse, which would stop the database on all
+    /// nodes.</summary>
+    /// <param name="errorOf">Returns the agent's error message for a set of parameters, or empty.</param>
+    public static void CheckParameters(
+        Primitive primitive, Func<ValueMap<string>, string> errorOf, DiagnosticList diagnostics)
+    {
+        // The value of a secret is not known here.
+        var pairs = primitive.Parameters.SelectMany(set => set.Values)
+            .Where(pair => pair.Value?.Contains("://", StringComparison.Ordinal) == false).ToList();
+        foreach (var pair in pairs)
+        {
+            var at = new Position(pair.Origin.File ?? "", pair.Origin.Line, pair.Origin.Column);
+            var error = errorOf(ValueMap<string>.Of(pairs.Prepend(pair).DistinctBy(one => one.Name)
+                .Select(one => new KeyValuePair<string, string>(one.Name, one.Value!))));
+            if (error.StartsWith($"parameter {pair.Name} is '", StringComparison.Ordinal)
+                && !diagnostics.Items.Any(item => item.Code == "HA2124"))
+            {
+                diagnostics.Error("HA2124", at, $"'{primitive.Id}': {error}", "");
+            }
+        }
+    }
+
     /// <summary>Adds a warning at the given position in the configuration file.</summary>
     public static void Warn(string code, Origin at, string text, string fix, DiagnosticList diagnostics) =>
         diagnostics.Warning(code, new Position(at.File ?? "", at.Line, at.Column), text, fix);

@@ -1,0 +1,92 @@
+using Ha.Resources.Agents;
+
+namespace Ha.Resources.Database;
+
+/// <summary>Lists and deletes the data that re-clones have moved aside; see <see cref="KeptData"/>.</summary>
+internal sealed partial class DatabaseInstance
+{
+    private TimeSpan? _listedAt;
+    private (TimeSpan At, bool HasRoom)? _room;
+    private List<string>? _listed;
+    private Task _removal = Task.CompletedTask;
+    private bool _isPurging;
+
+    private async Task<bool> HasRoom(CancellationToken cancel)
+    {
+        if (_room is not { } known || Now - known.At >= s_diskInterval)
+        {
+            var hasRoom = Adapter.HasRoomForCopy();
+            if (!hasRoom && RepairRules.Expired(NamesOf(KeptPaths()), needsRoom: true) is { IsEmpty: false } expired)
+            {
+                await RemoveKept(expired, cancel);
+                hasRoom = Adapter.HasRoomForCopy();
+            }
+
+            _room = known = (Now, hasRoom);
+        }
+
+        return known.HasRoom;
+    }
+
+    private async Task ManageKeptData(CancellationToken cancel)
+    {
+        // An older 'ha db purge' uses the attribute of the other requests.
+        var purge = Array.Find(
+            [DatabaseNames.PurgeRequest, DatabaseNames.Request],
+            name => _facts.Published(_facts.Cluster.Self, name) == DatabaseNames.PurgeRequest);
+        if (purge is not null && !_isPurging)
+        {
+            // Data that a re-clone has replaced since the last listing was not what the administrator meant.
+            (_isPurging, _removal) = (true, RemoveAfter(_removal, NamesOf(_listed ?? KeptPaths())));
+        }
+
+        var isPurged = _isPurging && _removal.IsCompleted;
+        if (isPurged)
+        {
+            (_isPurging, _room) = (false, null);
+            await _removal;
+        }
+
+        if (isPurged || _listedAt is null || Now - _listedAt >= s_diskInterval)
+        {
+            (_listedAt, _listed) = (Now, KeptPaths());
+            var paths = string.Join(", ", _listed);
+            await _facts.Publish(DatabaseNames.Kept, paths.Length > 0 ? SafeText.Of(paths) : null, cancel);
+        }
+
+        if (isPurged && purge is not null)
+        {
+            await _facts.Publish(purge, null, cancel);
+        }
+    }
+
+    private List<string> KeptPaths() => Adapter.DataDirectories is var directories
+        ? _server.Account.Impersonate(() => directories.SelectMany(KeptData.List).ToList()) : [];
+
+    private static List<string> NamesOf(List<string> paths) =>
+        [.. paths.Select(path => Path.GetFileName(path)).Distinct(StringComparer.Ordinal)];
+
+    private async Task RemoveKept(IReadOnlyList<string> names, CancellationToken cancel)
+    {
+        await (_removal = RemoveAfter(_removal, names)).WaitAsync(cancel);
+        (_listedAt, _room) = (null, null);
+    }
+
+    // A deletion can take minutes, so neither the checks of a running server nor a stop wait for it.
+    private async Task RemoveAfter(Task earlier, IReadOnlyList<string> names)
+    {
+        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (names.Count == 0)
+        {
+            return;
+        }
+
+        var directories = Adapter.DataDirectories;
+        await _server.Account.ImpersonateAsync(() =>
+        {
+            directories.ToList().ForEach(directory => KeptData.Remove(directory, names));
+            return true;
+        });
+        await Announce($"deleted old data that a re-clone had moved aside: {string.Join(", ", names)}", _serverLock.Stopping);
+    }
+}
