@@ -200,13 +200,7 @@ internal sealed class MariadbFollower(MariadbServer server)
     {
         var (era, self) = (record.Reached.Timeline, server.Facts.Cluster.Self);
         var own = new WalPosition(marker.Era, status.Number);
-
-        // If the same node was promoted again, the server may have reconnected by itself and received new transactions.
-        // The primary has then accepted its position.
-        var isBeginning = SyncStandbyMachine.IsPrefix(record, own)
-            || (marker.Era == era - 1 && IsPointed(record, status) && status.Source!.IsConnected
-                && status.Source.Received.Length > 0 && server.Facts.UncheckedAfter is null
-                && (status.Sets is not null || EndsWithTransactionOf(record.Primary, status)));
+        var isBeginning = SyncStandbyMachine.IsPrefix(record, own) || HasReconnected(record, marker, status);
         if (!isBeginning && marker.Era >= era - 1)
         {
             Divergence = new Divergence(
@@ -239,6 +233,9 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         if (Error.Length > 0)
         {
+            // The new primary would otherwise count on this replica, and not report that its commits are blocked.
+            _isFollowing = false;
+            await PublishState(cancel);
             return;
         }
 
@@ -270,9 +267,13 @@ internal sealed class MariadbFollower(MariadbServer server)
         }
     }
 
-    private static bool EndsWithTransactionOf(string node, MariadbStatus status) =>
-        GtidText.Parts(status.Source!.Received).Exists(gtid => gtid.Domain == 0
-            && gtid.Server == MariadbPrograms.PrimaryIdOf(node) && gtid.Number == status.Number);
+    // If the same node was promoted again, the server may have reconnected by itself and received new transactions. The
+    // primary has then accepted its position.
+    private bool HasReconnected(SyncRecord record, MariadbMarker marker, MariadbStatus status) =>
+        marker.Era == record.Reached.Timeline - 1 && IsPointed(record, status) && server.Facts.UncheckedAfter is null
+        && status.Source is { IsConnected: true, Received: { Length: > 0 } received }
+        && (status.Sets is not null || GtidText.Parts(received).Exists(gtid => gtid.Domain == 0
+            && gtid.Server == MariadbPrograms.PrimaryIdOf(record.Primary) && gtid.Number == status.Number));
 
     private Task<string> SetAcknowledging(bool isOn, CancellationToken cancel) => server.Control(
         sql => $"stop {sql.Replica} io_thread; set global {sql.SemiSyncReplica} = {(isOn ? 1 : 0)}; start {sql.Replica} io_thread", cancel);

@@ -56,7 +56,7 @@ public sealed class DatabaseStatusTests
     }
 
     [Fact]
-    public void The_cluster_is_not_healthy_until_the_server_of_a_new_member_has_started()
+    public void A_server_that_is_about_to_start_or_is_starting_needs_attention()
     {
         string State()
         {
@@ -64,9 +64,17 @@ public sealed class DatabaseStatusTests
             return StatusText.Of(StatusView.Of(view, PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now, null));
         }
 
-        Assert.Contains("HEALTHY", State(), StringComparison.Ordinal);
-        _world.Do("join n3", "");
-        Assert.Fail(State());
+        Assert.DoesNotContain("! db", State(), StringComparison.Ordinal);
+        string[][] steps =
+        [
+            ["leave n3", "settle", "join n3"],
+            ["settle", "attribute n3 standby true", "settle", "attribute n3 standby false", "begin"],
+        ];
+        foreach (var commands in steps)
+        {
+            Array.ForEach(commands, command => _world.Do(command, ""));
+            Assert.True(State().Contains("! db", StringComparison.Ordinal), $"after {commands[0]}:\n{State()}");
+        }
     }
 
     [Fact]

@@ -147,7 +147,7 @@ public sealed class RedisDecisionTests
             ("ef1b", true, false, 360UL, true, true, false),
             (look.RunId, look.IsPrimary, look.IsLinked, look.Offset, look.HasKeys, look.IsAofEnabled,
                 look.HasDiskError));
-        Assert.Equal([new RedisReplica("10.0.0.2", true, 358), new RedisReplica("10.0.0.3", false, 0)], look.Replicas);
+        Assert.Equal([new RedisReplica("10.0.0.2", true, 358) { LagSeconds = 1 }, new RedisReplica("10.0.0.3", false, 0)], look.Replicas);
         Assert.Null(RedisStatus.Parse("role:sentinel\r\n"));
         Assert.Equal("7 3 - ef1b", RedisMarker.Parse("7 3 - ef1b\n")!.Text);
         Assert.Equal(new WalPosition(3, 12), RedisMarker.Parse("7 3 12 rest")!.PositionAt(99));
