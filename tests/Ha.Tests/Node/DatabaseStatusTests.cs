@@ -56,6 +56,28 @@ public sealed class DatabaseStatusTests
     }
 
     [Fact]
+    public void A_server_that_is_about_to_start_or_is_starting_needs_attention()
+    {
+        string State()
+        {
+            var view = new ReplicaView("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2", "n3"], "n1"), 9, ["n1", "n2", "n3"]);
+            return StatusText.Of(StatusView.Of(view, PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now, null));
+        }
+
+        Assert.DoesNotContain("! db", State(), StringComparison.Ordinal);
+        string[][] steps =
+        [
+            ["leave n3", "settle", "join n3"],
+            ["settle", "attribute n3 standby true", "settle", "attribute n3 standby false", "begin"],
+        ];
+        foreach (var commands in steps)
+        {
+            Array.ForEach(commands, command => _world.Do(command, ""));
+            Assert.True(State().Contains("! db", StringComparison.Ordinal), $"after {commands[0]}:\n{State()}");
+        }
+    }
+
+    [Fact]
     public void Only_the_last_synchronous_replica_is_needed()
     {
         Assert.False(DatabaseView.Find(With(), "db")!.NeedsSynchronous("n2"));
@@ -74,6 +96,19 @@ public sealed class DatabaseStatusTests
             new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
         Assert.NotNull(file.Configuration);
         Assert.Equal(isWarned, file.Diagnostics.Any(item => item.Code == "HA2165"));
+    }
+
+    [Theory]
+    [InlineData("max_lag = 1m", 0)]
+    [InlineData("max_lag = 900s", 1)]
+    [InlineData("silence_timeout = 500ms", 1)]
+    [InlineData("rejoin = never", 1)]
+    public void A_value_that_the_agent_would_refuse_is_an_error(string parameter, int errors)
+    {
+        var file = ClusterFileReader.Read(
+            [("cluster.conf", System.Text.Encoding.UTF8.GetBytes($"{Database}resources.db.params.{parameter}"))], new NoHoconFiles(),
+            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
+        Assert.Equal(errors, file.Diagnostics.Count(item => item.Code == "HA2124"));
     }
 
     private Cib With(params CibChange[] changes) => changes
