@@ -170,7 +170,7 @@ class Ours(Stack):
             text = text.replace(f"{name}{number}", f"n{number}").replace(f"{network}{number}", f"10.77.0.1{number}")
         for before, after in (("10.0.0.200, cidr_netmask = 24", f"{ADDRESS}, cidr_netmask = 24, nic = eth0"),
                               # It breaks more often than a server should.
-                              ("migration-threshold = 3", "migration-threshold = 1000"), *others):
+                              ("failure-timeout = 10m", "migration-threshold = 1000, failure-timeout = 10m"), *others):
             text = text.replace(before, after)
         return text
 

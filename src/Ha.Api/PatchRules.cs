@@ -25,6 +25,8 @@ internal static class PatchRules
     public static string? WhyNeeded(Cib cib, string node, bool reboots, long now) =>
         PreviewView.StoppedByDrain(cib, Drain(node, isOn: true), now) is [_, ..] stopped
             ? $"no other node can run {string.Join(", ", stopped)}"
+        : DatabaseView.BlockedWithout(cib, node) is [var database, ..]
+            ? $"writes to {database} would be blocked for lack of a replica (see the parameter when_alone)"
         : reboots && cib.Configuration.Nodes.Count > 1 && PreviewView.LosesQuorumWithout(cib, node)
             ? "the other nodes would lose quorum during the reboot" : null;
 

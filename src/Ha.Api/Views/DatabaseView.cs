@@ -80,6 +80,21 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
             .Select(server => server.Node).ToList() is var eligible
         && eligible.Contains(node) && eligible.Count <= record.Needed;
 
+    /// <summary>Returns the databases whose writes would be blocked while the node is drained, because too few replicas
+    /// would remain.</summary>
+    public static List<string> BlockedWithout(Cib cib, string node) =>
+    [
+        .. from database in All(cib)
+           let running = database.Servers().Where(server => server.Role is "primary" or "replica").ToList()
+           where running.Count > 1 && running.Exists(server => server.Node == node)
+               && running.Count - 1 == database.Record?.Needed && !database.ContinuesAlone
+           select database.Id,
+    ];
+
+    private bool ContinuesAlone => Cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
+        .Any(one => one.Id == Id
+            && Cib.Configuration.WithTemplate(one).Parameters.FindFirst("when_alone")?.Value == "go-on");
+
     private DatabaseReply ServerOn(string node)
     {
         var role = ActivityOn(node) switch

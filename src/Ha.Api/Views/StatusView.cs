@@ -236,6 +236,13 @@ internal static class StatusView
                 $"{resource} cannot fail over, because it has failed on {nodes} and is banned there. Correct the cause, then clear the failure.", $"ha cleanup {resource}");
         }
 
+        foreach (var server in DatabaseView.All(cib).SelectMany(database => database.Servers())
+            .Where(server => server.Role == "unknown" && cib.Status.Find(server.Node) is { IsProcessUp: true }))
+        {
+            yield return new AttentionReply(
+                $"{server.Resource} on {server.Node}: the server's state is not known yet", $"ha why {server.Resource}");
+        }
+
         foreach (var note in AgentNotes.Of(cib))
         {
             yield return new AttentionReply(

@@ -78,6 +78,15 @@ public sealed class DatabaseStatusTests
     }
 
     [Fact]
+    public void The_last_replica_is_not_patched_if_writes_wait_for_it()
+    {
+        Assert.Empty(DatabaseView.BlockedWithout(With(), "n2"));
+        _world.Do("attribute n3 standby true", "");
+        _world.Do("settle", "");
+        Assert.StartsWith("writes to db", Ha.Api.PatchRules.WhyNeeded(With(), "n2", false, _world.Now), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Only_the_last_synchronous_replica_is_needed()
     {
         Assert.False(DatabaseView.Find(With(), "db")!.NeedsSynchronous("n2"));

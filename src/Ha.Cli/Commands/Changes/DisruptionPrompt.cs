@@ -51,7 +51,9 @@ internal static class DisruptionPrompt
         warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
             ? $"No other node can run {string.Join(", ", stopped)}, so the drain causes an outage. " : "";
         warning += PreviewView.QuorumLoss(cib, change) is { } loss ? $"{loss} " : "";
-        return warning;
+        return warning + (change is not CibChange.SetAttribute { Name: "standby", Value: not null } drain ? ""
+            : string.Concat(DatabaseView.BlockedWithout(cib, drain.Node).Select(database =>
+                $"Writes to {database} will be blocked during the drain, because too few replicas remain. ")));
     }
 
     /// <summary>Returns why a resumed resource or node stays in maintenance mode, or null.</summary>

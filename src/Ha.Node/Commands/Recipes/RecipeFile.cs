@@ -18,6 +18,9 @@ internal static class RecipeFile
             "vm" => VirtualMachine(request, draft),
             _ => Database(request, draft),
         };
+        var threshold = recipe.Name is "postgresql" or "mariadb" or "redis"
+            ? "# No migration-threshold: refused promotions must not stop a replica that the others need."
+            : "migration-threshold = 3     # Move to another node after three failures.";
         var fencing = RecipeFencing.Of(request, draft);
         draft.Steps.AddRange(recipe.Steps.Select(step => step.Replace("UNIT", unit ?? "UNIT", StringComparison.Ordinal)));
         return $$"""
@@ -31,7 +34,7 @@ internal static class RecipeFile
 
             rsc-defaults {
               resource-stickiness = 100   # Do not move back when a failed node returns.
-              migration-threshold = 3     # Move to another node after three failures.
+              {{threshold}}
               failure-timeout = 10m       # Clear the fail count after this long without a failure.
             }
 
