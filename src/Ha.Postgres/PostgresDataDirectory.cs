@@ -51,9 +51,8 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     /// <summary>True if the data is a base backup that no server has recovered yet.</summary>
     public bool IsBackup => account.Impersonate(() => File.Exists(PathOf("backup_label")));
 
-    /// <summary>True if a rewind has begun with crash recovery, and the server has not been started since. If the data
-    /// is still a primary's, its clean shutdown is then that of the recovery, and is not in the new primary's
-    /// WAL.</summary>
+    /// <summary>True if pg_rewind has run crash recovery on this data, and the server has not been started since. The
+    /// data then looks cleanly shut down, but its shutdown checkpoint is not in the new primary's WAL.</summary>
     public bool WasRecoveredForRewind => account.Impersonate(() => File.Exists(PathOf(RecoveredFile)));
 
     /// <summary>Stores or clears <see cref="WasRecoveredForRewind"/>, so that it outlives the daemon.</summary>

@@ -26,6 +26,7 @@ public sealed class AvailabilityTests
     [InlineData(190)] // The executors of a fence loop took turns.
     [InlineData(497)] // Half of the votes fenced the other half after each boot.
     [InlineData(1500)] // A daemon that restarted alone in maintenance mode kept a withdrawn watchdog promise.
+    [InlineData(2890)] // A late agent's success had been used, and the next fencing still waited for the boot.
     [InlineData(19487)] // The daemons were stopped before a stalled corosync had delivered 'ha pause'.
     [InlineData(18180)] // Only one node had readmitted a peer that all had excluded.
     public void A_seed_that_once_found_a_bug_has_no_problem(int seed) => Assert.Equal("", Run(seed, lines: 0));

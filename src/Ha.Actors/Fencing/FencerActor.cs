@@ -231,6 +231,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             if ((_unlogged.ResultOf(record.Id) ?? ResultOfLateHit(view.Cib, record)) is { } earlier)
             {
                 _finished[record.Id] = earlier;
+                _notBefore.Remove(record.Target);
             }
 
             if (_finished.TryGetValue(record.Id, out var done))

@@ -20,7 +20,14 @@ internal static class AlertChecks
             ? Of(change, after)
                 .Concat(MembersOf(before).Except(MembersOf(after)).Select(node => OfLoss(change, before.Find(node)!)))
                 .Concat(MembersOf(after).Except(MembersOf(before)).Select(node => OfReturn(change, node)))
+            : change is CibChange.RecordResult result && IsRepeated(result, before) ? []
             : Of(change, after);
+
+    // An executor sends a result again if the epoch ends before the outcome is known, so it can be committed twice.
+    private static bool IsRepeated(CibChange.RecordResult result, Status before) =>
+        result.Entry.Interval == TimeSpan.Zero && before.Find(result.Node)?.HistoryOf(result.ResourceId) is { } history
+        && history.Entries.Any(entry =>
+            entry.Status != OperationStatus.Pending && entry.TransitionKey == result.Entry.TransitionKey);
 
     /// <summary>Returns the previous epoch's coordinator if it is another node and its daemon is still running;
     /// otherwise null.</summary>
@@ -39,7 +46,7 @@ internal static class AlertChecks
 
     private static AlertEvent OfReturn(CibChange change, string node) =>
         change is CibChange.StartEpoch start && start.Members.All(member => member.Node != node)
-            ? OfNode(node, "member", $"{node} is reachable, but its ha daemon has not joined") : OfNode(node, "member");
+            ? OfNode(node, "member", $"{node} is reachable again. Check that ha is running there.") : OfNode(node, "member");
 
     private static IEnumerable<AlertEvent> Of(CibChange change, Status after) => change switch
     {

@@ -21,8 +21,8 @@ public sealed record Flap(LinkMember Daemon, int Breaks, bool IsExcluded, TimeSp
 /// whenever a log is transferred, so no epoch would ever finish forming.</para>
 /// <para>The exclusion applies to one link. If another member still has contact with the peer, that member leads the
 /// view and relays the messages.</para>
-/// <para>When one member readmits a peer after a long absence, the others do too. Their exclusions may have begun
-/// later, and the peer would be lost again if that one member failed.</para>
+/// <para>An exclusion ends early if the peer has been absent for long and another member has brought it back into the
+/// view. Otherwise the peer would depend on that one member, and be lost again if it failed.</para>
 /// <para>A daemon excludes peers only while its remaining contacts have a majority of the votes. Otherwise it deletes
 /// all records: the fault is probably on its own side, and an unreliable peer is better than no quorum.</para>
 /// <para>One node of two never excludes the other. It keeps the record, to report the problem.</para>

@@ -24,6 +24,7 @@ internal sealed class EventLog
 
     private readonly Lock _gate = new();
     private readonly Queue<EventReply> _events = new();
+    private readonly Dictionary<(string Node, string Resource), HistoryEntry> _lastResults = [];
     private long _last;
     private readonly EventTimes _times = new();
     private readonly MembershipEvents _members = new();
@@ -64,6 +65,11 @@ internal sealed class EventLog
                 if (LocalRecord.Of(committed.Change) is { } local)
                 {
                     AddOnce(local.ToEvent(((CibChange.SetAttribute)committed.Change).Node, 0), local.At);
+                    continue;
+                }
+
+                if (committed.Change is CibChange.RecordResult result && IsRepeated(result))
+                {
                     continue;
                 }
 
@@ -130,6 +136,14 @@ internal sealed class EventLog
                 all.ForEach(_events.Enqueue);
             }
         }
+    }
+
+    // An executor sends a result again if the epoch ends before the outcome is known.
+    private bool IsRepeated(CibChange.RecordResult result)
+    {
+        var isRepeated = _lastResults.GetValueOrDefault((result.Node, result.ResourceId)) == result.Entry;
+        _lastResults[(result.Node, result.ResourceId)] = result.Entry;
+        return isRepeated && result.Entry.Interval == TimeSpan.Zero;
     }
 
     // A node commits a local event again if the outcome of its first attempt was unknown.

@@ -36,7 +36,7 @@ public sealed class HostWithoutDaemonTests
         Assert.Equal("", Epoch(["n2"], ["n1", "n2"]));
         Assert.Equal("n1 is lost", Epoch(["n2"], ["n2"]));
         Assert.Equal("n1 was lost", _events.After(0)[^1].Text);
-        Assert.Equal("n1 is reachable, but its ha daemon has not joined", Epoch(["n2"], ["n1", "n2"]));
+        Assert.Equal("n1 is reachable again. Check that ha is running there.", Epoch(["n2"], ["n1", "n2"]));
         Assert.True(IsDown());
     }
 
@@ -65,6 +65,18 @@ public sealed class HostWithoutDaemonTests
         Epoch(["n2"], ["n1", "n2"]);
         Assert.False(IsDown());
         Assert.True(IsDown(new PeerProblem("n1", PeerProblemKind.LeftOut, "")));
+    }
+
+    [Fact]
+    public void A_result_that_is_committed_again_after_a_new_epoch_is_reported_once()
+    {
+        _world.Do("meta web target-role Stopped", "");
+        _world.Do("begin", "");
+        var history = _world.Cib.Status.Find("n1")!.HistoryOf("web")!;
+        var stop = history.Entries.Single(entry => entry.Operation == "stop") with { Status = OperationStatus.Done, ExitCode = 0 };
+        var result = new CibChange.RecordResult("n1", "web", history.Agent, stop, null, _world.Now);
+        Assert.Equal(("stop of web on n1: ok", ""), (Commit(result), Commit(result)));
+        Assert.Single(_events.After(0));
     }
 
     private bool IsDown(params ValueList<PeerProblem> problems) => StatusView.Of(
