@@ -12,7 +12,8 @@ internal static class FeasibilityView
     /// <summary>Returns why the requested state cannot be reached at present, or would not last. Returns null if it
     /// can, or if the change is not a move, a start, a restart, a drain, an undrain or a resume.</summary>
     public static string? WhyUnachievable(Cib cib, CibChange change, long now) =>
-        WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? WhyInterrupted(cib, change, now) ?? change switch
+        WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? WhyInterrupted(cib, change, now)
+        ?? WhyMigrationStalls(cib, change) ?? change switch
         {
             CibChange.SetMeta => ResumeView.WhyStillUnmanaged(cib, change),
             CibChange.RequestMove move =>
@@ -25,6 +26,16 @@ internal static class FeasibilityView
                 .FirstOrDefault(why => why is not null),
             _ => null,
         };
+
+    // Maintenance mode would keep the remaining steps of a live migration from running.
+    private static string? WhyMigrationStalls(Cib cib, CibChange change) => (
+        from node in cib.Status.Nodes
+        from history in node.History
+        where history.Entries.Any(one => one is { Operation: OperationName.MigrateTo, Status: OperationStatus.Pending })
+            && !MaintenanceRules.IsUnmanaged(cib, history.ResourceId, node.Name)
+            && MaintenanceRules.IsUnmanaged(CibChanges.Apply(cib, change).Cib, history.ResourceId, node.Name)
+        select $"{history.ResourceId} is being migrated, and maintenance mode would leave that migration incomplete")
+        .FirstOrDefault();
 
     /// <summary>Returns a warning if the change stops resources while all starts wait for fencing, or null.</summary>
     public static string? WhyNotStartedAgain(Cib cib, CibChange change, long now) =>

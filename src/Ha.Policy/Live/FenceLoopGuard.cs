@@ -19,8 +19,8 @@ internal static class FenceLoopGuard
     /// before it.</summary>
     private const long SoonSeconds = 600;
 
-    /// <summary>Returns true if the node has already been fenced <see cref="Limit"/> times in a row without curing the
-    /// failure.</summary>
+    /// <summary>Returns true if <see cref="Limit"/> fencings in a row have not cured the failure. They are those of this
+    /// node, and those that the same resource caused on other nodes.</summary>
     public static bool IsLooping(PolicyRun run, PolicyResource resource, PolicyNode node)
     {
         if (!run.IsLive || node.State is not { } state || FailedAt(state, resource.HistoryId) is not { } next)
@@ -31,7 +31,10 @@ internal static class FenceLoopGuard
         var count = 0;
         foreach (var record in run.Cib.Status.Fencing.Reverse())
         {
-            if (record.Target != node.Name || record.Action == "on" || !HasRestartedOrRejoined(record))
+            // A resource that can stop nowhere would otherwise get each node fenced in turn.
+            var isRelated = record.Target == node.Name
+                || record.Reason.Contains($" of {resource.HistoryId}{FailureMarker}", StringComparison.Ordinal);
+            if (!isRelated || record.Action == "on" || !HasRestartedOrRejoined(record))
             {
                 continue;
             }

@@ -63,6 +63,16 @@ public sealed class RunningChangeTests
         AddressChecks.WhyNotNodeAddress(
             Read(Guest + $"resources.ip {{ agent = \"{agent}\", params.ip = 192.0.2.100 }}"), [System.Net.IPAddress.Parse(address)]) is not null);
 
+    [Fact]
+    public void A_pause_during_a_migration_needs_confirmation()
+    {
+        Begin(Guest, "move vm n2", "begin");
+        Assert.StartsWith(
+            "vm is being migrated",
+            FeasibilityView.WhyUnachievable(_world.Cib, new CibChange.SetProperty("maintenance-mode", "true", ""), _world.Now),
+            StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("pass 0", true)]
     [InlineData("begin", true)]

@@ -194,6 +194,19 @@ public sealed class RunningClusterTests
     }
 
     [Fact]
+    public void A_resource_that_can_stop_nowhere_gets_only_two_nodes_fenced()
+    {
+        Begin(App + "resources.app.meta.target-role = Stopped");
+        foreach (var node in (string[])["n1", "n2", "n3"])
+        {
+            Do($"answer start app on {node} rc 1", $"answer stop app on {node} rc 1");
+        }
+
+        Do("meta app target-role Started", "settle", "lose n1", "join n1", "settle", "settle");
+        Assert.Equal(2, _world.Cib.Status.Fencing.Count);
+    }
+
+    [Fact]
     public void A_move_ends_when_its_resource_fails_to_start_on_the_target()
     {
         Begin(App + "cluster.properties.start-failure-is-fatal = false\nresources.ip.agent = \"ocf:lab:ip\"\ngroups.g.members = [app, ip]");
