@@ -6,8 +6,8 @@ namespace Ha.Mariadb;
 /// <summary>Detects data whose tables may be older than its binlog, because its files were not saved at the same
 /// instant. Crash recovery does not notice that, and the server would skip transactions that it lacks.</summary>
 /// <remarks>
-/// <para>While a server runs, the file <c>ha-running</c> has its own inode number and creation time, and the ID of the
-/// run. A crash or an atomic snapshot preserves that identity, and a file copy does not.</para>
+/// <para>While a server runs, the file <c>ha-running</c> records its own inode number and creation time, and the ID
+/// of the run. A crash or an atomic snapshot preserves that identity, and a file copy does not.</para>
 /// <para>Snapshots of several volumes preserve it too, so the result of each crash recovery is also checked. A finding
 /// replaces the identity in the file, and so lasts until the data is replaced. The file is a stored format.</para>
 /// </remarks>
@@ -25,12 +25,12 @@ internal sealed partial class CrashRecovery(MariadbServer server)
     /// <summary>Why the tables may lack transactions of the binlog; empty if there is no sign of that.</summary>
     public string Problem => server.Account.Impersonate(() => Read() switch
     {
-        [Inconsistent, _] => "the result of crash recovery shows that the data was restored from a snapshot that may not be atomic, so its tables may lack transactions of its binary log",
+        [Inconsistent, _] => "the tables may lack transactions of the binary log, because the data appears to come from a snapshot that was not atomic",
 
         // The server removes its PID file in a clean shutdown, which can happen while no agent is running.
         [var identity, _] when identity != FileStatus.IdentityOf(FilePath)
             && File.Exists(server.Settings.Data + MariadbPrograms.PidFile) =>
-            "the data is a file copy of a running or crashed server, so its tables may lack transactions of its binary log",
+            "the tables may lack transactions of the binary log, because the data appears to be a file copy of a running or crashed server",
         _ => "",
     });
 
@@ -86,15 +86,28 @@ internal sealed partial class CrashRecovery(MariadbServer server)
         }
     }
 
-    /// <summary>Forgets the last run. Call it when the server has exited, because a copy is consistent from then on,
-    /// and when the administrator has chosen this data.</summary>
+    /// <summary>Clears the record of the last run. Call it when the server has exited, because a copy is consistent
+    /// from then on, and when the administrator has chosen this data.</summary>
+    /// <remarks>The file is emptied and not deleted, so that a second pass of rsync replaces its earlier
+    /// copy.</remarks>
     public void Clear() => server.Account.Impersonate(() =>
     {
         if (File.Exists(FilePath))
         {
-            File.Delete(FilePath);
+            File.WriteAllText(FilePath, "");
         }
     });
+
+    /// <summary>Accepts a copy of a server that was shut down cleanly while no agent was running. Call it before the
+    /// server is started, because the start creates a PID file.</summary>
+    public void PrepareStart()
+    {
+        if (server.Account.Impersonate(() => Read() is [not Inconsistent and var identity, _]
+            && identity != FileStatus.IdentityOf(FilePath)) && Problem.Length == 0)
+        {
+            Clear();
+        }
+    }
 
     private bool Examine(MariadbStatus status, List<string> log, bool isSplit, SyncRecord record)
     {

@@ -117,6 +117,7 @@ internal sealed class ExternalFiles(MariadbServer server)
             MoveLogsAside(layout, isPinned: false);
         }
 
+        server.Recovery.PrepareStart();
         if (Mismatch(layout) is var mismatch && (mismatch.Length == 0 || !MayBeginNewHistory))
         {
             return mismatch;

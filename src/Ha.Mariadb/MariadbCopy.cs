@@ -111,7 +111,8 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
         var receiving = Receive(record.Primary, fresh, abort.Token);
         while (await Task.WhenAny(receiving, Task.Delay(s_pollInterval, server.Time, default)) != receiving)
         {
-            if (server.Facts.Record?.PromotionId != record.PromotionId || !server.Facts.IsPrimaryUp)
+            if (server.Facts.Record?.PromotionId != record.PromotionId
+                || server.Facts.PrimaryAt(record.Primary) is null)
             {
                 await abort.CancelAsync();
                 await ((Task)receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

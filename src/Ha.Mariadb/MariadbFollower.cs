@@ -102,7 +102,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (_unapplied.Add(server.MustStayDetached && status.Number > status.AppliedNumber, status.AppliedNumber)
             > MariadbServer.LockGrace)
         {
-            await server.EndBlockingClients(cancel);
+            await server.DisconnectBlockingClients(cancel);
         }
 
         if (server.Facts.Record is not { } record || record.Primary == server.Facts.Cluster.Self

@@ -340,7 +340,7 @@ internal sealed class MariadbServer : DatabaseServer
             && Time.GetElapsedTime(began) < limit)
         {
             MarkReplied();
-            await EndBlockingClients(cancel);
+            await DisconnectBlockingClients(cancel);
         }
 
         return result switch
@@ -354,7 +354,7 @@ internal sealed class MariadbServer : DatabaseServer
 
     /// <summary>Disconnects the clients if the applier is waiting for a lock, such as that of a backup. The server does
     /// not show which client holds it.</summary>
-    public async Task EndBlockingClients(CancellationToken cancel)
+    public async Task DisconnectBlockingClients(CancellationToken cancel)
     {
         if (await QueryColumn(
             "select id from information_schema.processlist where user = 'system user' and state like 'Waiting for % lock' limit 1", cancel) is [_])

@@ -18,7 +18,7 @@ internal sealed class CommitStalls(TimeProvider time)
         var standbys = _standbys.Add(
             status.WaitsForStandby && streaming.Count > 0, streaming.Aggregate(0UL, (sum, one) => sum + one.Flushed));
         return (
-            disk > timeout ? "commits are blocked, because a write to the WAL disk does not complete"
+            disk > timeout ? "commits are blocked, because a write to the WAL disk does not complete. Check the disk of pg_wal"
             : standbys > timeout ? "commits are blocked, because the connected standbys do not acknowledge them. Check their disks and the network" : "",
             disk > timeout * MonitorRules.BusyFactor);
     }

@@ -19,7 +19,7 @@ internal sealed class HighestPosition(PostgresServer server)
     public void Reset(bool isPromoted) => _highest = isPromoted ? 0 : null;
 
     /// <summary>Adds the primary's current position. Returns true if its WAL has ever gone backwards.</summary>
-    public bool HasGoneBack(ulong current)
+    public bool HasRegressed(ulong current)
     {
         var promotion = server.Facts.Record is { } record
             ? string.Create(CultureInfo.InvariantCulture, $"{record.SystemId} {record.PromotionId}") : "";
@@ -51,7 +51,7 @@ internal sealed class HighestPosition(PostgresServer server)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // This daemon still knows the position.
+            // The position is still in memory.
         }
     }
 }

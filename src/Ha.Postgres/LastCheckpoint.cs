@@ -59,7 +59,7 @@ internal sealed class LastCheckpoint(PostgresServer server)
     }
 
     /// <summary>Reads the file again, because the administrator may have replaced the stopped server's data.</summary>
-    public void Forget() => _saved = null;
+    public void InvalidateCache() => _saved = null;
 
     /// <summary>Checks the last primary against a standby that is ahead of it. That is normal only if the standby has
     /// received the first pages of a record that is also on this server's disk.</summary>
@@ -138,7 +138,7 @@ internal sealed class LastCheckpoint(PostgresServer server)
         }
         catch (IOException)
         {
-            // A full disk must not prevent the start. This daemon still knows the text.
+            // A full disk must not prevent the start. The text is still in memory.
         }
     }
 

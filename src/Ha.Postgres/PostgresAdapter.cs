@@ -31,7 +31,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private volatile int _lastProcess;
 
     // The process that was last seen running as the cluster's primary with its data intact; 0 if there is none.
-    private int _leader;
+    private int _primaryPid;
 
     public PostgresServer Postgres => server;
 
@@ -141,8 +141,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         await _data.Examine(status, cancel);
         var (overrides, pending) = _settings.Poll(QuerySettings);
         var isLeading = role == ServerRole.Primary && status.IsPrimary;
-        var hasGoneBack = isLeading && _highest.HasGoneBack(status.Lsn);
-        _leader = isLeading && !hasGoneBack ? server.Process.Id : 0;
+        var hasRegressed = isLeading && _highest.HasRegressed(status.Lsn);
+        _primaryPid = isLeading && !hasRegressed ? server.Process.Id : 0;
         var isReplicating = status.IsStreaming && IsConnectedToPrimary(status)
             && (!_follower.NeedsRepoint || server.Facts.IsPaused);
         var timeline = server.DataDirectory.LatestTimeline();
@@ -160,7 +160,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             OwnLog = server.OwnLog,
             MissingData = MissingData,
             Failure = !isLeading ? "" : IsForeign(status) ? ForeignServerError
-                : hasGoneBack ? "the primary was restarted outside the cluster with older data"
+                : hasRegressed ? "the primary was restarted outside the cluster with older data"
                 : hasStalled && ReadinessRules.FailoverRisk(server.Facts.View(null)).Length == 0 ? stall : "",
             SkipsReplicas = isLeading && server.Facts.Record is { } record
                 && !(CommitChecks.WaitsForStandbys(status.Commit) && SyncList.Parse(status.SyncNames).Keeps(record)),
@@ -286,9 +286,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
     private async Task<StopOutcome> Terminate(TimeSpan limit)
     {
-        var wasLeading = server.Process.Find() && server.Process.Id == _leader;
+        var wasPrimary = server.Process.Find() && server.Process.Id == _primaryPid;
         var outcome = await server.Terminate(limit);
-        if (wasLeading && outcome == StopOutcome.Clean)
+        if (wasPrimary && outcome == StopOutcome.Clean)
         {
             server.Checkpoint.TrustShutdown();
         }

@@ -57,7 +57,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         _isStarting = false;
         if (!server.Process.IsAlive())
         {
-            server.Checkpoint.Forget();
+            server.Checkpoint.InvalidateCache();
         }
 
         _login.Reset();
@@ -140,7 +140,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         else if (facts.IsPrimaryUp)
         {
             await ResumeReplay(cancel);
-            await server.EndBlockingQueries(cancel);
+            await server.TerminateBlockingSessions(cancel);
         }
 
         if (status.IsStreaming || facts.Record is not { } record

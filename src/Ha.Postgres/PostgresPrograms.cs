@@ -191,8 +191,8 @@ internal sealed class PostgresPrograms(
             }
 
             account.Impersonate(copy.AdaptRestored);
-        account.Impersonate(() => DurableFile.Write(
-            Path.Combine(copy.StagingPath, RequiredPosition.FileName), $"{primary.Position}\n"));
+            account.Impersonate(() => DurableFile.Write(
+                Path.Combine(copy.StagingPath, RequiredPosition.FileName), $"{primary.Position}\n"));
             return "";
         });
 

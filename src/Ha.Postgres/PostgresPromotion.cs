@@ -88,6 +88,22 @@ internal sealed class PostgresPromotion(PostgresServer server)
         var began = server.Time.GetTimestamp();
         if (server.Facts.Record?.Primary == cluster.Self)
         {
+            // A primary that crashed before its first checkpoint accepts connections while it replays its own WAL.
+            while (server.Checkpoint.IsPending && await server.IsReplaying(cancel))
+            {
+                if (server.Time.GetElapsedTime(began) > s_fetchTimeout)
+                {
+                    return "the server has not finished replaying its own WAL";
+                }
+
+                await Task.Delay(s_pollInterval, server.Time, cancel);
+            }
+
+            if (await server.GetDataReport(cancel) is { } replayed && replayed.Position >= after.Position)
+            {
+                return "";
+            }
+
             server.Checkpoint.CompareWithStandby(after.Position);
         }
 
@@ -95,7 +111,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         if (server.Checkpoint.IsPending)
         {
             return server.Checkpoint.Divergence?.Reason
-                ?? $"{after.Node} has newer data ({after.Position}), but did not send the WAL that must be compared with this server's";
+                ?? $"{after.Node} has newer data ({after.Position}), but its WAL cannot be read. Check the replication connection";
         }
 
         server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
@@ -108,7 +124,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
 
             if (server.Time.GetElapsedTime(began) > PostgresServer.QueryGrace)
             {
-                await server.EndBlockingQueries(cancel);
+                await server.TerminateBlockingSessions(cancel);
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);
@@ -197,7 +213,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
 
                 if (waited > PostgresServer.QueryGrace)
                 {
-                    await server.EndBlockingQueries(cancel);
+                    await server.TerminateBlockingSessions(cancel);
                 }
 
                 if (waited > poke)

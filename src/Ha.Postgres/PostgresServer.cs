@@ -11,7 +11,7 @@ namespace Ha.Postgres;
 /// operations on them.</summary>
 internal sealed class PostgresServer : DatabaseServer
 {
-    /// <summary>How long a failover waits for a standby before it looks for queries that block the replay.</summary>
+    /// <summary>How long the agent waits for a standby before it checks for queries that block the replay.</summary>
     public static readonly TimeSpan QueryGrace = TimeSpan.FromMilliseconds(500);
 
     private readonly SemaphoreSlim _opening = new(1, 1);
@@ -142,9 +142,9 @@ internal sealed class PostgresServer : DatabaseServer
 
     /// <summary>Ends the sessions for which a standby's replay is waiting. Until replay continues, the standby can
     /// neither be promoted nor connect to a primary, and <c>max_standby_streaming_delay</c> may be unlimited.</summary>
-    public async Task EndBlockingQueries(CancellationToken cancel)
+    public async Task TerminateBlockingSessions(CancellationToken cancel)
     {
-        // Only for a lock does the server show who causes the conflict.
+        // Only for a lock does the server show which session causes the conflict.
         const string sql = "select string_agg(client.pid::text, ', ') from pg_stat_activity replay, pg_stat_activity client "
             + "where replay.backend_type = 'startup' and case when client.backend_type = 'client backend' and client.pid <> pg_backend_pid() "
             + "and case when replay.wait_event_type = 'Lock' then exists (select from pg_locks wanted join pg_locks held using (database, relation) "
@@ -153,7 +153,7 @@ internal sealed class PostgresServer : DatabaseServer
             + "then pg_terminate_backend(client.pid) end";
         if (await Session(cancel) is { } session && await session.QueryText(sql, cancel) is { Length: > 0 } ended)
         {
-            Log($"ended the sessions {ended}, because their queries blocked the WAL replay that the standby must finish");
+            Log($"terminated the sessions with the PIDs {ended} to unblock WAL replay");
         }
     }
 
@@ -271,7 +271,7 @@ internal sealed class PostgresServer : DatabaseServer
 
                 if (Time.GetElapsedTime(began) > QueryGrace)
                 {
-                    await EndBlockingQueries(cancel);
+                    await TerminateBlockingSessions(cancel);
                 }
 
                 await Task.Delay(TimeSpan.FromMilliseconds(2), Time, cancel);

@@ -176,7 +176,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             IsAcknowledging = true,
             Failure = role == ServerRole.Primary && files.Marker is not null && !server.IsComplete(status)
                 ? "the primary was restarted outside the cluster, and may have lost writes"
-                : HasLostDisk(role, status, disk) ? "the primary cannot write its append-only file, although its disk has space" : "",
+                : HasDiskFailed(role, status, disk) ? "the primary cannot write its append-only file, although its disk has space" : "",
             Divergence = role == ServerRole.Standby ? FindDivergence(status) : null,
             Problem = role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
@@ -319,7 +319,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     }
 
     // A full disk is no reason for a failover, because the replicas have as much data.
-    private bool HasLostDisk(ServerRole role, RedisStatus status, string diskWarning) =>
+    private bool HasDiskFailed(ServerRole role, RedisStatus status, string diskWarning) =>
         _aofError.Add(role == ServerRole.Primary && status.HasAofError && diskWarning.Length == 0)
             > server.Settings.SilenceTimeout && ReadinessRules.FailoverRisk(server.Facts.View(null)).Length == 0;
 

@@ -64,7 +64,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     private ValueList<uint> _nodes;
     private ValueList<LinkMember> _members = [];
     private JoinStatus? _asked;
-    private TimeSpan _askedAt;
+    private TimeSpan _queriedAt;
     private MemberName? _founder;
     private TimeSpan _announcedAt;
     private TimeSpan? _missesSince;
@@ -186,7 +186,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
 
     private void Join()
     {
-        if (_asked is not null && _founder is null && Now - _askedAt < s_joinTimeout)
+        if (_asked is not null && _founder is null && Now - _queriedAt < s_joinTimeout)
         {
             return;
         }
@@ -204,7 +204,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
                 return;
         }
 
-        (_asked, _askedAt) = (whom, Now);
+        (_asked, _queriedAt) = (whom, Now);
         _cluster.Join(whom!.Name.AddressBy(_cluster.SelfAddress.Protocol));
     }
 

@@ -90,7 +90,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
                 OperationName.Stop => await instance.Stop(request.Timeout),
                 OperationName.Promote => await instance.Promote(request.Timeout, cancel),
                 OperationName.Demote => await instance.Demote(request.Timeout),
-                OperationName.Monitor => await instance.Monitor(cancel),
+                OperationName.Monitor => await instance.Monitor(request.Interval == TimeSpan.Zero, cancel),
 
                 // TryFind has already passed the new settings to the adapter.
                 OperationName.ReloadAgent => (OcfExit.Ok, ""),

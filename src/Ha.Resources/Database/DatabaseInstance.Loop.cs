@@ -114,7 +114,7 @@ internal sealed partial class DatabaseInstance
     private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(
         CancellationToken cancel, bool ignoresPause = false)
     {
-        _server.MarkAsked();
+        _server.MarkQueried();
         var observed = await Adapter.Observe(_state.Role, cancel);
         if (_isRoleAssumed && observed.Phase == ServerPhase.Up && (await Adapter.Probe(cancel)).Role is { } found)
         {

@@ -209,7 +209,10 @@ internal sealed partial class DatabaseInstance : IDisposable
 
     /// <summary>Returns the OCF status, based on whether the process exists and on the latest decision. This normally
     /// takes microseconds.</summary>
-    public async Task<(int Code, string Reason)> Monitor(CancellationToken cancel)
+    /// <param name="isProbe">True to omit a primary's warning. A probe's exit code stays in the history as the
+    /// record of the role.</param>
+    /// <param name="cancel">Cancels the operation.</param>
+    public async Task<(int Code, string Reason)> Monitor(bool isProbe, CancellationToken cancel)
     {
         _awaitsMonitor = false;
         if (_server.Process.IsAlive() || _server.Process.Find())
@@ -227,7 +230,7 @@ internal sealed partial class DatabaseInstance : IDisposable
                     || (_busyAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.SilenceTimeout),
                 isDiskFull: silence > Adapter.Policy.SilenceTimeout && _server.DiskWarning().Length > 0,
                 lastError: _server.LastError);
-            return _warning is { } warning
+            return !isProbe && _warning is { } warning
                 ? MonitorRules.WithWarning(running, warning.Text, Now - warning.Since) : running;
         }
 

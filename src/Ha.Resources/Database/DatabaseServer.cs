@@ -16,7 +16,7 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
     private static readonly TimeSpan s_minKillTime = TimeSpan.FromSeconds(2);
 
     private long _repliedAt;
-    private long _askedAt;
+    private long _queriedAt;
 
     public ServerAccount Account => context.Account;
 
@@ -40,7 +40,7 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
 
     /// <summary>The part of <see cref="Silence"/> since the agent first asked without getting an answer. During the
     /// rest, the agent was doing other work.</summary>
-    public TimeSpan Unanswered => Volatile.Read(ref _askedAt) is var at and not 0 ? Time.GetElapsedTime(at) : default;
+    public TimeSpan Unanswered => Volatile.Read(ref _queriedAt) is var at and not 0 ? Time.GetElapsedTime(at) : default;
 
     /// <summary>Why the most recent failed request to the server failed.</summary>
     public string LastError { get; protected set; } = "the server does not respond";
@@ -105,9 +105,9 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
     public void MarkReplied()
     {
         Volatile.Write(ref _repliedAt, Time.GetTimestamp());
-        Volatile.Write(ref _askedAt, 0);
+        Volatile.Write(ref _queriedAt, 0);
     }
 
     /// <summary>Records that the agent is about to query the server.</summary>
-    public void MarkAsked() => Interlocked.CompareExchange(ref _askedAt, Time.GetTimestamp(), 0);
+    public void MarkQueried() => Interlocked.CompareExchange(ref _queriedAt, Time.GetTimestamp(), 0);
 }

@@ -33,7 +33,7 @@ public abstract record PromotionAnswer
         public bool IsLossAccepted { get; init; }
 
         /// <summary>True if the last primary may have accepted writes alone, and its position is unknown.</summary>
-        public bool MayLackLoneWrites { get; init; }
+        public bool MayLackUnreplicatedWrites { get; init; }
     }
 
     /// <summary>The node may be promoted once it has caught up with <paramref name="Node"/>.</summary>
@@ -265,7 +265,7 @@ public static class PromotionChecks
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
             : new PromotionAnswer.Yes($"it is the most up-to-date of the {voters.Count} synchronous standbys that responded")
             {
-                MayLackLoneWrites = view.Policy.MayWriteAlone,
+                MayLackUnreplicatedWrites = view.Policy.MayWriteAlone,
             };
     }
 

@@ -143,7 +143,7 @@ internal sealed class ServerFarm : IDisposable
                 ResourceId = "db",
                 Action = action,
                 Timeout = Timeout,
-                Interval = TimeSpan.Zero,
+                Interval = TimeSpan.FromSeconds(action == "monitor" ? 1 : 0),
                 Node = node,
                 Parameters = ValueMap<string>.Of(_parameters.Where(pair => pair.Key != "replication_user").Concat(
                 [

@@ -8,7 +8,7 @@ namespace Ha.Tests.Mariadb;
 public sealed class MariadbSnapshotTests
 {
     private const string Copied = "file copy of a running or crashed server";
-    private const string Recovered = "the result of crash recovery shows";
+    private const string Recovered = "from a snapshot that was not atomic";
 
     [Fact, Requires(Need.Mariadb)]
     public async Task A_file_copy_of_a_running_primary_is_not_promoted_and_is_re_cloned()
@@ -22,6 +22,18 @@ public sealed class MariadbSnapshotTests
         Assert.Equal(1, (await farm.Order("n1", "promote")).Code);
         await farm.Done("n2", "promote");
         await IsRecloned(farm, "n1", Copied, "1,2,3");
+    }
+
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_copy_whose_second_pass_follows_a_clean_stop_is_promoted()
+    {
+        using var farm = await Start(isSplit: false);
+        await Snapshot(farm, "n1");
+        await farm.Done("n1", "stop");
+        await farm.Shell("cp -a n1/. snapshot; rm -r n1; mv snapshot n1");
+        await farm.Done("n1", "start");
+        await farm.Done("n1", "promote");
+        await farm.Rows("n1", "1");
     }
 
     [Fact, Requires(Need.Mariadb)]

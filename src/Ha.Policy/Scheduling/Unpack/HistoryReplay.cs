@@ -214,7 +214,7 @@ internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resou
         }
         else
         {
-            clears = ReadRole(entry);
+            clears = ReadRole(entry, exitCode);
         }
 
         if (!clears)
@@ -235,15 +235,15 @@ internal sealed class HistoryReplay(HistoryReading reading, PolicyResource resou
         }
     }
 
-    private bool ReadRole(HistoryEntry entry)
+    private bool ReadRole(HistoryEntry entry, int exitCode)
     {
         switch (entry.Operation)
         {
             // The probe at the end of maintenance mode replaces the start or promotion that resolved earlier failures.
             case Tasks.Monitor when Run.IsLive && entry.Interval == TimeSpan.Zero
-                && entry.ExitCode == entry.ExpectedExitCode && _lastFailure is { } earlier
-                && (earlier.Operation != Tasks.Monitor || earlier.ExpectedExitCode != entry.ExitCode):
-                resource.Role = entry.ExitCode == OcfExit.RunningPromoted ? Role.Promoted : Role.Started;
+                && exitCode == entry.ExpectedExitCode && _lastFailure is { } earlier
+                && (earlier.Operation != Tasks.Monitor || earlier.ExpectedExitCode != exitCode):
+                resource.Role = exitCode == OcfExit.RunningPromoted ? Role.Promoted : Role.Started;
                 return true;
             case Tasks.Monitor:
                 SetActive();

@@ -17,14 +17,14 @@ internal sealed class CgroupAttachWarmer(TimeProvider time)
     // ms for an RCU grace period is insignificant.
     private static readonly TimeSpan s_length = TimeSpan.FromMilliseconds(500);
 
-    private long _askedAt;
+    private long _queriedAt;
     private bool _isOn;
 
     /// <summary>Starts or prolongs the repeated moves that keep cgroup migration fast. Called when operations are about
     /// to run. Returns immediately.</summary>
     public void KeepWarm()
     {
-        Volatile.Write(ref _askedAt, time.GetTimestamp());
+        Volatile.Write(ref _queriedAt, time.GetTimestamp());
         if (!Interlocked.Exchange(ref _isOn, true))
         {
             _ = Task.Factory.StartNew(
@@ -36,7 +36,7 @@ internal sealed class CgroupAttachWarmer(TimeProvider time)
     {
         // Writing 0 to cgroup.procs moves the writing process itself.
         var own = Cgroup.DirectoryOf("self");
-        while (own.Length > 0 && time.GetElapsedTime(Volatile.Read(ref _askedAt)) < s_length
+        while (own.Length > 0 && time.GetElapsedTime(Volatile.Read(ref _queriedAt)) < s_length
             && KernelFile.TryWrite(Path.Combine(own, "cgroup.procs"), "0"))
         {
             Cgroup.Sleep(IntervalMs);
