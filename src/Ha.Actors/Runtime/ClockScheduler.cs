@@ -71,6 +71,9 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
     {
         private static readonly TimeSpan s_leastWait = TimeSpan.FromMilliseconds(1);
 
+        // A .NET timer rejects more than 49 days, and a time rule can be years away.
+        private static readonly TimeSpan s_longestWait = TimeSpan.FromDays(1);
+
         // Waits of at least s_longWait are extended by s_allowance, so that the timer does not fire early. An early
         // timer must be set again, and each firing wakes three threads.
         private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
@@ -134,6 +137,7 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
         {
             var left = _dueAt - _scheduler.MonotonicClock;
             left += left < s_longWait ? TimeSpan.Zero : s_allowance;
+            left = left < s_longestWait ? left : s_longestWait;
             try
             {
                 _timer.Change(left < s_leastWait ? s_leastWait : left, Timeout.InfiniteTimeSpan);

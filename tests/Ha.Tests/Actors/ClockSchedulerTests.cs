@@ -26,8 +26,9 @@ public sealed class ClockSchedulerTests : IDisposable
         Actions.ScheduleOnce(TimeSpan.FromMilliseconds(20), () => _order.Add("cancelled"), cancelled);
         cancelled.Cancel();
 
-        // Two timers that are both overdue may run in either order, so the later one must never become due.
-        Actions.ScheduleOnce(TimeSpan.FromHours(1), () => _order.Add("late"));
+        // Two timers that are both overdue may run in either order, so the later one must never become due. It is also
+        // further away than a .NET timer can wait.
+        Actions.ScheduleOnce(TimeSpan.FromDays(3650), () => _order.Add("late"));
         var (began, delay) = (_scheduler.MonotonicClock, TimeSpan.FromMilliseconds(250));
         Actions.ScheduleOnce(delay, () => _order.Add(_scheduler.MonotonicClock - began >= delay ? "due" : "too early"));
         Assert.Equal("due", Next());
