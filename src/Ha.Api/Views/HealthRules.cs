@@ -51,6 +51,7 @@ internal static class HealthRules
     private static bool IsOfEarlierAbsence(Cib cib, Plan plan, FencingRecord failed) =>
         failed.CompletedAt < cib.Status.Find(failed.Target)?.ProcessSince
         && (!IsLost(plan, failed.Target) || StatusView.IsInMaintenance(cib)
+            || !plan.Graph.Actions.Any(action => action.Kind == ActionKind.Fence && action.Node == failed.Target)
             || cib.Status.Fencing.Any(one => one.Target == failed.Target && one.State == FencingState.Pending));
 
     /// <summary>Returns the plan's entry, corrected by this node's uncommitted results and by the failures that the

@@ -398,6 +398,7 @@ internal static class StatusView
         { InFlight: var flight } when flight.StartsWith("demote", StringComparison.Ordinal) => "demoting",
         { PromotedOn.IsEmpty: false } => "promoted",
         { ActiveOn.IsEmpty: false } => "started",
+        { InFlight: var flight } when flight.StartsWith("monitor", StringComparison.Ordinal) => "unknown",
         _ => "stopped",
     };
 

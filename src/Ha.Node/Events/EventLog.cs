@@ -224,13 +224,14 @@ internal sealed class EventLog
     } && entry.Interval == TimeSpan.Zero;
 
     private static bool IsReportable(CibChange.RecordResult result) =>
-        result.Failure is not null || result.Entry is { Operation: not OperationName.Monitor };
+        result.Failure is not null
+        || result.Entry is { Operation: not OperationName.Monitor } or { Status: OperationStatus.Timeout };
 
     private static EventReply OfResult(CibChange.RecordResult result)
     {
         var entry = result.Entry;
         var seconds = (entry.ExecTimeMs / 1000.0).ToString("0.000", CultureInfo.InvariantCulture);
-        var end = result.Failure is null
+        var end = result.Failure is null && entry.Status != OperationStatus.Timeout
             ? $"ok {seconds}s"
             : $"failed: {(entry.Status == OperationStatus.Timeout ? "timed out" : $"exit code {entry.ExitCode}")}"
                 + (entry.ExitReason.Length > 0 ? $", {entry.ExitReason}" : "");

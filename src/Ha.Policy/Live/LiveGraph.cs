@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Actions;
 using Ha.Policy.Scheduling.Explain;
@@ -179,7 +180,8 @@ internal static class LiveGraph
             : OperationDigests.TaskOfParameters(action.Task, action.IntervalMs);
         return known with
         {
-            Timeout = TimeSpan.FromMilliseconds(Number(metaValues, "timeout", DefaultTimeoutMs)),
+            Timeout = TimeoutsOfAwaitedJobs(action, resource)
+                .Append(TimeSpan.FromMilliseconds(Number(metaValues, "timeout", DefaultTimeoutMs))).Max(),
             StartDelay = TimeSpan.FromMilliseconds(Number(metaValues, "start_delay", 0)),
             TargetExitCode = (int)Number(metaValues, "op_target_rc", 0),
             Parameters = ValueMap<string>.Of(parameters),
@@ -187,6 +189,14 @@ internal static class LiveGraph
             Digest = started?.Digest ?? OperationDigests.Of(run, resource, task, action.IntervalMs, node),
         };
     }
+
+    // The probe of a unit waits for a start or stop that an earlier daemon has left running, so it needs as much time.
+    private static IEnumerable<TimeSpan> TimeoutsOfAwaitedJobs(PolicyAction action, PolicyResource resource) =>
+        action is not { Task: Tasks.Monitor, IntervalMs: 0 } || resource.Agent is not { Class: "systemd" or "service" }
+            ? []
+            : from task in (string[])[Tasks.Start, Tasks.Stop]
+              let text = OperationDefinitions.Find(resource, task, 0)?.Attributes.GetValueOrDefault("timeout")
+              select HoconUnits.TryDuration(text ?? "0", "s", out var time).Length == 0 ? time : TimeSpan.Zero;
 
     // For an action that deals with the resource as it was started, returns the history entry of that start. A
     // migration applies no change, so the target records the old digest, and the next plan reloads or restarts there.

@@ -100,7 +100,8 @@ public static class DatabaseMachine
 
     /// <summary>True if a promotion must be recorded as the <see cref="ClusterView.LossyEra"/>.</summary>
     public static bool IsLossy(DatabasePolicy policy, DataReport own, PromotionAnswer.Yes allowed) =>
-        policy.IsVolatile && (own.Trust != DataTrust.Complete || allowed.IsLossAccepted || allowed.MayLackUnreplicatedWrites);
+        policy.IsVolatile
+        && (own.Trust != DataTrust.Complete || allowed.IsLossAccepted || allowed.MayLackUnreplicatedWrites);
 
     /// <summary>Returns the report that corresponds to an observation.</summary>
     public static DataReport ReportOf(ClusterView cluster, ServerView server) => Qualify(

@@ -207,6 +207,16 @@ public sealed class RunningClusterTests
     }
 
     [Fact]
+    public void The_probe_of_a_unit_may_take_as_long_as_its_start()
+    {
+        Configure("resources.app { agent = \"systemd:app\", op.start.timeout = 5m }");
+        Do("join n1 n2 n3");
+        Assert.Equal(
+            TimeSpan.FromMinutes(5),
+            PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Ready().First(action => action.ResourceId == "app").Timeout);
+    }
+
+    [Fact]
     public void A_move_ends_when_its_resource_fails_to_start_on_the_target()
     {
         Begin(App + "cluster.properties.start-failure-is-fatal = false\nresources.ip.agent = \"ocf:lab:ip\"\ngroups.g.members = [app, ip]");
