@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 using Ha.Resources.Database;
 using Npgsql;
 
@@ -7,6 +8,11 @@ namespace Ha.Postgres;
 /// <summary>Observes and controls a PostgreSQL server for <see cref="DatabaseInstance"/>.</summary>
 internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 {
+    // The server ignores every reload while a file has an unknown name or a syntax error. A value that only needs a
+    // restart is listed as an error too.
+    private const string FileErrorSql = "select concat(sourcefile, ':', sourceline, ': ', error) from pg_file_settings "
+        + "where error <> 'setting could not be applied' and sourcefile is not null order by seqno limit 1";
+
     private const string SynchronousCommit = "synchronous_commit";
 
     private const string ForeignServerError =
@@ -24,8 +30,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private readonly HighestPosition _highest = new(server);
     private readonly CommitStalls _stalls = new(server.Time);
 
-    private readonly PeriodicCheck<(string Overrides, string Pending)> _settings =
-        new(server.Time, s_settingsInterval, ("", ""), PostgresServer.IsExpected);
+    private readonly PeriodicCheck<(string Overrides, string Pending, string FileError)> _settings =
+        new(server.Time, s_settingsInterval, ("", "", ""), PostgresServer.IsExpected);
 
     private int _orphansOf;
     private volatile int _lastProcess;
@@ -139,7 +145,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
         _follower.WatchReplay(ServerPhase.Up);
         await _data.Examine(status, cancel);
-        var (overrides, pending) = _settings.Poll(QuerySettings);
+        var (overrides, pending, fileError) = _settings.Poll(QuerySettings);
         var isLeading = role == ServerRole.Primary && status.IsPrimary;
         var hasRegressed = isLeading && _highest.HasRegressed(status.Lsn);
         _primaryPid = isLeading && !hasRegressed ? server.Process.Id : 0;
@@ -170,7 +176,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             Problem = status.IsStreaming ? "" : _follower.Error,
             DiskWarning = disk,
             Drifts = DriftsOf(role, status, overrides, isReplicating)
-                .Concat(stall.Length == 0 ? [] : [new SettingDrift("", stall, CanRestore: false)]).ToValueList(),
+                .Concat(((string[])[stall, fileError]).Where(text => text.Length > 0)
+                    .Select(text => new SettingDrift("", text, CanRestore: false))).ToValueList(),
             RestartReason = pending.Length > 0 ? $"changed settings: {pending}" : "",
         };
     }
@@ -378,11 +385,13 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
     // PostgreSQL also sets pending_restart where the command line overrides the configuration file, as it does with
     // Debian's cluster_name. A restart would not change such a setting. StandbyLimits are still reported.
-    private async Task<(string Overrides, string Pending)> QuerySettings() =>
-        await server.Session(CancellationToken.None) is not { } session ? ("", "") : (
+    private async Task<(string Overrides, string Pending, string FileError)> QuerySettings() =>
+        await server.Session(CancellationToken.None) is not { } session ? ("", "", "") : (
             await session.QueryText(CommitChecks.OverridesSql, CancellationToken.None),
             await session.QueryText(
                 "select string_agg(name, ', ' order by name) from pg_settings where pending_restart "
                 + $"and (source <> 'command line' or name in ('{string.Join("', '", StandbyLimits.Names)}'))",
-                CancellationToken.None));
+                CancellationToken.None),
+            await session.QueryText(FileErrorSql, CancellationToken.None) is { Length: > 0 } error
+                ? $"the configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file" : "");
 }

@@ -34,17 +34,33 @@ public static class AddressChecks
     public static string? WhyNotNodeAddress(Configuration configuration, IEnumerable<IPAddress> addresses) => (
         from primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .Select(configuration.WithTemplate)
-        let name = primitive.Agent switch
+        from address in VirtualAddressesOf(primitive).Intersect(addresses)
+        select $"{address} is the virtual IP of the resource {primitive.Id}, so the node would lose it when that resource moves. Use the host's own address.")
+        .FirstOrDefault();
+
+    /// <summary>Returns the virtual IPs that must run with a primitive, or with the clone that contains it.</summary>
+    public static IEnumerable<IPAddress> ColocatedWith(Configuration configuration, string primitive) =>
+        from top in configuration.Resources
+        where ResourceTree.Of(top).Any(part => part.Id == primitive)
+        from colocation in configuration.Constraints.OfType<ColocationConstraint>()
+        where colocation.WithResource == top.Id && colocation.Score is "INFINITY" or "+INFINITY"
+        from dependent in configuration.Resources.SelectMany(ResourceTree.Of)
+        where dependent.Id == colocation.Resource
+        from part in ResourceTree.Of(dependent).OfType<Primitive>()
+        from address in VirtualAddressesOf(configuration.WithTemplate(part))
+        select address;
+
+    private static IEnumerable<IPAddress> VirtualAddressesOf(Primitive primitive)
+    {
+        var name = primitive.Agent switch
         {
             { Class: "ha", Type: "vip" } => "ip",
             { Class: "ha", Type: "virtual-router" } => "addresses",
             var agent => s_parameters.GetValueOrDefault(agent?.ToString() ?? ""),
-        }
-        from pair in primitive.Parameters.SelectMany(set => set.Values)
-        where pair.Name == name
-        from address in AddressesIn(pair.Value ?? "").Intersect(addresses)
-        select $"{address} is the virtual IP of the resource {primitive.Id}, so the node would lose it when that resource moves. Use the host's own address.")
-        .FirstOrDefault();
+        };
+        return primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Name == name)
+            .SelectMany(pair => AddressesIn(pair.Value ?? ""));
+    }
 
     private static void Check(
         Configuration configuration, Dictionary<string, string> parameters, DiagnosticList diagnostics)

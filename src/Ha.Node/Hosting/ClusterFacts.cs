@@ -1,4 +1,6 @@
+using System.Net;
 using Ha.Actors.Replication;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Api;
 using Ha.Resources.Agents;
@@ -40,6 +42,10 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
     public string AddressOf(string name) =>
         node.View.Cib.Configuration.Nodes.FirstOrDefault(one => one.Name == name)
             is { Addresses: { IsEmpty: false } own } ? own[0] : name;
+
+    /// <inheritdoc/>
+    public ValueList<IPAddress> VirtualAddressesOf(string resource) =>
+        AddressChecks.ColocatedWith(node.View.Cib.Configuration, resource).ToValueList();
 
     /// <inheritdoc/>
     public string? Attribute(string name, string attribute) => node.View.Cib.Status.Find(name)?.Attributes

@@ -1,3 +1,4 @@
+using System.Net;
 using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents;
@@ -31,6 +32,9 @@ public interface IClusterFacts
 
     /// <summary>Returns a node's first address, or its name if no address is known.</summary>
     string AddressOf(string node);
+
+    /// <summary>Returns the virtual IPs that are colocated with a resource or its clone.</summary>
+    ValueList<IPAddress> VirtualAddressesOf(string resource);
 
     /// <summary>Returns a transient node attribute, which is cleared when the node leaves, or null if it is not
     /// set.</summary>

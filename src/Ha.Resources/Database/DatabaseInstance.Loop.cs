@@ -110,6 +110,10 @@ internal sealed partial class DatabaseInstance
         await ManageKeptData(cancel);
     }
 
+    private Task<string> FindUnservedAddresses() => Task.FromResult(
+        _facts.Cluster.VirtualAddressesOf(_facts.Resource) is [_, ..] addresses
+            ? string.Join(", ", ServerConnections.NotListenedOn(_server.Process.Id, addresses)) : "");
+
     // The start action sets ignoresPause, so that entering maintenance mode does not interrupt a start in progress.
     private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(
         CancellationToken cancel, bool ignoresPause = false)
@@ -126,6 +130,12 @@ internal sealed partial class DatabaseInstance
         if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
         {
             var problem = SafeText.Of($"the agent can no longer log in, so a failover or a restart of ha can fail ({refusal}). Restore its access, or update the resource's credentials");
+            observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
+        }
+
+        if (observed.Phase == ServerPhase.Up && _unserved.Poll(FindUnservedAddresses) is { Length: > 0 } addresses)
+        {
+            var problem = $"the server does not listen on the virtual IP {addresses}, so clients cannot connect there. Make it listen on all addresses, and restart it";
             observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
         }
 

@@ -25,6 +25,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     private readonly FailoverTimings _timings;
     private readonly ServerLock _serverLock = new();
     private readonly PeriodicCheck<string> _login;
+    private readonly PeriodicCheck<string> _unserved;
     private readonly Action _ended;
     private readonly long _origin;
 
@@ -53,6 +54,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         (Adapter, _server, _facts, _ended) = (adapter, adapter.Server, adapter.Server.Facts, ended);
         _origin = _server.Time.GetTimestamp();
         _login = new PeriodicCheck<string>(_server.Time, s_loginInterval, "", IsExpected);
+        _unserved = new PeriodicCheck<string>(_server.Time, s_loginInterval, "", IsExpected);
         _poll = new PromotionPoll(adapter, View);
         _timings = new FailoverTimings(_facts, _server.Time, _server.Log, adapter.CountCommits);
         _ = Task.Run(() => _serverLock.RunLoop(

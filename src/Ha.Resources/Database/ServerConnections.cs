@@ -5,7 +5,7 @@ using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Resources.Database;
 
-/// <summary>Aborts a server process's outgoing TCP connections. Source: sock_diag(7), linux/inet_diag.h.</summary>
+/// <summary>Lists and aborts the TCP sockets of a server process. Source: sock_diag(7), linux/inet_diag.h.</summary>
 internal static class ServerConnections
 {
     private const int SocketDiagnosis = 4;
@@ -17,6 +17,7 @@ internal static class ServerConnections
     private const byte Ipv6 = 10;
     private const byte Tcp = 6;
     private const uint EstablishedOrConnecting = (1 << 1) | (1 << 2);
+    private const uint Listening = 1 << 10;
 
     // The size of inet_diag_sockid, which holds the ports, the addresses, the interface and a unique socket cookie.
     private const int IdBytes = 48;
@@ -47,14 +48,37 @@ internal static class ServerConnections
             one => open.Contains(one.Name) && kernel.Request(Request(Destroy, WithAnswer, family, one.Id)) == 0);
     }
 
-    private static byte[] Request(ushort type, ushort flags, byte family, ReadOnlySpan<byte> id)
+    /// <summary>Returns those of the addresses on which a process does not listen. The result is empty if no listening
+    /// socket is found at all.</summary>
+    public static List<IPAddress> NotListenedOn(int process, IEnumerable<IPAddress> addresses)
+    {
+        var (open, bound) = (OpenIn(process).ToHashSet(), new List<IPAddress>());
+        using var kernel = new NetlinkSocket(protocol: SocketDiagnosis);
+        foreach (var family in (byte[])[Ipv4, Ipv6])
+        {
+            _ = kernel.Dump(Request(List, ForAll, family, [], Listening), (answer, _) =>
+            {
+                if (answer.Length >= InodeInAnswer + sizeof(uint) && open.Contains(string.Create(
+                    CultureInfo.InvariantCulture, $"socket:[{BinaryPrimitives.ReadUInt32LittleEndian(answer[InodeInAnswer..])}]")))
+                {
+                    bound.Add(new IPAddress(answer.Slice(IdInAnswer + 4, family == Ipv4 ? 4 : 16)));
+                }
+            });
+        }
+
+        return bound.Count == 0 || bound.Contains(IPAddress.IPv6Any) ? [] : [.. addresses.Except(bound).Where(address =>
+            address.AddressFamily != IPAddress.Any.AddressFamily || !bound.Contains(IPAddress.Any))];
+    }
+
+    private static byte[] Request(
+        ushort type, ushort flags, byte family, ReadOnlySpan<byte> id, uint states = EstablishedOrConnecting)
     {
         var message = new byte[IdInRequest + IdBytes];
         BinaryPrimitives.WriteInt32LittleEndian(message, message.Length);
         BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(4), type);
         BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(6), flags);
         (message[16], message[17]) = (family, Tcp);
-        BinaryPrimitives.WriteUInt32LittleEndian(message.AsSpan(20), EstablishedOrConnecting);
+        BinaryPrimitives.WriteUInt32LittleEndian(message.AsSpan(20), states);
         id.CopyTo(message.AsSpan(IdInRequest));
         return message;
     }

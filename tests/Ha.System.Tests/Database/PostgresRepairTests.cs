@@ -8,6 +8,17 @@ namespace Ha.Tests.Database;
 public sealed class PostgresRepairTests
 {
     [Fact, Requires(Need.Postgres)]
+    public async Task A_file_that_cannot_be_reloaded_and_an_unserved_virtual_IP_are_reported()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await farm.Done("n1", "start");
+        farm.Set("n1", "shared_bufers = 64MB");
+        farm.Cluster.SetOption("/vip", "192.0.2.100");
+        await farm.Reports("n1", "unrecognized configuration parameter");
+        await farm.Reports("n1", "does not listen on the virtual IP 192.0.2.100");
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_stop_with_an_invalid_parameter_succeeds_and_stops_a_known_server()
     {
         using var farm = await ServerFarm.Make(["n1", "n2"], ("max_lag", "1m"));

@@ -74,6 +74,9 @@ internal sealed class MemoryCluster(params string[] nodes)
 
         public ValueList<string> Members => nodesOf().Where(node => !cluster._gone.Contains(node)).ToValueList();
 
+        public ValueList<System.Net.IPAddress> VirtualAddressesOf(string resource) =>
+            cluster.Option("/vip") is { } address ? [System.Net.IPAddress.Parse(address)] : [];
+
         public bool IsHostUp(string node) => !cluster._gone.Contains(node);
 
         public bool IsOff(string node) => cluster._gone.Contains(node);
