@@ -17,7 +17,7 @@ internal static class LiveGraph
 
     public static TransitionGraph Of(PolicyRun run, Status status, List<Synapse> synapses, LiveHolds holds)
     {
-        synapses = RenameOrders.AddTo(RemovalOrders.AddTo(synapses, status), run);
+        synapses = HandoverOrders.AddTo(RenameOrders.AddTo(RemovalOrders.AddTo(synapses, status), run), run);
         var numbers = new Dictionary<PolicyAction, int>(synapses.Count, ReferenceEqualityComparer.Instance);
         foreach (var synapse in synapses)
         {
