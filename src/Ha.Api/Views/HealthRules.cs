@@ -49,7 +49,7 @@ internal static class HealthRules
 
     // The target's daemon has started or stopped since the failure, and a new attempt has not been made yet.
     private static bool IsOfEarlierAbsence(Cib cib, Plan plan, FencingRecord failed) =>
-        failed.CompletedAt < cib.Status.Find(failed.Target)?.ProcessSince
+        failed.CompletedAt <= cib.Status.Find(failed.Target)?.ProcessSince
         && (!IsLost(plan, failed.Target) || StatusView.IsInMaintenance(cib)
             || !plan.Graph.Actions.Any(action => action.Kind == ActionKind.Fence && action.Node == failed.Target)
             || cib.Status.Fencing.Any(one => one.Target == failed.Target && one.State == FencingState.Pending));

@@ -11,7 +11,12 @@ internal static class ChangeText
     /// <param name="before">The configuration before the change.</param>
     /// <param name="change">The change.</param>
     /// <param name="revision">The revision after the change.</param>
-    public static string Of(Configuration before, CibChange change, long revision) => change switch
+    public static string Of(Configuration before, CibChange change, long revision) => Sentence(before, change, revision)
+        + (BooleanText.IsTrue(before.Property("maintenance-mode")) && change is CibChange.RequestMove
+            or CibChange.SetMeta { Name: "target-role" } or CibChange.SetAttribute { Name: "standby" }
+            ? " The cluster is in maintenance mode, so nothing is started, stopped or moved now." : "");
+
+    private static string Sentence(Configuration before, CibChange change, long revision) => change switch
     {
         CibChange.SetConfiguration set =>
             $"Applied revision {revision}: {Counts(ConfigurationDiff.Of(before, set.Configuration))}.",

@@ -1,9 +1,10 @@
+using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Vip;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Keeps virtual IPs from expiring between one daemon and the next.</summary>
+/// <summary>Keeps virtual IPs from expiring between one daemon and the next, and clears their link failures.</summary>
 internal sealed partial class NodeHost
 {
     private bool _hasAdoptedAddresses;
@@ -22,6 +23,10 @@ internal sealed partial class NodeHost
             _ = _builtIn.Find<VipAgent>()?.Run(probe, CancellationToken.None);
         }
     }
+
+    private async Task<bool> ClearLinkFailures(string resource) => View.IsActive && await Propose(
+        new CibChange.ForgetFailures(_settings.Name, resource), _settings.Name, s_statusTimeout, CancellationToken.None)
+        is ChangeOutcome.Ok or ChangeOutcome.Fail { IsLate: false };
 
     // A managed address keeps its short lifetime, so that it disappears if a restarting daemon never returns.
     private void KeepUnmanagedAddresses()

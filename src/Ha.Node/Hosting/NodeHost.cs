@@ -143,6 +143,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Time = TimeProvider.System,
             Log = text => _log.Info(text),
             ServerEnded = MonitorNow,
+            ClearFailures = ClearLinkFailures,
             RingAddresses = () => _link.RingAddresses,
             Routers = _routerFacts,
             RunDirectory = Path.GetDirectoryName(settings.Socket) ?? "/run/ha",

@@ -146,6 +146,22 @@ public sealed class VipAgentTests
         Assert.False(HasFailed(isDown: true));
     }
 
+    [Fact]
+    public async Task Failures_are_cleared_when_the_link_has_been_up_for_a_while()
+    {
+        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        var (start, cleared) = (time.GetTimestamp(), TimeSpan.Zero);
+        var watching = new CarrierGrace(time).WatchForReturn(
+            "vip", () => time.GetElapsedTime(start).TotalSeconds <= 10,
+            _ => Task.FromResult((cleared = time.GetElapsedTime(start)) > TimeSpan.Zero));
+        await Eventually.TrueAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return Task.FromResult(watching.IsCompleted);
+        });
+        Assert.True(cleared.TotalSeconds > 10);
+    }
+
     [Fact, Requires(Need.Namespaces)]
     public Task The_hosts_own_network_and_addresses_stay_whatever_becomes_of_a_virtual_one() => OwnNamespace.Run(
         $"{typeof(VipAgentTests).FullName}.{nameof(Inside_the_hosts_own_network_and_addresses_stay)}");

@@ -268,7 +268,7 @@ internal static class VrrpRunCommands
         catch (Exception e) when (e is SocketException or IOException or ArgumentException)
         {
             code = call.Fail(
-                ExitCode.Unreachable, $"Cannot reach the VRRP process at {control}{(File.Exists(control) ? $" ({e.Message})" : "")}. Start it with 'systemctl start ha-vrrp' or 'ha vrrp run FILE'.");
+                ExitCode.Unreachable, $"Cannot reach the VRRP process at {control}{(Path.Exists(control) ? $" ({e.Message})" : "")}. Start it with 'systemctl start ha-vrrp' or 'ha vrrp run FILE'.");
         }
 
         return null;

@@ -22,6 +22,9 @@ public sealed record AgentContext
     /// immediately.</summary>
     public required Action<string> ServerEnded { get; init; }
 
+    /// <summary>Clears a resource's fail counts on this node, and returns false if that must be repeated.</summary>
+    public Func<string, Task<bool>> ClearFailures { get; init; } = static _ => Task.FromResult(true);
+
     /// <summary>Returns the addresses that the nodes use for cluster communication.</summary>
     public required Func<IReadOnlyCollection<IPAddress>> RingAddresses { get; init; }
 

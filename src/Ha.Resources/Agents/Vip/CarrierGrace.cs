@@ -9,6 +9,10 @@ internal sealed class CarrierGrace(TimeProvider time)
     /// <summary>How long a link may be down.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, bool> _watched = new(StringComparer.Ordinal);
+
     // The timestamp at which each resource's link was first found down.
     private readonly ConcurrentDictionary<string, long> _downSince = new(StringComparer.Ordinal);
 
@@ -30,6 +34,25 @@ internal sealed class CarrierGrace(TimeProvider time)
         }
 
         return _downSince.TryGetValue(resource, out var since) && time.GetElapsedTime(since) >= Limit;
+    }
+
+    /// <summary>Calls <paramref name="onReturn"/> once a failed link has been up again for <see cref="Limit"/>, and
+    /// repeats that until it returns true. Does nothing if the resource's link is being watched already.</summary>
+    public async Task WatchForReturn(string resource, Func<bool> isDown, Func<string, Task<bool>> onReturn)
+    {
+        if (!_watched.TryAdd(resource, true))
+        {
+            return;
+        }
+
+        var downAt = time.GetTimestamp();
+        do
+        {
+            await Task.Delay(s_pollInterval, time);
+            downAt = isDown() ? time.GetTimestamp() : downAt;
+        }
+        while (time.GetElapsedTime(downAt) < Limit || !await onReturn(resource));
+        _watched.TryRemove(resource, out _);
     }
 
     // A timer can fire slightly early.

@@ -58,6 +58,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         Create = around => new VipAgent(around.RingAddresses)
         {
             MonitorNow = around.ServerEnded,
+            ClearFailures = around.ClearFailures,
             Routed = new RoutedAddresses(around.Facts, around.Committed, around.Time, new RoutingDaemon()),
         },
         CheckFile = AddressChecks.ForAgent(Metadata.Agent, "ip") + VipFileChecks.Check,
@@ -73,6 +74,10 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     private readonly ConcurrentDictionary<IPAddress, (string Device, int Prefix)> _lastPlaces = new();
     private readonly Dictionary<string, LeasedAddress> _held = new(StringComparer.Ordinal);
     private readonly CarrierGrace _carrier = new(TimeProvider.System);
+
+    /// <summary>Called when a failed link has returned; see <see cref="AgentContext.ClearFailures"/>. A reboot of the
+    /// switch would otherwise leave the address banned on every node.</summary>
+    public Func<string, Task<bool>> ClearFailures { get; init; } = static _ => Task.FromResult(true);
 
     /// <summary>Called with a resource's ID to run its monitor now. It must not block.</summary>
     public Action<string> MonitorNow { get; init; } = _ => { };
@@ -292,11 +297,15 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             }
         }
 
-        var isDown = NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => one.Name == device)
+        bool IsDown() => NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => one.Name == device)
             is null or { OperationalStatus: OperationalStatus.Down };
-        return _carrier.HasFailed(request.ResourceId, isDown, MonitorNow)
-            ? (1, $"interface {device} is down")
-            : (0, "");
+        if (!_carrier.HasFailed(request.ResourceId, IsDown(), MonitorNow))
+        {
+            return (0, "");
+        }
+
+        _ = _carrier.WatchForReturn(request.ResourceId, IsDown, ClearFailures);
+        return (1, $"interface {device} is down");
     }
 
     private void Hold(string resource, LeasedAddress held)
