@@ -111,6 +111,20 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
+    public void A_daemon_does_not_exit_while_its_fence_agent_may_still_reset_a_rejoined_node()
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true), Device);
+        scene.Cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(40) };
+        scene.Cluster.Network.Split([1, 0, 0]);
+        scene.Stays(() => true, seconds: 5);
+        scene.Cluster.Network.Split([0, 0, 0]);
+        scene.Stays(() => true, seconds: 10);
+        var fencer = Assert.Single(LateFencing.ImminentResets(scene.Cib.Status)).Executor;
+        scene.Cluster.Leave(fencer, keepsResources: true, TimeSpan.FromSeconds(2));
+        scene.Stays(() => LateFencing.ImminentResets(scene.Cib.Status).Any(), seconds: 15);
+    }
+
+    [Fact]
     public void A_fenced_host_that_cannot_rejoin_is_not_reset_again()
     {
         using var scene = Serving(new Scene(3, isEmbedded: true, s_watchdog), Watchdogs);

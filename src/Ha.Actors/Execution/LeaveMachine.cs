@@ -192,13 +192,15 @@ public static class LeaveMachine
         && (plan.Resources.Any(resource => resource.InFlight.Length > 0)
             || plan.Graph.Ready().Any(action => action.Kind == ActionKind.Operation && action.Node != view.Self));
 
-    // Ignores later requests, so that the retries of a failing device do not prolong the shutdown.
+    // Ignores later requests, so that the retries of a failing device do not prolong the shutdown. The agent of a
+    // canceled request counts too, because only this daemon keeps resources away from its target.
     private static bool IsFencing(LeaveRequest request, LeaveInputs inputs)
     {
         var (view, waited) = (inputs.View, inputs.Now - request.At);
-        return view.IsActive && waited < request.Timeout && view.Cib.Status.Fencing.Any(record =>
+        return view.IsActive && waited < request.Timeout && (view.Cib.Status.Fencing.Any(record =>
             record.State == FencingState.Pending && record.Executor == view.Self && record.Target != view.Self
-            && record.RequestedAt <= inputs.Seconds - (long)waited.TotalSeconds);
+            && record.RequestedAt <= inputs.Seconds - (long)waited.TotalSeconds)
+            || LateFencing.Of(view.Cib.Status.Find(view.Self)).Any(late => late.IsImminent && late.SucceededAt == 0));
     }
 
     // Nothing has failed on this node and nothing is left to do, so only the unmanaged resources can prevent the

@@ -71,6 +71,8 @@ internal sealed class LiveHolds
     /// <summary>The live migrations whose source has not been stopped yet.</summary>
     public List<OpenMigration> Migrations { get; }
 
+    private RelatedProbes Related => _related ??= new RelatedProbes(_run, _probes.Values.SelectMany(list => list));
+
     /// <summary>Returns the operation in progress for a resource (given by its history ID) on a node; null if there is
     /// none.</summary>
     public HistoryEntry? InProgress(string resource, string node) => _inProgress.GetValueOrDefault((resource, node));
@@ -146,9 +148,22 @@ internal sealed class LiveHolds
         }
 
         // A node without quorum runs no probes, and must stop its resources all the same.
-        if (_probes.Count > 0 && _run.HasQuorum && resource is { HasFailed: false, IsRemoved: false }
-            && (_related ??= new RelatedProbes(_run, _probes.Values.SelectMany(list => list))).Of(resource)
-                is [var first, ..] related)
+        if (!_run.HasQuorum || resource is not { HasFailed: false, IsRemoved: false })
+        {
+            return;
+        }
+
+        // After maintenance mode, some results may be new and others old, as if a group had moved only in part.
+        foreach (var (id, probed) in _reprobed)
+        {
+            if (_run.Find(id) is { } other && Related.AreRelated(resource, other))
+            {
+                holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"{id} is being probed again on {probed}"), null));
+                break;
+            }
+        }
+
+        if (_probes.Count > 0 && Related.Of(resource) is [var first, ..] related)
         {
             var text = $"the state of {first.Resource!.HistoryId} on {first.Node!.Name} is not known yet";
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, text), related));

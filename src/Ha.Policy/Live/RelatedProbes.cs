@@ -38,6 +38,9 @@ internal sealed class RelatedProbes
     public List<PolicyAction> Of(PolicyResource resource) =>
         [.. _probes[RootOf(resource)].Where(probe => probe.Resource!.HistoryId != resource.HistoryId)];
 
+    /// <summary>True if both are in one group or clone, or if constraints connect them.</summary>
+    public bool AreRelated(PolicyResource one, PolicyResource other) => RootOf(one) == RootOf(other);
+
     private void Connect(PolicyResource one, PolicyResource other)
     {
         var (first, second) = (RootOf(one), RootOf(other));

@@ -229,6 +229,15 @@ public sealed class RunningClusterTests
     }
 
     [Fact]
+    public void No_group_member_stops_while_another_is_being_probed_after_maintenance_mode()
+    {
+        Begin(App + "resources.user.agent = \"ocf:lab:user\"\ngroups.g.members = [app, user]");
+        Do("meta app maintenance true", "settle", "meta app maintenance -", "begin", "meta user target-role Stopped");
+        var stop = PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Actions.Single(action => action.Key == "user_stop_0");
+        Assert.Equal(Cause.WaitsForProbe, stop.HoldCode);
+    }
+
+    [Fact]
     public void A_move_ends_when_its_resource_fails_to_start_on_the_target()
     {
         Begin(App + "cluster.properties.start-failure-is-fatal = false\nresources.ip.agent = \"ocf:lab:ip\"\ngroups.g.members = [app, ip]");
