@@ -485,6 +485,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         if (!ResultRules.IsSame(recurring.Last, change.Entry))
         {
+            change = change with { Entry = ResultRules.Distinguished(change.Entry, recurring.Last) };
             recurring.Last = change.Entry;
             _log.Info(
                 $"{intent.Entry.Operation} of {intent.ResourceId}: exit code {change.Entry.ExitCode}"

@@ -97,6 +97,12 @@ public static class ResultRules
         before is not null && before.Status == now.Status && before.ExitCode == now.ExitCode
         && (now.ExitCode is not (OcfExit.Degraded or OcfExit.DegradedPromoted) || before.ExitReason == now.ExitReason);
 
+    /// <summary>Returns a changed recurring result with a run time that differs from all earlier ones of that second.
+    /// The CIB would otherwise take it for a duplicate, and drop it whatever its exit code.</summary>
+    public static HistoryEntry Distinguished(HistoryEntry now, HistoryEntry? before) =>
+        before?.LastRun == now.LastRun && before.ExecTimeMs >= now.ExecTimeMs
+            ? now with { ExecTimeMs = before.ExecTimeMs + 1 } : now;
+
     private static bool IsProbe(HistoryEntry entry) => entry is { Operation: OperationName.Monitor, Interval.Ticks: 0 };
 
     /// <summary>Returns the expected exit code from the operation's transition key, or 0 if the key has none.</summary>

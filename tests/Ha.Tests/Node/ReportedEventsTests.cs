@@ -10,14 +10,14 @@ using Ha.Tests.Policy;
 
 namespace Ha.Tests.Node;
 
-/// <summary>Events, alerts and the status for a host that is up while its daemon is not a member.</summary>
-public sealed class HostWithoutDaemonTests
+/// <summary>Events, alerts and the status for hosts without a daemon, and for repeated results.</summary>
+public sealed class ReportedEventsTests
 {
     private readonly PolicyWorld _world = new(0);
     private readonly EventLog _events = new();
     private long _index;
 
-    public HostWithoutDaemonTests()
+    public ReportedEventsTests()
     {
         _world.Do("cluster", """
             cluster { name = t }
@@ -77,6 +77,16 @@ public sealed class HostWithoutDaemonTests
         var result = new CibChange.RecordResult("n1", "web", history.Agent, stop, null, _world.Now);
         Assert.Equal(("stop of web on n1: ok", ""), (Commit(result), Commit(result)));
         Assert.Single(_events.After(0));
+    }
+
+    [Fact]
+    public void A_monitor_result_is_recorded_although_the_previous_one_took_as_long_in_the_same_second()
+    {
+        ResourceHistory History() => _world.Cib.Status.Find("n1")!.HistoryOf("web")!;
+        var before = History().Entries.Single(entry => entry.Interval > TimeSpan.Zero);
+        var next = Ha.Actors.Execution.ResultRules.Distinguished(before with { ExitCode = OcfExit.Degraded }, before);
+        Commit(new CibChange.RecordResult("n1", "web", History().Agent, next, null, _world.Now));
+        Assert.Contains(History().Entries, entry => entry.ExitCode == OcfExit.Degraded);
     }
 
     private bool IsDown(params ValueList<PeerProblem> problems) => StatusView.Of(
