@@ -13,6 +13,10 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private const string FileErrorSql = "select concat(sourcefile, ':', sourceline, ': ', error) from pg_file_settings "
         + "where error <> 'setting could not be applied' and sourcefile is not null order by seqno limit 1";
 
+    // The agent's own session may override the setting.
+    private const string IsReadOnlySql = "select coalesce((select lower(setting) in ('on', 'true', 'yes', '1') from pg_file_settings "
+        + "where name = 'default_transaction_read_only' order by seqno desc limit 1), false)";
+
     private const string SynchronousCommit = "synchronous_commit";
 
     private const string ForeignServerError =
@@ -30,7 +34,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private readonly HighestPosition _highest = new(server);
     private readonly CommitStalls _stalls = new(server.Time);
 
-    private readonly PeriodicCheck<(string Overrides, string Pending, string FileError)> _settings =
+    private readonly PeriodicCheck<(string Overrides, string Pending, string Problem)> _settings =
         new(server.Time, s_settingsInterval, ("", "", ""), PostgresServer.IsExpected);
 
     private int _orphansOf;
@@ -145,7 +149,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
         _follower.WatchReplay(ServerPhase.Up);
         await _data.Examine(status, cancel);
-        var (overrides, pending, fileError) = _settings.Poll(QuerySettings);
+        var (overrides, pending, problem) = _settings.Poll(QuerySettings);
         var isLeading = role == ServerRole.Primary && status.IsPrimary;
         var hasRegressed = isLeading && _highest.HasRegressed(status.Lsn);
         _primaryPid = isLeading && !hasRegressed ? server.Process.Id : 0;
@@ -176,7 +180,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             Problem = status.IsStreaming ? "" : _follower.Error,
             DiskWarning = disk,
             Drifts = DriftsOf(role, status, overrides, isReplicating)
-                .Concat(((string[])[stall, fileError]).Where(text => text.Length > 0)
+                .Concat(((string[])[stall, problem]).Where(text => text.Length > 0)
                     .Select(text => new SettingDrift("", text, CanRestore: false))).ToValueList(),
             RestartReason = pending.Length > 0 ? $"changed settings: {pending}" : "",
         };
@@ -385,7 +389,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
     // PostgreSQL also sets pending_restart where the command line overrides the configuration file, as it does with
     // Debian's cluster_name. A restart would not change such a setting. StandbyLimits are still reported.
-    private async Task<(string Overrides, string Pending, string FileError)> QuerySettings() =>
+    private async Task<(string Overrides, string Pending, string Problem)> QuerySettings() =>
         await server.Session(CancellationToken.None) is not { } session ? ("", "", "") : (
             await session.QueryText(CommitChecks.OverridesSql, CancellationToken.None),
             await session.QueryText(
@@ -393,5 +397,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
                 + $"and (source <> 'command line' or name in ('{string.Join("', '", StandbyLimits.Names)}'))",
                 CancellationToken.None),
             await session.QueryText(FileErrorSql, CancellationToken.None) is { Length: > 0 } error
-                ? $"the configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file" : "");
+                ? $"the configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file"
+            : await session.QueryBool(IsReadOnlySql, CancellationToken.None)
+                ? "default_transaction_read_only is on, so this server rejects writes when it is the primary. Turn it off" : "");
 }

@@ -8,10 +8,12 @@ namespace Ha.Tests.Database;
 public sealed class PostgresRepairTests
 {
     [Fact, Requires(Need.Postgres)]
-    public async Task A_file_that_cannot_be_reloaded_and_an_unserved_virtual_IP_are_reported()
+    public async Task Settings_that_would_keep_a_primary_from_serving_are_reported()
     {
         using var farm = await ServerFarm.Make(["n1", "n2"]);
         await farm.Done("n1", "start");
+        farm.Set("n1", "default_transaction_read_only = on");
+        await farm.Reports("n1", "default_transaction_read_only is on");
         farm.Set("n1", "shared_bufers = 64MB");
         farm.Cluster.SetOption("/vip", "192.0.2.100");
         await farm.Reports("n1", "unrecognized configuration parameter");

@@ -253,12 +253,12 @@ public sealed class OutageAdviceTests
     }
 
     [Theory]
-    [InlineData("on", "ha cluster stop --cancel")]
-    [InlineData("true", "Remove it from cluster.conf.")]
-    public void A_cluster_that_stops_all_resources_is_not_healthy(string value, string advice)
+    [InlineData("on", "DOWN", "ha cluster stop --cancel")]
+    [InlineData("true", "DEGRADED", "Remove it from cluster.conf.")]
+    public void A_cluster_that_stops_all_resources_is_not_healthy(string value, string state, string advice)
     {
         Do($"property stop-all-resources {value}", "settle");
-        Assert.Equal("DEGRADED", Status(Active()).State);
+        Assert.Equal(state, Status(Active()).State);
         Assert.Contains(Status(Active()).Attention, item => item.Next == advice);
     }
 
@@ -268,7 +268,7 @@ public sealed class OutageAdviceTests
     [InlineData("removed", "connection refused", false)]
     public void Status_reports_only_failed_fencing_of_a_member(string target, string error, bool isReported)
     {
-        Do("leave n3", "settle");
+        Do("leave n3", "settle", "pass 5");
         _world.Apply(new CibChange.RequestFencing(new FencingRecord { Id = "f", Target = target, Action = "off" }));
         _world.Apply(new CibChange.RecordFencing("f", FencingState.Failed, "power", error, _world.Now));
         Assert.Equal(isReported, Status(Active()).Attention.Any(item => item.Text.StartsWith("Fencing of", StringComparison.Ordinal)));

@@ -28,8 +28,8 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
     private static bool IsReady(DatabaseView database) => database.Primary is { } primary
         && database.Servers().Where(server => server.Role != "stopped").All(server => server.Node == primary
             || (server.LagSeconds is not null && database.Published(server.Node, DatabaseNames.Request) is null
-                && !AgentNotes.Of(database.Cib).Any(
-                    note => note.ResourceId == database.Id && note.Node == server.Node)));
+                && (server.RestartPending.Length > 0 || !AgentNotes.Of(database.Cib).Any(
+                    note => note.ResourceId == database.Id && note.Node == server.Node))));
 
     private async Task<int> Run(CancellationToken cancel)
     {
