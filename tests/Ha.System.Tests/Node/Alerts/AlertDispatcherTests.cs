@@ -116,7 +116,7 @@ public sealed class AlertDispatcherTests : IDisposable
             Operation = operation,
             ExitCode = exitCode,
             ExitReason = exitCode == 0 ? "" : "it's gone",
-            TransitionKey = $"1:1:{expected}:x",
+            TransitionKey = $"1:{exitCode}:{expected}:{operation}",
         }, failure, s_now.ToUnixTimeSeconds());
 
     private Alert Program(string end = "")
