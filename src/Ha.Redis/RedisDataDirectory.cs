@@ -68,6 +68,35 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
         return true;
     });
 
+    /// <summary>Records the file that has the data of a server that has shut down cleanly.</summary>
+    public void SaveFinalFile(RedisConfig config, ulong offset)
+    {
+        if (Current(config, Latest, offset) is { } final)
+        {
+            account.Impersonate(() => DurableFile.Write(PathOf(FinalFile.FileName), final.Text + "\n"));
+        }
+    }
+
+    /// <summary>Compares the file that the server would load with the one that it left at its last clean
+    /// shutdown.</summary>
+    /// <returns>Whether the file has shrunk, and an error if the configuration now names another file.</returns>
+    public (bool HasShrunk, string Error) CompareWithFinalFile(RedisConfig config) =>
+        FinalFile.Parse(Read(FinalFile.FileName)) is not { } final || final.Offset != Marker?.Offset
+        || Current(config, final.Kind, final.Offset) is not { } now ? (false, "")
+        : now.Name != final.Name && account.Impersonate(() => Path.Exists(PathOf(final.Name)))
+            ? (false, SafeText.Of($"the latest data is in {PathOf(final.Name)}, but the configuration names {now.Name}, which is older. Undo that change, or move {now.Name} away and rename {final.Name} to it"))
+        : (now.Bytes < final.Bytes, "");
+
+    private FinalFile? Current(RedisConfig config, RedisFile kind, ulong offset) =>
+        kind != RedisFile.Unknown
+        && DataFiles(config).Find(name => (name == config.SnapshotFile) == (kind == RedisFile.Rdb)) is { } found
+            ? new FinalFile(offset, kind, account.Impersonate(() => SizeOf(PathOf(found))), found) : null;
+
+    // A rewrite that the shutdown interrupted leaves a temporary file, which is not part of the data.
+    private static long SizeOf(string entry) => !Directory.Exists(entry) ? new FileInfo(entry).Length
+        : new DirectoryInfo(entry).GetFiles().Where(file => !file.Name.StartsWith("temp-", StringComparison.Ordinal))
+            .Sum(file => file.Length);
+
     /// <summary>Returns the names of the snapshots and append-only files.</summary>
     public List<string> DataFiles(RedisConfig config) => account.Impersonate(() => !Directory.Exists(path) ? []
         : DataDirectorySwap.Entries(path).Where(name => IsData(name, config)).ToList());

@@ -105,7 +105,14 @@ internal sealed class RedisServer : DatabaseServer
         var (loadsAof, isOutdated) = RedisFileRules.AtStart(
             Marker is null || Facts.AcceptedLoss?.Node == Facts.Cluster.Self ? RedisFile.Unknown : Files.Latest,
             Config.IsAppendOnly, Files.HasAof(Config), Files.HasSnapshot(Config));
-        if (Marker is { } marker && (isOutdated || Files.DataFiles(Config).Count == 0))
+        var (hasShrunk, wrongFile) = Marker is { Run: RedisMarker.Clean or Started }
+            && Facts.AcceptedLoss?.Node != Facts.Cluster.Self ? Files.CompareWithFinalFile(Config) : (false, "");
+        if (wrongFile.Length > 0)
+        {
+            return wrongFile;
+        }
+
+        if (Marker is { } marker && (isOutdated || hasShrunk || Files.DataFiles(Config).Count == 0))
         {
             Files.Write(RedisMarker.Joining(marker.Identity));
         }
@@ -369,6 +376,7 @@ internal sealed class RedisServer : DatabaseServer
         if (outcome == StopOutcome.Clean && IsComplete(last) && Marker is { } marker)
         {
             Files.Write(marker with { Offset = marker.PositionAt(last.Offset).Lsn, Run = RedisMarker.Clean });
+            Files.SaveFinalFile(Config, marker.PositionAt(last.Offset).Lsn);
         }
 
         return outcome;

@@ -167,6 +167,26 @@ public sealed class RedisIncidentTests
     }
 
     [Fact, Requires(Need.Redis)]
+    public async Task An_abandoned_or_truncated_append_only_file_replaces_no_data()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Answers("n1", "OK 1", "set b 1", "wait 1 2000");
+        await farm.Healthy("n1", "n2");
+        await farm.Done("n1", "stop");
+        await farm.Shell("n1", "cp -a appendonlydir older");
+        farm.Configure("n1", "appenddirname older");
+        Assert.Contains("the latest data is in", (await farm.Order("n1", "start")).Reason, StringComparison.Ordinal);
+        await farm.Done("n1", "stop");
+
+        farm.Configure("n1", "appenddirname appendonlydir");
+        await farm.Shell("n1", "truncate -s 0 appendonlydir/*.incr.aof");
+        await farm.Done("n1", "start");
+        Assert.Equal(1, (await farm.Order("n1", "promote")).Code);
+        await farm.Done("n2", "promote");
+        await farm.Answers("n1", "1", "get b");
+    }
+
+    [Fact, Requires(Need.Redis)]
     public async Task A_change_of_appendonly_loses_nothing_and_an_old_snapshot_does_not_replace_a_lost_log()
     {
         using var farm = await RedisFarm.Make("n1", "n2");
