@@ -42,6 +42,9 @@ public sealed record NodePorts(
     /// <summary>Returns why these <c>fence_sbd</c> devices could not reset this host, or an empty string.</summary>
     public Func<ValueList<Primitive>, Task<string>> SbdProblem { get; init; } = static _ => Task.FromResult("");
 
+    /// <summary>The disk whose free space the node reports, or null for none.</summary>
+    public StateDisk? Disk { get; init; }
+
     /// <summary>Returns true while the daemon is about to deliver alerts. A node that is shutting down waits for the
     /// delivery, because the next coordinator would send the alerts again. The wait is short, even if a recipient does
     /// not respond.</summary>
@@ -82,6 +85,11 @@ public sealed class NodeActor : UntypedActor
         }
 
         Context.ActorOf(Props.Create(() => new SbdActor(replica, actorPorts)), "sbd");
+        if (ports is { Disk: { } disk, Config: var config })
+        {
+            Context.ActorOf(Props.Create(() => new DiskActor(replica, config, disk)), "disk");
+        }
+
         if (ports.Members is { } members)
         {
             Context.ActorOf(Props.Create(() => new MembershipActor(replica, members, incarnation)), "membership");

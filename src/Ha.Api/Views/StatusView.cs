@@ -26,7 +26,8 @@ internal static class StatusView
         var resources = cib.Configuration.Resources
             .Select(resource => ResourceOf(resource, plan, view, local, now)).ToList();
         var attention = Attention(view, plan).ToList();
-        var nodes = NodesOf(view, plan, coordinator, local);
+        var nodes = NodesOf(view, plan, coordinator, local)
+            .ConvertAll(node => HostNotes.WithRecentFencing(node, cib, now));
         return new StatusReply
         {
             Cluster = cib.Configuration.ClusterName,
@@ -122,7 +123,8 @@ internal static class StatusView
 
     private static IEnumerable<AttentionReply> Attention(ReplicaView view, Plan plan) =>
         AttentionToMembership(view, plan).Concat(AttentionToState(view, plan))
-            .Concat(FenceReadinessView.Attention(view.Cib)).Concat(AttentionToResources(view.Cib, plan));
+            .Concat(FenceReadinessView.Attention(view.Cib)).Concat(HostNotes.FullDisks(view.Cib))
+            .Concat(AttentionToResources(view.Cib, plan));
 
     private static IEnumerable<AttentionReply> AttentionToMembership(ReplicaView view, Plan plan)
     {

@@ -278,12 +278,17 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Fail = Exit,
             Watchdog = _watchdog,
             SbdProblem = devices => Task.Run(() => sbd.Problem(devices)),
+            Disk = new StateDisk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
             InheritsResources = started.MayRunAny,
             Started = _definitions,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
             IsSendingAlerts = () => _alerts.IsFlushing,
         };
     }
+
+    // Root may also use the blocks that the file system reserves.
+    private static long FreeBytes(string directory) => Environment.IsPrivilegedProcess
+        ? new DriveInfo(directory).TotalFreeSpace : new DriveInfo(directory).AvailableFreeSpace;
 
     private void Subscribe<T>(Action<T> callback) =>
         _system.EventStream.Subscribe(new CallbackRef(_system, happened => callback((T)happened)), typeof(T));

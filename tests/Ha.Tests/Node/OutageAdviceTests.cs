@@ -48,6 +48,26 @@ public sealed class OutageAdviceTests
         Assert.DoesNotContain("confirm-off", StatusText.Of(Status(view)), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_status_names_a_full_disk_before_a_write_fails()
+    {
+        _world.Apply(new CibChange.SetAttribute("n2", DiskReport.Attribute, "/var/lib/ha", IsPermanent: false, ""));
+        Assert.Contains("! The disk of /var/lib/ha on n2 is full.", StatusText.Of(Status(Active())), StringComparison.Ordinal);
+        Assert.False(DiskReport.IsFull(20 << 20, isReported: false));
+        Assert.True(DiskReport.IsFull(20 << 20, isReported: true));
+    }
+
+    [Theory]
+    [InlineData(130, FencingState.Succeeded, "fenced 2 min ago; see 'ha fence history'")]
+    [InlineData(130, FencingState.Failed, "")]
+    [InlineData(4000, FencingState.Succeeded, "")]
+    public void A_node_that_has_returned_shows_its_recent_fencing(int age, FencingState state, string note)
+    {
+        var record = new FencingRecord { Id = "f", Target = "n2", Action = "reboot", State = state, CompletedAt = _world.Now - age };
+        var cib = _world.Cib with { Status = _world.Cib.Status with { Fencing = [record] } };
+        Assert.Equal(note, Status(Active() with { Cib = cib }).Nodes.Single(node => node.Name == "n2").Note);
+    }
+
     [Theory]
     [InlineData("property maintenance-mode true")]
     [InlineData("meta web maintenance true")]
