@@ -74,6 +74,11 @@ internal static class Renames
             yield return $"{id} is unmanaged or in maintenance mode, but removing it stops it now.";
         }
 
+        foreach (var (old, added) in ChangedPairs(cib, after))
+        {
+            yield return $"If {added} is the same service as {old} with other settings, the cluster cannot recognize that in maintenance mode, and will stop it when you resume. Rename it and change it in separate steps.";
+        }
+
         foreach (var (old, added) in Pairs(cib.Configuration, after.Configuration))
         {
             if (cib.Status.Nodes.Any(state => MaintenanceRules.IsUnmanaged(after, added.Id, state.Name)
@@ -82,6 +87,20 @@ internal static class Renames
                 yield return $"Renaming {old.Id} to {added.Id} restarts it when maintenance mode ends.";
             }
         }
+    }
+
+    // Returns the running primitives that are replaced in maintenance mode by a different one with the same agent.
+    private static IEnumerable<(string Old, string New)> ChangedPairs(Cib cib, Cib after)
+    {
+        var renamed = Pairs(cib.Configuration, after.Configuration).ToList();
+        IEnumerable<Primitive> OnlyIn(Cib one, Cib other) => All(one.Configuration)
+            .ExceptBy(All(other.Configuration).Select(resource => resource.Id), resource => resource.Id)
+            .Except(renamed.SelectMany(pair => (Resource[])[pair.Old, pair.New])).OfType<Primitive>();
+
+        return OnlyIn(cib, after).IntersectBy(Running(cib), old => old.Id)
+            .Where(old => MaintenanceRules.IsUnmanaged(after, old.Id, ""))
+            .Join(OnlyIn(after, cib), old => old.Agent, added => added.Agent, (old, added) => (old.Id, added.Id))
+            .DistinctBy(pair => pair.Item1);
     }
 
     // A removed and an added resource are a pair if they alone have the same identity.

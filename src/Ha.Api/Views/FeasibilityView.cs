@@ -15,7 +15,7 @@ internal static class FeasibilityView
         WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? WhyInterrupted(cib, change, now)
         ?? WhyMigrationStalls(cib, change) ?? change switch
         {
-            CibChange.SetMeta => ResumeView.WhyStillUnmanaged(cib, change),
+            CibChange.SetMeta => ResumeView.WhyStillUnmanaged(cib, change) ?? WhyStillManaged(cib, change),
             CibChange.RequestMove move =>
                 WhyNotPromoted(cib, move) ?? WhyMovedBack(cib, move, now) ?? WhyLeftDown(cib, move, now),
             CibChange.SetAttribute { Name: "standby" } undrain when !BooleanText.IsTrue(undrain.Value) =>
@@ -26,6 +26,16 @@ internal static class FeasibilityView
                 .FirstOrDefault(why => why is not null),
             _ => null,
         };
+
+    // A member's own setting takes precedence over that of its group or clone.
+    private static string? WhyStillManaged(Cib cib, CibChange change) =>
+        change is CibChange.SetMeta { Name: "maintenance" } pause && BooleanText.IsTrue(pause.Value)
+        && CibChanges.Apply(cib, change).Cib is var after
+        && NameLookup.AllResources(after.Configuration).Where(one => one.Id == pause.ResourceId)
+            .SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .FirstOrDefault(part => !MaintenanceRules.IsUnmanaged(after, part.Id, "")) is { } managed
+            ? $"{managed.Id} would stay managed, because it has its own setting maintenance = false. Remove that setting, or also run 'ha pause {managed.Id}' first"
+            : null;
 
     // Maintenance mode would keep the remaining steps of a live migration from running.
     private static string? WhyMigrationStalls(Cib cib, CibChange change) => (

@@ -1,10 +1,11 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Graph;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
 
 /// <summary>Orders the actions of a renamed resource: its dependents stop, the old name stops, and only then is the new
-/// name probed.</summary>
+/// name probed or started.</summary>
 /// <remarks>The scheduler sees an unrelated removed resource and a new one. The probe would find the service running,
 /// and the monitor would then count the stop of the old name as a failure. A file system would also be unmounted under
 /// its users. <see cref="RenamedResources.MayBeOldName"/> decides what counts as a rename.</remarks>
@@ -41,6 +42,15 @@ internal static class RenameOrders
             inputs[dependent].RemoveAll(probes.Contains);
         }
 
+        // If the rename came with a change, a probe may not find the service under its new name on any node.
+        foreach (var (start, stop) in NewStarts(synapses, orphanStops, run))
+        {
+            if (!RemovalOrders.WaitsFor(stop, start, inputs))
+            {
+                inputs[start].Add(stop);
+            }
+        }
+
         // A removed resource may itself have depended on one of them, and must then stop first.
         foreach (var stop in oldNames.Select(pair => pair.Stop).Distinct())
         {
@@ -50,6 +60,17 @@ internal static class RenameOrders
 
         return synapses.ConvertAll(synapse => synapse with { Inputs = [.. inputs[synapse.Action]] });
     }
+
+    // Pairs the first start of each resource with the stops of its possible old names.
+    private static IEnumerable<(PolicyAction Start, PolicyAction Stop)> NewStarts(
+        List<Synapse> synapses, ILookup<PolicyNode?, PolicyAction> orphanStops, PolicyRun run) =>
+        from start in synapses.Select(synapse => synapse.Action)
+        where start is { IsPseudo: false, Resource.IsPrimitive: true } && start.Is(Tasks.Start)
+            && !run.Cib.Status.Nodes.Any(state => state.HistoryOf(start.Resource.HistoryId) is { } history
+                && history.Entries.Any(entry => entry.Operation != OperationName.Monitor))
+        from stop in orphanStops.SelectMany(stops => stops)
+        where RenamedResources.MayBeOldName(run, stop.Resource!, start.Resource!)
+        select (start, stop);
 
     // The stops and demotions that the scheduler orders after the probes, because they depend on the probed resources.
     private static HashSet<PolicyAction> StopsAfter(HashSet<PolicyAction> probes, List<Synapse> synapses)

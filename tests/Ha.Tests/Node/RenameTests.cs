@@ -112,6 +112,29 @@ public sealed class RenameTests
     }
 
     [Fact]
+    public void A_resource_that_is_renamed_and_changed_in_maintenance_mode_starts_after_its_old_name_has_stopped()
+    {
+        Do("property maintenance-mode true", "settle");
+        var change = Edit("lone { agent = \"ocf:lab:web\", params.port = 82", "other { agent = \"ocf:lab:web\", params.port = 83");
+        Assert.StartsWith("If other is the same service as lone", Assert.Single(Renames.Warnings(_world.Cib, change)), StringComparison.Ordinal);
+        _world.Apply(change);
+        Do("settle");
+        _world.Apply(new CibChange.SetProperty("maintenance-mode", null, ""));
+        var actions = Ha.Policy.PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Actions;
+        var stop = actions.Single(one => one is { Task: "stop", ResourceId: "lone" });
+        Assert.Contains(stop.Id, actions.Single(one => one is { Task: "start", ResourceId: "other" }).Inputs);
+    }
+
+    [Fact]
+    public void Pausing_a_group_is_refused_if_a_member_would_stay_managed()
+    {
+        var pause = new CibChange.SetMeta("shop", "maintenance", "true", "");
+        Assert.Null(FeasibilityView.WhyUnachievable(_world.Cib, pause, _world.Now));
+        Assert.Equal("ok", _world.Do("cluster", $"{File}\nresources.back.meta.maintenance = false"));
+        Assert.StartsWith("back would stay managed", FeasibilityView.WhyUnachievable(_world.Cib, pause, _world.Now), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_paused_resource_stays_paused_if_its_parameters_identify_it()
     {
         Do("meta lone maintenance true", "meta plain maintenance true");
