@@ -214,7 +214,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             _ = _signaled.Wait(s_pollInterval);
             if (Interlocked.Exchange(ref _isReloadRequested, false))
             {
-                if (Read(out _) is { } reloaded && ReloadBalancers(reloaded))
+                if (Read(out _) is { } reloaded && KeepsRunning(file, reloaded) && ReloadBalancers(reloaded))
                 {
                     log.Write(LogLevel.InfoLevel, "guard", $"Reloading {path}");
                     return reloaded;
@@ -250,6 +250,17 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         }
 
         return file;
+    }
+
+    // A mistyped interface would otherwise make a running router wait, and release its addresses.
+    private bool KeepsRunning(RouterFile file, RouterFile reloaded)
+    {
+        var lost = file.Runnable.Routers.Select(router => router.Source)
+            .Where(router => reloaded.Waiting.ContainsKey(router.Id) && reloaded.All.Routers.Any(
+                next => next.Source.Id == router.Id && next.Source.Interface != router.Interface)).ToList();
+        lost.ForEach(router => log.Write(
+            LogLevel.ErrorLevel, "guard", $"Router '{router.Id}' is running, but could not run on its new interface. {reloaded.Waiting[router.Id]}"));
+        return lost.Count == 0;
     }
 
     // Returns false if nothing was changed. Rules that nft rejects are logged and retried by their balancer.
