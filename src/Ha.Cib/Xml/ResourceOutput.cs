@@ -5,6 +5,8 @@ namespace Ha.InformationBase.Xml;
 /// <summary>Writes resources and templates as CIB XML. The inverse of <see cref="ResourceXml"/>.</summary>
 internal static class ResourceOutput
 {
+    private const string CheckLevel = "OCF_CHECK_LEVEL";
+
     public static void Write(CibOutput output, Template template)
     {
         output.Open("template", template.Id);
@@ -109,12 +111,18 @@ internal static class ResourceOutput
             output.Open("op", id)
                 .Text("name", operation.Name)
                 .Text("interval", interval)
-                .All(operation.Attributes, "id", "name", "interval");
+                .All(operation.Attributes, "id", "name", "interval", CheckLevel);
             AttributeSetXml.Write(output, "meta_attributes", id, operation.Meta);
-            AttributeSetXml.Write(output, "instance_attributes", id, operation.Parameters);
+            AttributeSetXml.Write(output, "instance_attributes", id, ParametersOf(operation));
             output.Close();
         }
 
         output.Close();
     }
+
+    // Pacemaker's schema accepts the check level only as a parameter of the operation.
+    private static ValueList<AttributeSet> ParametersOf(OperationDefinition operation) =>
+        operation.Attributes.TryGetValue(CheckLevel, out var level)
+            ? [.. operation.Parameters, new AttributeSet { Values = [new NameValue(CheckLevel, level)] }]
+            : operation.Parameters;
 }

@@ -46,6 +46,19 @@ public sealed class CibXmlWriterTests
     }
 
     [Fact]
+    public void The_check_level_is_written_as_a_parameter_of_its_operation()
+    {
+        var configuration = ClusterFileReader.ReadText("""
+            cluster.name = t
+            resources.a { agent = "ocf:lab:web", op.monitor { interval = 10s, OCF_CHECK_LEVEL = 10 } }
+            """).Configuration!;
+        var again = Read(CibXmlWriter.Write(Cib.Empty with { Configuration = configuration }), "t").Configuration;
+        var monitor = Assert.Single(again.Resources.OfType<Primitive>().Single().Operations);
+        Assert.Equal("10", monitor.Parameters.EffectiveValue("OCF_CHECK_LEVEL"));
+        Assert.False(monitor.Attributes.ContainsKey("OCF_CHECK_LEVEL"));
+    }
+
+    [Fact]
     public void What_xml_cannot_say_is_replaced()
     {
         var set = AttributeSet.Of("1 a:b", [new NameValue("x", "a\u0001<\"'&\n\ud83d\ude00b")]);
