@@ -70,7 +70,10 @@ internal static class FenceText
                 : $" with {record.Device}";
             var symbol = record.State switch { "succeeded" => "✔", "pending" => "…", _ => "✘" };
             text.Append($"{symbol} {record.At}  {record.Action} {record.Node}  {record.State} {took}{by}{device}\n");
-            text.Append($"    {record.Reason}{(record.Origin.Length == 0 ? "" : $" (requested by {record.Origin})")}\n");
+
+            // Apply/ stores this default reason, and must keep storing it.
+            var reason = record.Reason == "a person vouches that it is off" ? "confirmed as powered off" : record.Reason;
+            text.Append($"    {reason}{(record.Origin.Length == 0 ? "" : $" (requested by {record.Origin})")}\n");
             text.Append(record.Error.Length == 0 ? "" : $"    {record.Error}\n");
         }
 
