@@ -92,6 +92,7 @@ public static class MariadbInspection
 
         findings.AddRange(Units());
         findings.AddRange(Address(configured));
+        findings.AddRange(HostFinding.OfPort(MariadbPrograms.ValueOf(configured, "port"), settings.Port));
         findings.AddRange(Options(settings, configured));
         findings.AddRange(AdoptionFindings.OfDomain(configured));
         findings.AddRange(AdoptionFindings.OfTls(settings, account, configured));

@@ -66,6 +66,8 @@ public static class PostgresHostInspection
             findings.AddRange(await Version(dataDirectory, settings, account, cancel));
             findings.AddRange(Locks(settings, account));
             findings.AddRange(Patroni(EnabledUnits));
+            var file = settings.ConfigFile ?? Path.Combine(settings.Data, "postgresql.conf");
+            findings.AddRange(HostFinding.OfPort(account.Impersonate(() => ConfiguredPort(file)), settings.Port));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -119,6 +121,11 @@ public static class PostgresHostInspection
                 "the cluster leaves this data untouched. To move it to a backup directory and copy the primary's data, run 'ha db reclone'")],
         _ => [],
     };
+
+    /// <summary>Returns the port that a postgresql.conf itself sets; null if it sets none or does not exist.</summary>
+    public static string? ConfiguredPort(string file) => !File.Exists(file) ? null : File.ReadLines(file)
+        .Select(line => line.Split('#')[0].Split(['=', ' ', '\t', '\''], StringSplitOptions.RemoveEmptyEntries))
+        .LastOrDefault(words => words is [var name, _] && name.Equals("port", StringComparison.OrdinalIgnoreCase))?[1];
 
     /// <summary>Extracts the major version from <c>--version</c> output, such as "postgres (PostgreSQL) 15.18
     /// (Debian)". Returns empty if there is none.</summary>

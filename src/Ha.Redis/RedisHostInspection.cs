@@ -74,6 +74,7 @@ public static class RedisHostInspection
 
             var config = account.Impersonate(() => RedisConfig.Read(path, RedisConfig.LinesOf));
             findings.AddRange(Settings(settings, config));
+            findings.AddRange(HostFinding.OfPort(config.Value(settings.UsesTls ? "tls-port" : "port"), settings.Port));
             if (OtherDataDirectory(settings, config, account) is { Length: > 0 } other)
             {
                 findings.Add(new HostFinding(OtherDirectory, other, ""));

@@ -85,7 +85,7 @@ public static class PropertyCatalog
         new("cancel-removed-actions", ValueKind.Boolean, "true",
             "Whether to cancel recurring operations that are removed from the configuration", Alias: "stop-orphan-actions"),
         new("start-failure-is-fatal", ValueKind.Boolean, "true", "Whether one failed start bans the resource from that node. If false, migration-threshold applies"),
-        new("enable-startup-probes", ValueKind.Boolean, "true", "Whether to probe each resource on each node before starting it, to find out whether it is already running"),
+        new("enable-startup-probes", ValueKind.Boolean, "true", "Ignored. The cluster always probes each resource on each node before starting it, because a resource may still be running after a restart of ha"),
         new("maintenance-mode", ValueKind.Boolean, "false", "Whether the cluster is in maintenance mode, in which it does not start, stop or monitor resources"),
         new("batch-limit", ValueKind.Integer, "0",
             "Maximum number of operations that run at the same time in the cluster; 0 for no limit"),

@@ -17,7 +17,7 @@ internal static class SupportChecks
 
     private static readonly string[] s_options =
     [
-        "fencing-reaction",
+        "fencing-reaction", "enable-startup-probes",
         "load-threshold", "cluster-delay",
         "transition-delay", "shutdown-escalation", "fence-remote-without-quorum",
     ];
@@ -52,6 +52,13 @@ internal static class SupportChecks
                     $"'{resource.Id}' defines a {(guest is null ? "remote" : "guest")} node, which is not supported",
                     InsteadOfRemoteNodes);
             }
+        }
+
+        foreach (var location in configuration.Constraints.OfType<LocationConstraint>())
+        {
+            Warn(
+                location is { ResourceDiscovery: "never", Score: { } score } && !score.StartsWith('-'), location.Origin,
+                $"'{location.Id}': resource-discovery = never without a negative score", diagnostics);
         }
 
         CheckNames(configuration.Properties, s_options, PropertyCatalog.Cluster, "the option ", diagnostics);

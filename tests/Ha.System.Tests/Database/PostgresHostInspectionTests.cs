@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Postgres;
+using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Tests.Database;
 
@@ -49,6 +50,19 @@ public sealed class PostgresHostInspectionTests
         var found = PostgresHostInspection.Patroni(units.FullName).ToList();
         units.Delete(recursive: true);
         Assert.Contains("'systemctl mask patroni@15-main.service'", Assert.Single(found).Fix, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("port = 5433\t# (change requires restart)", "HA2149")]
+    [InlineData("port = 5433\nPORT '5432'", "")]
+    [InlineData("#port = 5433", "")]
+    public void A_port_in_the_server_configuration_must_be_that_of_the_resource(string text, string expected)
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, text);
+        var found = HostFinding.OfPort(PostgresHostInspection.ConfiguredPort(file), 5432);
+        File.Delete(file);
+        Assert.Equal(expected, string.Concat(found.Select(one => one.Code)));
     }
 
     [Fact, Requires(Need.Postgres)]

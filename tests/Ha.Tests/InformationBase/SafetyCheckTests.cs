@@ -41,4 +41,21 @@ public sealed class SafetyCheckTests
         Assert.Equal(expected, string.Join(' ', file.Diagnostics.Select(item => item.Code)
             .Where(code => code.StartsWith("HA213", StringComparison.Ordinal))));
     }
+
+    [Theory]
+    [InlineData("rsc-defaults.migration-threshold = 3", "HA2119")]
+    [InlineData("rsc-defaults.migration-threshold = 3, resources.db.meta.migration-threshold = INFINITY", "")]
+    [InlineData("cluster.properties.enable-startup-probes = false", "HA2103")]
+    [InlineData("constraints.location.l { rsc = db-clone, node = a, score = 5, resource-discovery = never }", "HA2103")]
+    [InlineData("constraints.location.l { rsc = db-clone, node = a, score = -INFINITY, resource-discovery = never }", "")]
+    public void A_setting_that_is_harmful_or_ignored_causes_a_warning(string line, string expected)
+    {
+        var text = "cluster.name = x, nodes { a.id = 1, b.id = 2 }, resources.db { agent = \"ha:postgresql\", params.pgdata = /d }\n"
+            + $"clones.db-clone {{ of = db, meta.promotable = true }}\n{Power}\n{line}\n";
+        var file = ClusterFileReader.Read(
+            [("cluster.conf", System.Text.Encoding.UTF8.GetBytes(text))], new NoHoconFiles(),
+            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
+        Assert.NotNull(file.Configuration);
+        Assert.Equal(expected, string.Join(' ', file.Diagnostics.Select(item => item.Code).Intersect(["HA2119", "HA2103"])));
+    }
 }

@@ -7,6 +7,7 @@ using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
+using Ha.Postgres;
 using Ha.Resources.Agents.Metadata;
 
 namespace Ha.Node.Commands.Recipes;
@@ -117,7 +118,7 @@ internal sealed class InitCommand
             Address = parsed.GetValue(_address),
             Unit = parsed.GetValue(_unit),
             Parameters = recipe.Name == "postgresql" && !given.Exists(one => one.Name == "pgdata")
-                ? [.. InstalledPostgres(), .. given] : given,
+                ? [.. WithPort(InstalledPostgres()), .. given] : given,
             Fence = parsed.GetValue(_fence),
             FenceParameters = Parameters(parsed, _fenceParameters),
         };
@@ -132,6 +133,10 @@ internal sealed class InitCommand
         && File.Exists($"{version}/main/postgresql.conf")
             ? [new(null, "pgdata", $"/var/lib/postgresql/{Path.GetFileName(version)}/main"), new(null, "config", $"{version}/main/postgresql.conf")]
             : Directory.Exists(RedHatPostgres) ? [new(null, "pgdata", RedHatPostgres)] : [];
+
+    private static RecipeParameter[] WithPort(RecipeParameter[] paths) =>
+        paths is [_, var config] && PostgresHostInspection.ConfiguredPort(config.Value) is { } port and not "5432"
+            ? [.. paths, new(null, "port", port)] : paths;
 
     private string? Mistake(ParseResult parsed, RecipeRequest request)
     {

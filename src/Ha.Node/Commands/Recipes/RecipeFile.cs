@@ -19,7 +19,7 @@ internal static class RecipeFile
             _ => Database(request, draft),
         };
         var threshold = recipe.Name is "postgresql" or "mariadb" or "redis"
-            ? "# No migration-threshold: refused promotions must not stop a replica that the others need."
+            ? "# Do not set migration-threshold. A refused promotion counts as a failure, and could then stop a healthy replica."
             : "migration-threshold = 3     # Move to another node after three failures.";
         var fencing = RecipeFencing.Of(request, draft);
         draft.Steps.AddRange(recipe.Steps.Select(step => step.Replace("UNIT", unit ?? "UNIT", StringComparison.Ordinal)));

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 
@@ -7,12 +8,15 @@ namespace Ha.Resources.Agents.BuiltIn;
 /// lose data.</summary>
 public static class DatabaseFileChecks
 {
+    private const string Threshold = "migration-threshold";
+
     /// <summary>Returns all primitives that use the given agent.</summary>
     public static IEnumerable<Primitive> PrimitivesOf(Configuration configuration, AgentName agent) =>
         configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
             .Where(primitive => primitive.Agent == agent);
 
-    /// <summary>Warns if fencing is not configured or the resource is not a promotable clone.</summary>
+    /// <summary>Warns if fencing is not configured, the resource is not a promotable clone, or failures can ban
+    /// it.</summary>
     public static void Check(Configuration configuration, Primitive primitive, DiagnosticList diagnostics)
     {
         var hasDevice = configuration.Resources.OfType<Primitive>().Any(device => device.IsFencingDevice);
@@ -31,6 +35,16 @@ public static class DatabaseFileChecks
             Warn(
                 "HA2134", primitive.Origin, $"'{primitive.Id}': {primitive.Agent} must run as a promotable clone",
                 "define it in the clones section, with meta { promotable = true }", diagnostics);
+        }
+
+        var threshold = primitive.Meta.FindFirst(Threshold) ?? clone?.Meta.FindFirst(Threshold)
+            ?? configuration.ResourceDefaults.FindFirst(Threshold);
+        if (threshold is { } limit && int.TryParse(limit.Value, CultureInfo.InvariantCulture, out var count)
+            && count is > 0 and < 1_000_000)
+        {
+            Warn(
+                "HA2119", limit.Origin, $"'{primitive.Id}': with migration-threshold = {count}, refused promotions can ban a healthy replica, and commits can then block",
+                $"set meta.migration-threshold = INFINITY for '{primitive.Id}'", diagnostics);
         }
     }
 
