@@ -222,7 +222,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         var name = string.Join('.', path);
         var isAfterComma = text.IsAfterComma(before);
         diagnostics.Error(
-            "HA1006", parts[0].At, $"'{name}' has no value: = or {{ is expected after it",
+            "HA1006", parts[0].At, $"'{name}' has no value: expected '=' or '{{' after the key",
             isAfterComma ? "put a value that contains a comma in quotes"
                 : "", length: Math.Max(1, parts[^1].Name.Length));
         return null;

@@ -36,19 +36,19 @@ internal static class AddressServiceChecks
     {
         if (!primitive.Operations.Any(one => one.Name == OperationName.Stop && one.Attributes.ContainsKey("on-fail")))
         {
-            yield return ("HA2188", "the agent's stop fails on a node that lacks the key file or an address, and that node would be fenced", "set op.stop.on-fail = ignore");
+            yield return ("HA2188", "the stop operation of the dnsupdate agent fails on a node that lacks the DNS key file or an IP address to publish, and that node would be fenced", "set op.stop.on-fail = ignore");
         }
 
         if (primitive.Parameters.FindFirst("ttl") is null)
         {
-            yield return ("HA2189", "after a failover, clients may use the old address for 300 s", "set params.ttl = 5");
+            yield return ("HA2189", "the DNS record's TTL defaults to 300 s, so after a failover, clients may use the old address for 300 s", "set params.ttl = 5");
         }
 
         var group = configuration.Resources.SelectMany(ResourceTree.Of).OfType<Group>()
             .FirstOrDefault(one => one.Members.Count > 1 && one.Members.Any(member => member.Id == primitive.Id));
         if (group is not null && group.Members[^1].Id != primitive.Id)
         {
-            yield return ("HA2189", $"each restart of the ha daemon would restart the later members of group '{group.Id}'", $"make '{primitive.Id}' the last member");
+            yield return ("HA2189", $"this resource is not last in group '{group.Id}', so each restart of the ha daemon would restart the members after it", $"make '{primitive.Id}' the group's last member");
         }
         else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))
         {

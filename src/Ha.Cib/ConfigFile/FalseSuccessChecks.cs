@@ -16,7 +16,7 @@ internal static class FalseSuccessChecks
         if (s_fabricAgents.Contains(agent))
         {
             Warn(
-                device.Origin, $"{agent} only disables a switch port, so the node keeps running, with the addresses and disks that do not use that port",
+                device.Origin, $"{agent} only disables a switch port, so the node keeps running and can still use any IP addresses and disks that do not depend on that port",
                 "put a power fence device in the same fencing level, unless all resources depend on that port");
         }
 
@@ -30,7 +30,7 @@ internal static class FalseSuccessChecks
         if (Enabled(device, "missing_as_off") is { } missing)
         {
             Warn(
-                missing.Origin, $"with {missing.Name}, a wrong plug or a virtual machine that has moved to another hypervisor counts as fenced",
+                missing.Origin, $"with {missing.Name}, a node that the device cannot find (wrong plug name, or a virtual machine that has moved to another hypervisor) counts as fenced while it still runs",
                 $"remove {missing.Name}");
         }
 
@@ -46,7 +46,7 @@ internal static class FalseSuccessChecks
             if (device.Parameters.FindFirst(name) is { Value: "diag" } diag)
             {
                 Warn(
-                    diag.Origin, $"{name}=diag only sends an interrupt, and the agent cannot verify that the kernel has stopped",
+                    diag.Origin, $"{name}=diag only sends a diagnostic interrupt (NMI) to the node, and the agent cannot verify that the kernel has stopped",
                     $"write {name} = off, and use fence_kdump in an earlier fencing level to get a crash dump");
             }
         }

@@ -67,7 +67,7 @@ public static class PropertyCatalog
             "stonith-action"),
         new("fencing-timeout", ValueKind.Duration, "60s", "Time limit for a fence device, including retries, unless the device sets its own timeout",
             Alias: "stonith-timeout"),
-        new("fencing-max-attempts", ValueKind.Integer, "", "Failed attempts per node after which fencing is retried only once per cluster-recheck-interval. If unset, retries are at most a minute apart",
+        new("fencing-max-attempts", ValueKind.Integer, "", "After this many failed attempts to fence a node, fencing is retried only once per cluster-recheck-interval. If unset, retries are at most a minute apart",
             Alias: "stonith-max-attempts"),
         new("fencing-reaction", ValueKind.Word, "stop", "What a node does when it is notified that it has been fenced",
             ["stop", "panic"], "fence-reaction"),
@@ -148,7 +148,7 @@ public static class PropertyCatalog
     public static IReadOnlyList<PropertyDefinition> Meta { get; } =
     [
         new("priority", ValueKind.Score, "0", "If not all resources can run, those with a higher priority are placed first"),
-        new("critical", ValueKind.Boolean, "true", "Whether this resource influences the placement of resources it is colocated with. If false and it cannot run on their node, it is stopped instead of moving them"),
+        new("critical", ValueKind.Boolean, "true", "Whether this resource influences the placement of resources it is colocated with. If false, they are not moved for its sake: it stops if it cannot run on their node"),
         new("target-role", ValueKind.Word, "Started", "The state in which the cluster keeps the resource",
             ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"]),
         new("is-managed", ValueKind.Boolean, "true", "Whether the cluster may start and stop the resource. An unmanaged resource is still monitored"),
@@ -169,8 +169,8 @@ public static class PropertyCatalog
         new("allow-unhealthy-nodes", ValueKind.Boolean, "false", "Whether the resource may run on nodes that node-health-strategy would ban"),
         new("container-attribute-target", ValueKind.Text, "", "Pacemaker's setting for bundles; has no effect"),
         new("remote-node", ValueKind.Text, "", "In Pacemaker, the name of the guest node that this resource provides; not supported"),
-        new("remote-addr", ValueKind.Text, "", "Pacemaker's address of a guest node; has no effect"),
-        new("remote-port", ValueKind.Integer, "3121", "Pacemaker's port of a guest node; has no effect"),
+        new("remote-addr", ValueKind.Text, "", "In Pacemaker, the address of a guest node. Accepted for compatibility; has no effect"),
+        new("remote-port", ValueKind.Integer, "3121", "In Pacemaker, the TCP port of a guest node. Accepted for compatibility; has no effect"),
         new("remote-connect-timeout", ValueKind.Duration, "60s", "Pacemaker's timeout for connecting to a guest node; has no effect"),
         new("remote-allow-migrate", ValueKind.Boolean, "true", "Pacemaker's setting for migrating a guest node's connection; has no effect"),
         new("clone-max", ValueKind.Integer, "", "Number of instances of a clone (default: the number of nodes)"),

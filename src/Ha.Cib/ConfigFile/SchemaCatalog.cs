@@ -109,7 +109,7 @@ public static class SchemaCatalog
     ]);
 
     /// <summary>The schema of an attribute set with a rule or a score.</summary>
-    public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID", "A set of values that applies when a rule matches. PLACE is a key such as params, meta or properties",
+    public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID", "Values that apply while a rule matches. PLACE-sets stands for params-sets, meta-sets, properties-sets and similar keys",
     [
         Object("rule", "The rule that must match (default: the set always applies)"),
         new("score", ValueKind.Score, "0", "If several sets define the same name, the set with the highest score is used"),
@@ -130,7 +130,7 @@ public static class SchemaCatalog
     ]);
 
     /// <summary>The parameters of the built-in alert types ha:mail and ha:webhook.</summary>
-    public static SchemaSection AlertParameters { get; } = new("alerts.ID.params", "Settings of ha:mail and ha:webhook",
+    public static SchemaSection AlertParameters { get; } = new("alerts.ID.params", "Parameters of the built-in alert senders ha:mail (email) and ha:webhook (HTTP)",
     [
         Text("server", "For ha:mail, the SMTP server as HOST or HOST:PORT (default: localhost:25)"),
         Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: 'always' if a password is set, otherwise 'auto')"),
@@ -156,5 +156,5 @@ public static class SchemaCatalog
     private static PropertyDefinition Object(string name, string meaning) => new(name, ValueKind.Object, "", meaning);
 
     private static PropertyDefinition[] BlocksOf(string name, string meaning) =>
-        [Object(name, meaning), Object($"{name}-sets", $"Named sets of {name}, each of which applies while its rule matches")];
+        [Object(name, meaning), Object($"{name}-sets", $"Named sets of additional '{name}' values. Each set applies only while its rule matches")];
 }

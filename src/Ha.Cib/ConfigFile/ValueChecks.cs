@@ -29,7 +29,7 @@ internal static class ValueChecks
         if (isNumber && text.Length > 1 && text.TrimStart('-').StartsWith('0') && text.Trim('-', '0').Length > 0)
         {
             diagnostics.Warning(
-                "HA2107", scalar.At, $"{path} is '{text}': a leading zero does not make it octal",
+                "HA2107", scalar.At, $"{path} is '{text}': this is read as a decimal number, and a leading zero does not make it octal",
                 $"write {text.TrimStart('0')}", length: text.Length);
         }
 

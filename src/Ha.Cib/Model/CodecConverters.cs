@@ -35,7 +35,7 @@ internal sealed class OriginConverter : JsonConverter<Origin>
             && int.TryParse(text.AsSpan(middle + 1, last - middle - 1), out var line)
             && int.TryParse(text.AsSpan(last + 1), out var column)
             ? new Origin(text[..middle], line, column)
-            : throw new JsonException($"'{text}' is not a valid file position");
+            : throw new JsonException($"'{text}' is not a valid position in a configuration file (expected FILE:LINE:COLUMN)");
     }
 
     public override void Write(Utf8JsonWriter writer, Origin value, JsonSerializerOptions options) =>

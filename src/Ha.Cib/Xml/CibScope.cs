@@ -206,7 +206,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         else
         {
             Diagnostics.Warning(
-                "HA4021", PlaceOf(element), $"{element}: a <{first.Name}> element has the same id", "", related);
+                "HA4021", PlaceOf(element), $"{element}: an earlier <{first.Name}> element has the same id", "", related);
         }
     }
 }

@@ -34,7 +34,7 @@ internal static class CibSizeChecks
     /// element, without reading the rest.</summary>
     public static void ReportTooManyElements(CibElement element, DiagnosticList diagnostics) => Refuse(
         diagnostics, element.Origin, element.ToString()!,
-        $"the configuration exceeds the limit of {MaxElements} elements here",
+        $"with this element, the configuration exceeds the limit of {MaxElements} elements",
         "remove unused entries, or divide the resources among several clusters");
 
     private static bool AreResourcesWithin(
@@ -47,7 +47,7 @@ internal static class CibSizeChecks
             if (places > MaxResourceNodePairs)
             {
                 return Refuse(diagnostics, resource.Origin, Named(resource),
-                    $"the number of resources times the number of nodes exceeds the limit of {MaxResourceNodePairs} here",
+                    $"with this resource, the number of resources times the number of nodes exceeds the limit of {MaxResourceNodePairs}",
                     "divide the resources among several clusters");
             }
 
@@ -85,7 +85,7 @@ internal static class CibSizeChecks
                 return Refuse(diagnostics, constraint.Origin, $"constraint '{constraint.Id}'", pairs > MaxPairs
                     ? $"the constraints with resource sets expand to more than the limit of {MaxPairs} pairs of resources"
                     : $"the number of rsc-pattern constraints times the number of resources exceeds the limit of {MaxMatches}",
-                    "use groups instead of large sets, or put one intermediate resource between two large sets in the constraint");
+                    "use groups instead of large resource sets, or put a set with a single resource (such as a Dummy) between two large sets");
             }
         }
 

@@ -29,10 +29,10 @@ internal static class ConstraintTables
             .Key("role", s_role, "Apply the constraint only to this role of the set's members", one => one.Role, (one, role) => one with { Role = role })
             .Key("action", new WordForm(s_actions, "action"), "In an ordering constraint, which action of the set's members is ordered, such as start or promote",
                 one => one.Action, (one, action) => one with { Action = action }, before: "role")
-            .Key("score", s_score, "The score of the colocation between the members", one => one.Score, (one, score) => one with { Score = score })
+            .Key("score", s_score, "In a colocation constraint, the score for keeping the members of the set on the same node", one => one.Score, (one, score) => one with { Score = score })
             .Key("kind", new WordForm(s_kinds, "kind"), "How strictly the set's members are ordered among themselves: Mandatory, Optional or Serialize",
                 one => one.Kind, (one, kind) => one with { Kind = kind })
-            .Key("ordering", new WordForm(["group", "listed"], "ordering"), "The direction of a colocation in the set: each member depends on the previous one (group) or on the next one (listed)",
+            .Key("ordering", new WordForm(["group", "listed"], "ordering"), "In a colocation constraint, whether each member of the set is placed with the previous member (group) or with the next member (listed)",
                 one => one.Ordering, (one, ordering) => one with { Ordering = ordering }, "group", before: "action");
 
     private static readonly SetsForm s_sets = new(ResourceSet);
@@ -52,7 +52,7 @@ internal static class ConstraintTables
             .Key("role", s_role, "Apply only to this role of the resource",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
-                "Whether to probe the resource on the node. 'never' applies only with a negative score. If any of its location constraints says 'exclusive', the resource is probed and can run only on the nodes of those constraints",
+                "Whether to probe the resource on the node. 'never' applies only with a negative score. 'exclusive' restricts the resource, and its probes, to the nodes that are marked 'exclusive' in its location constraints",
                 one => one.ResourceDiscovery, (one, word) => one with { ResourceDiscovery = word }, "always")
             .SchemaOnly("rule", "Instead of node, a rule that gives a score to the nodes that match it", ValueKind.Object)
             .Key("rules", new RulesForm("rule", "rule"), "Instead of a single node, a list of rules, each of which gives a score to the nodes that match it",

@@ -16,7 +16,7 @@ internal static class RuleTables
                 one => one.IsOr, (one, isOr) => one with { IsOr = isOr }, "and")
             .Key("score", new ScoreForm(), "In a location constraint, the score for the nodes that match",
                 one => one.Score, (one, score) => one with { Score = score })
-            .Key("score-attribute", s_text, "Instead of score, the node attribute that contains the score",
+            .Key("score-attribute", s_text, "The name of a node attribute whose value is used as each node's score; an alternative to the key 'score'",
                 one => one.ScoreAttribute, (one, name) => one with { ScoreAttribute = name })
             .Key("role", new RoleForm(), "Apply only to this role of the resource", one => one.Role, (one, role) => one with { Role = role })
             .SchemaOnly("expressions", "The rule's conditions: tests of a node attribute, the time, the agent or the operation, or nested rules; required",
@@ -24,7 +24,7 @@ internal static class RuleTables
 
     /// <summary>The keys of a node attribute expression.</summary>
     public static ElementTable<AttributeExpression> AttributeTest { get; } =
-        new ElementTable<AttributeExpression>("expressions[] with attribute", "A test of a node attribute")
+        new ElementTable<AttributeExpression>("expressions[] with attribute", "A rule condition that tests a node attribute")
             .SchemaOnly("id", "An optional id")
             .Key("attribute", new RequiredForm("write the name of a node attribute"),
                 "The name of a node attribute, or a built-in one such as #uname (the node's name) or #kind",
@@ -33,10 +33,10 @@ internal static class RuleTables
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })
             .Key("value", s_text, "The value to compare the attribute with",
                 one => one.Value, (one, value) => one with { Value = value })
-            .Key("type", new WordForm(["string", "integer", "number", "version"]), "The data type as which the node attribute and the given value are compared",
+            .Key("type", new WordForm(["string", "integer", "number", "version"]), "Whether the node attribute and the given value are compared as strings, numbers or versions",
                 one => one.Type, (one, type) => one with { Type = type })
             .Key("value-source", new WordForm(["literal", "param", "meta"]),
-                "Whether the expression's 'value' is literal, or names a parameter or a meta attribute of the resource",
+                "How to read the key 'value': as the value itself (literal), or as the name of a resource parameter (param) or meta attribute (meta) that holds the value",
                 one => one.ValueSource, (one, source) => one with { ValueSource = source }, "literal");
 
     /// <summary>The keys of a date-spec in a date expression. Each is a time unit that takes a number or a range, such
@@ -45,7 +45,7 @@ internal static class RuleTables
     [
         .. ((string[])["seconds", "minutes", "hours", "monthdays", "weekdays", "yeardays", "months", "weeks", "years",
             "weekyears", "moon"])
-            .Select(name => new PropertyDefinition(name, ValueKind.Text, "", $"The value of '{name}' that the current time must have: a number, or a range such as 1-5")),
+            .Select(name => new PropertyDefinition(name, ValueKind.Text, "", $"Match only when the '{name}' field of the current date and time equals this number or is in this range, such as 1-5")),
     ]);
 
     /// <summary>The keys of a duration in a date expression.</summary>
@@ -57,7 +57,7 @@ internal static class RuleTables
 
     /// <summary>The keys of a date expression.</summary>
     public static ElementTable<DateExpression> DateTest { get; } =
-        new ElementTable<DateExpression>("expressions[] with start, end or date-spec", "A test of the time")
+        new ElementTable<DateExpression>("expressions[] with start, end or date-spec", "A rule condition that tests the current date and time")
             .SchemaOnly("id", "An optional id")
             .Key("operation", new WordForm(["gt", "lt", "in_range", "date_spec"]),
                 "How the current time is tested: after 'start' (gt), before 'end' (lt), between them (in_range), or against 'date-spec' (date_spec). By default, it follows from which of these keys are set",
@@ -71,7 +71,7 @@ internal static class RuleTables
 
     /// <summary>The keys of a resource expression, which matches a resource's agent.</summary>
     public static ElementTable<ResourceExpression> AgentTest { get; } =
-        new ElementTable<ResourceExpression>("expressions[] with class, provider or type", "A test of the resource's agent, for rsc-defaults-sets and op-defaults-sets")
+        new ElementTable<ResourceExpression>("expressions[] with class, provider or type", "A rule condition that matches resources by their agent, for use in rsc-defaults-sets and op-defaults-sets")
             .SchemaOnly("id", "An optional id")
             .Key("class", s_text, "The agent's class, such as ocf or systemd", one => one.Class, (one, name) => one with { Class = name })
             .Key("provider", s_text, "The agent's OCF provider, such as heartbeat",
@@ -80,7 +80,7 @@ internal static class RuleTables
 
     /// <summary>The keys of an operation expression.</summary>
     public static ElementTable<OperationExpression> OperationTest { get; } =
-        new ElementTable<OperationExpression>("expressions[] with name", "A test of the operation, for op-defaults-sets")
+        new ElementTable<OperationExpression>("expressions[] with name", "A rule condition that matches operations by name and interval, for use in op-defaults-sets")
             .SchemaOnly("id", "An optional id")
             .Key("name", new RequiredForm("write the name of an operation"), "The operation's action, such as start or monitor",
                 one => one.Name, (one, name) => one with { Name = name ?? "" })

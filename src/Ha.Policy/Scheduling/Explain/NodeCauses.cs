@@ -102,7 +102,7 @@ internal static class NodeCauses
         PacemakerReasons.FencingRequested => "fencing was requested for it",
         PacemakerReasons.PeerRejected => "it is not allowed to join the cluster",
         PacemakerReasons.JoinTimeout => "it did not join within node-pending-timeout",
-        PacemakerReasons.PeerUnknown => "its membership state is inconsistent",
+        PacemakerReasons.PeerUnknown => "the cluster cannot determine whether it has joined or left",
         PacemakerReasons.StopUnrunnable => "a resource on it cannot be stopped",
         PacemakerReasons.TicketLost => "a ticket with loss-policy=fence was revoked",
         PacemakerReasons.ConnectionLost => "its remote connection was lost and cannot be recovered",

@@ -15,7 +15,7 @@ internal static class GraphChecks
         {
             if (!places.TryAdd(synapses[place].Action, place))
             {
-                return $"{synapses[place].Action} is in the graph twice";
+                return $"the scheduler planned the action {synapses[place].Action} twice";
             }
         }
 
@@ -25,13 +25,13 @@ internal static class GraphChecks
             {
                 if (!places.ContainsKey(input))
                 {
-                    return $"{synapse.Action} waits for {input}, which is not in the graph";
+                    return $"the action {synapse.Action} waits for {input}, which is not in the transition graph";
                 }
             }
 
             if (MustBeBlocked(synapse.Action) is { } blocker)
             {
-                return $"{synapse.Action} must follow {blocker}, which is blocked";
+                return $"the action {synapse.Action} was scheduled although it must follow {blocker}, which is blocked";
             }
         }
 

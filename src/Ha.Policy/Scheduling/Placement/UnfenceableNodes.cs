@@ -14,7 +14,7 @@ internal static class UnfenceableNodes
             if (node.IsOnline && SbdReport.ProblemOf(node.State) is { } problem)
             {
                 // What runs there is left alone. The fencer does not use fence_sbd against the node, so that is safe.
-                BanStarts(run, node, Cause.NodeUnfenceable, $"fence_sbd could not reset that node ({problem})");
+                BanStarts(run, node, Cause.NodeUnfenceable, $"fence_sbd would be unable to reset the node if it had to be fenced ({problem})");
             }
         }
 
@@ -22,7 +22,7 @@ internal static class UnfenceableNodes
         {
             if (run.FindNode(target) is { IsOnline: true } node)
             {
-                BanStarts(run, node, Cause.NodeAboutToReset, $"a fence agent on {executor} may be about to reset that node");
+                BanStarts(run, node, Cause.NodeAboutToReset, $"a fence agent that is still running on {executor} may be about to reset that node");
             }
         }
     }

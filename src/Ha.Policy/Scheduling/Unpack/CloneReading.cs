@@ -41,7 +41,7 @@ internal static class CloneReading
             : settings.NodeMax > 1;
         if (!settings.IsGloballyUnique && settings.NodeMax > 1)
         {
-            run.Warnings.Add($"{clone.Id}: an anonymous clone has at most one instance per node, so clone-node-max is treated as 1");
+            run.Warnings.Add($"{clone.Id}: a clone with globally-unique = false has at most one instance per node, so clone-node-max is treated as 1");
             settings.NodeMax = 1;
         }
 
