@@ -26,7 +26,7 @@ internal static class PatchRules
         PreviewView.StoppedByDrain(cib, Drain(node, isOn: true), now) is [_, ..] stopped
             ? $"no other node can run {string.Join(", ", stopped)}"
         : DatabaseView.BlockedWithout(cib, node) is [var database, ..]
-            ? $"writes to {database} would be blocked for lack of a replica (see the parameter when_alone)"
+            ? $"writes to {database} would be blocked, as too few replicas would remain and the resource has when_alone = wait"
         : reboots && cib.Configuration.Nodes.Count > 1 && PreviewView.LosesQuorumWithout(cib, node)
             ? "the other nodes would lose quorum during the reboot" : null;
 
@@ -62,7 +62,7 @@ internal static class PatchRules
         return held.Node != view.Self ? null : held.Phase switch
         {
             PatchPhase.Rebooting when hasRebooted =>
-                PatchLock.Replace(view.Cib, held with { Phase = PatchPhase.Returning }, "has rebooted after its patch"),
+                PatchLock.Replace(view.Cib, held with { Phase = PatchPhase.Returning }, "has rebooted during 'ha node patch'"),
             PatchPhase.Returning when isDrained => Drain(held.Node, isOn: false),
             PatchPhase.Returning when isReady => PatchLock.Replace(view.Cib, null, "has been patched"),
             _ => null,

@@ -64,14 +64,14 @@ internal static class Renames
                 .Where(id => kept.Contains(id) && !MaintenanceRules.IsUnmanaged(after, id, "")).ToList();
             if (resumed.Count > 0)
             {
-                yield return $"Maintenance mode ends for {string.Join(", ", resumed)}, which will no longer be in {paused.Id}.";
+                yield return $"Maintenance mode ends for {string.Join(", ", resumed)}, because the maintenance setting belongs to {paused.Id}, which will no longer contain {string.Join(", ", resumed)}.";
             }
         }
 
         foreach (var id in Running(cib).Except(kept).Order(StringComparer.Ordinal).Where(id =>
             MaintenanceRules.IsUnmanaged(cib, id, "") && !MaintenanceRules.IsUnmanaged(after, id, "")))
         {
-            yield return $"{id} is unmanaged or in maintenance mode, but removing it stops it now.";
+            yield return $"{id} is unmanaged or in maintenance mode, but the cluster will still stop it immediately when it is removed from the configuration.";
         }
 
         foreach (var (old, added) in ChangedPairs(cib, after))
@@ -84,7 +84,7 @@ internal static class Renames
             if (cib.Status.Nodes.Any(state => MaintenanceRules.IsUnmanaged(after, added.Id, state.Name)
                 && ActivityChecks.PossiblyRunning(state).Contains(old.Id)))
             {
-                yield return $"Renaming {old.Id} to {added.Id} restarts it when maintenance mode ends.";
+                yield return $"Renaming {old.Id} to {added.Id} restarts it when maintenance mode ends, because the cluster treats {added.Id} as a new resource.";
             }
         }
     }

@@ -345,7 +345,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         if (FencingDevices.IsSbd(step.Device) && SbdReport.ProblemOf(_view!.Cib.Status.Find(work.Target)) is { } why)
         {
             Advance(work, FencingMachine.After(
-                work.Progress, succeeded: false, $"not used, because {work.Target} last reported that {why}", isTimeOver: true));
+                work.Progress, succeeded: false, $"fence_sbd was not used, because {work.Target} last reported that {why}", isTimeOver: true));
             return;
         }
 

@@ -51,7 +51,7 @@ public sealed partial class FencerActor
                 Id = $"{_incarnation}-e{_requests++}",
                 Target = target,
                 Action = ActionOf(view.Cib.Configuration),
-                Reason = "it is unreachable, and the cluster cannot continue without its quorum vote",
+                Reason = "the node is unreachable, and the cluster cannot continue until it is fenced",
                 Origin = _self,
                 RequestedAt = Now,
             };

@@ -86,11 +86,11 @@ public sealed class SbdActor(IActorRef replica, NodePorts ports) : UntypedActor,
     {
         if (problem.Length > 0)
         {
-            _log.Warning($"This node starts no resources, because fence_sbd could not reset it: {problem}. Run 'ha check' here.");
+            _log.Warning($"This node starts no resources, because fence_sbd would be unable to fence it: {problem}. Run 'ha check' on this node.");
         }
         else
         {
-            _log.Info("The problem with the sbd daemon has ended. This node can start resources again.");
+            _log.Info("The problem with the sbd daemon is resolved. This node can start resources again.");
         }
 
         replica.Tell(new ReplicaMessage.Propose(

@@ -121,7 +121,7 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the copy that all nodes are synchronizing to. Ignoring its report.");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the copy that the nodes agreed on. That node is not counted as synchronized.");
                     return state;
                 }
 
@@ -174,7 +174,7 @@ internal static class AdoptionMachine
         if (before is null || last != adopting.Base.Hash
             || ReplicaLog.FirstBroken(before.Value, received.After, entries) is not null)
         {
-            return DiscardTransfer(step, state, adopting, "the checksums of the received changes do not match this node's copy or the expected result");
+            return DiscardTransfer(step, state, adopting, "the CIB updates received from another node failed checksum verification");
         }
 
         return Adopt(step, state, adopting, received.After, snapshot, entries);

@@ -5,7 +5,7 @@ namespace Ha.Actors.Replication;
 public static class DivergenceErrors
 {
     /// <summary>The start of the error for a different log entry. The peer's name follows.</summary>
-    public const string OfLog = "The recorded sequence of CIB updates differs between this node and";
+    public const string OfLog = "The log of changes to the cluster state (CIB) differs between this node and";
 
     /// <summary>The start of the error for a different CIB. The peer's name follows.</summary>
     public const string OfState = "The cluster state (CIB) differs between this node and";

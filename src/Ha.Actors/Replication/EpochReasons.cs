@@ -41,7 +41,7 @@ internal static class EpochReasons
             && VoteChecks.Missing(state, present, basis).IsEmpty
             && VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, present)))
         {
-            return $"No quorum. The confirmations on this node are not sufficient, because {names} may have later changes. Run the same 'ha node confirm-off' commands on {names}.";
+            return $"No quorum. Running 'ha node confirm-off' on this node is not sufficient, because {names} may have a newer cluster state (CIB). Run the same 'ha node confirm-off' commands on {names}.";
         }
 
         if (missing.IsEmpty || !VoteChecks.IsAtLeastHalf(state, votes))

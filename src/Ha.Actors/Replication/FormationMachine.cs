@@ -478,7 +478,7 @@ internal static class FormationMachine
         {
             step.Log(
                 LogLevel.WarningLevel,
-                $"{state.NameOf(sender)} keeps failing to join, so the cluster ignores it for a while. If you use corosync, check that "
+                $"{state.NameOf(sender)} keeps failing to join, so its requests to join are now rate-limited. If you use corosync, check that "
                 + "the node's name matches its name in corosync.conf.");
         }
 

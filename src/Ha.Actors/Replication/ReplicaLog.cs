@@ -160,7 +160,7 @@ public sealed record ReplicaLog
             var entry = log.Entries[(int)(log.CommitIndex - log.SnapshotIndex)];
             if (!entry.TryRead(out var change, out var reason))
             {
-                error = $"entry {entry.Index} cannot be read: {reason}";
+                error = $"CIB change log entry {entry.Index} cannot be read: {reason}";
                 return log;
             }
 

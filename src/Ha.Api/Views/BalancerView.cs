@@ -24,7 +24,7 @@ internal static class BalancerView
             text => new AttentionReply(text, $"ha why {reports[0].Id}"))).ToList();
         attention.AddRange(all.Where(reports => status.Transition == "settled" && !reports.Exists(one => one.Active))
             .Select(reports => new AttentionReply(
-                $"Balancer {reports[0].Id} gets no traffic, because no node that runs it has the address of {reports[0].Listen}.",
+                $"Balancer {reports[0].Id} gets no traffic, because no node that runs it has the IP address that it listens on ({reports[0].Listen}).",
                 $"ha why {reports[0].Id}")));
         return status with
         {
@@ -46,14 +46,14 @@ internal static class BalancerView
 
         var servers = shown.Servers.ToLookup(server => server.State == BalancerServerReport.In);
         var names = servers[true].Select(server => server.Name).ToList();
-        var reasons = servers[false].Select(server => $"Server {server.Name} is out: {server.Reason}.").ToList();
+        var reasons = servers[false].Select(server => $"Server {server.Name} is out of service: {server.Reason}.").ToList();
         var problems = reports.Where(report => report.Problem.Length > 0).ToList();
-        var where = shown.Active ? $"{shown.Node} has the address" : on is null ? "No node that runs the balancer has the address" : $"{on} does not have the address";
-        var serving = names.Count == 0 ? "no server is in" : $"new connections {(shown.Active ? "go" : "would go")} to {CauseText.Join(names)}";
+        var where = shown.Active ? $"{shown.Node} has the balancer's IP address" : on is null ? "No node that runs the balancer has its IP address" : $"{on} does not have the balancer's IP address";
+        var serving = names.Count == 0 ? "no backend server is in service" : $"new connections {(shown.Active ? "go" : "would go")} to {CauseText.Join(names)}";
         return reply with
         {
             Answer = string.Join(
-                ' ', [reply.Answer, $"{where} of {shown.Listen}, and {serving}.", .. reasons, .. problems.Select(Problem)]),
+                ' ', [reply.Answer, $"{where} ({shown.Listen}), and {serving}.", .. reasons, .. problems.Select(Problem)]),
             Causes =
             [
                 .. reply.Causes,
@@ -88,7 +88,7 @@ internal static class BalancerView
     private static IEnumerable<string> Problems(List<BalancerReport> reports) =>
     [
         .. reports.Where(report => report.Active && HasNoServer(report))
-            .Select(report => $"Balancer {report.Id} has no server, and refuses new connections to {report.Listen}."),
+            .Select(report => $"Balancer {report.Id} has no backend server in service, and refuses new connections to {report.Listen}."),
         .. reports.Where(report => report.Problem.Length > 0).Select(Problem),
         .. from report in reports
            from server in report.Servers
@@ -96,6 +96,6 @@ internal static class BalancerView
            orderby report.Active descending
            group (report.Node, server.Reason) by server.Name into same
            let nodes = same.Count() == reports.Count ? "" : $" on {CauseText.Join(same.Select(one => one.Node))}"
-           select $"Server {same.Key} is out of balancer {reports[0].Id}{nodes}: {same.First().Reason}.",
+           select $"Server {same.Key} is out of service in balancer {reports[0].Id}{nodes}: {same.First().Reason}.",
     ];
 }

@@ -13,7 +13,7 @@ internal static class FenceReadinessView
             if (SbdReport.ProblemOf(state) is { } problem)
             {
                 yield return new AttentionReply(
-                    $"{state.Name} starts no resources and cannot be fenced by fence_sbd, because {problem} there.",
+                    $"{state.Name} starts no resources and cannot be fenced by fence_sbd, because {problem} on that node.",
                     $"ha check  (on {state.Name})");
             }
         }
@@ -22,7 +22,7 @@ internal static class FenceReadinessView
             .Where(reset => cib.Status.Find(reset.Target) is { IsMember: true }))
         {
             yield return new AttentionReply(
-                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset it. No resource starts there meanwhile.",
+                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset it. No resource starts on {target} until that reset can no longer happen.",
                 "ha fence history");
         }
     }

@@ -14,7 +14,7 @@ internal static class InterruptionView
         .DistinctBy(one => one.Resource)
         .Select(one => new FailedResourceReply(
             one.Resource, one.Entry.Status == OperationStatus.Timeout ? Cause.OperationTimeout : Cause.None,
-            $"{one.Resource} was interrupted, because its {Describe(one.Entry)}"));
+            $"{one.Resource} had an outage, because its {Describe(one.Entry)}"));
 
     // The history is used because a parameter change clears the fail count of a reload.
     private static IEnumerable<(string Resource, HistoryEntry Entry)> FailuresOf(Cib cib) =>

@@ -137,7 +137,7 @@ internal static class PreviewView
     public static string WhyFenced(Cib cib, string node) => cib.Status.Find(node) switch
     {
         { IsMember: true, IsProcessUp: true } => "an operation failed there",
-        { IsMember: true } => "ha is not running there; to avoid the fencing, first run 'systemctl start ha' on that host",
+        { IsMember: true } => "ha is not running on it; to avoid the fencing, first run 'systemctl start ha' on that host",
         _ => "it is unreachable",
     };
 

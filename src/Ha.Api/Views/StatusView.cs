@@ -160,7 +160,7 @@ internal static class StatusView
         {
             yield return ShutdownRules.IsClusterStopping(cib)
                 ? new AttentionReply("No resource may run, because 'ha cluster stop' is running or was interrupted.", "ha cluster stop --cancel")
-                : new AttentionReply("No resource may run, because the cluster option stop-all-resources is set.", "Remove it from cluster.conf.");
+                : new AttentionReply("No resource may run, because the cluster option stop-all-resources is set.", "Remove stop-all-resources from cluster.conf, and run 'ha apply'.");
         }
 
         var isPaused = IsInMaintenance(cib);
@@ -179,7 +179,7 @@ internal static class StatusView
                 : node.IsMaintenance && cib.Status.Find(node.Name) is { IsProcessUp: not true } state
                 ? new AttentionReply(
                     $"{(state.IsMember == true ? $"ha is not running on {node.Name}" : $"{node.Name} is offline")}."
-                        + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " Its resources are unmanaged until ha is started there."
+                        + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " Its resources are unmanaged until ha is started on that node."
                             : state.Expected == "member" ? " It will be fenced when maintenance mode ends." : ""),
                     state.IsMember == true ? $"Run 'systemctl start ha' on {node.Name}."
                         : $"Power on {node.Name} or repair its network, and check that ha is running there.")
@@ -242,7 +242,7 @@ internal static class StatusView
             .Where(server => server.Role == "unknown" && cib.Status.Find(server.Node) is { IsProcessUp: true }))
         {
             yield return new AttentionReply(
-                $"{server.Resource} on {server.Node}: the server's state is not known yet", $"ha why {server.Resource}");
+                $"{server.Resource} on {server.Node}: the agent has not yet reported whether the database server is a primary or a replica", $"ha why {server.Resource}");
         }
 
         foreach (var note in AgentNotes.Of(cib))

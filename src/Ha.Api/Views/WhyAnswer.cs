@@ -157,7 +157,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var constraint = view.Cib.Configuration.Constraints.OfType<LocationConstraint>()
             .FirstOrDefault(one => one.Id == resource.Subject);
         var tests = constraint?.Rules.SelectMany(TestsOf).Distinct(StringComparer.Ordinal).ToList() ?? [];
-        return tests.Count == 0 ? "" : $" through a rule that tests {CauseText.Join(tests)}";
+        return tests.Count == 0 ? "" : $" through a rule that depends on {CauseText.Join(tests)}";
     }
 
     private static IEnumerable<string> TestsOf(RuleExpression expression) => expression switch

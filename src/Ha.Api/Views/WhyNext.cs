@@ -106,8 +106,8 @@ internal static class WhyNext
                 view, resource),
             Cause.Location or Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
                 EditConfiguration(resource.Origin),
-            Cause.ShutdownLock => [$"ha move {MovableId(view, resource)} --to NODE     to release the lock and start it on another node"],
-            Cause.NodeUnfenceable => ["ha fence test     run on each node to see the problem"],
+            Cause.ShutdownLock => [$"ha move {MovableId(view, resource)} --to NODE     to release the shutdown-lock and start the resource on another node"],
+            Cause.NodeUnfenceable => ["ha fence test     run on each node to see why fencing would not work"],
             Cause.NodeAboutToReset => ["ha fence history"],
             Cause.NoFencingDevice => ["ha apply     after you have added a fence device for each node to cluster.conf"],
             _ => [],

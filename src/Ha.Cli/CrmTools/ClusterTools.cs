@@ -69,7 +69,7 @@ internal static class ClusterTools
             ("cluster-id", { } node) => new ToolOutcome.Print(node.Id),
             ("cluster-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{context.Node} has no node ID."),
             ("name-for-id", { } node) => new ToolOutcome.Print(node.Name),
-            ("name-for-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No node has this ID."),
+            ("name-for-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No cluster node has the specified node ID."),
             _ => new ToolOutcome.Print(context.Node),
         };
     }
@@ -135,13 +135,13 @@ internal static class ClusterTools
         if (options.Has("ban"))
         {
             return node is not null && !at.Contains(node, StringComparer.Ordinal)
-                ? new ToolOutcome.Fail(ExitCode.Unknown, $"{found.Id} is not running on {node}. To ban it from that node, add a location constraint to cluster.conf.")
+                ? new ToolOutcome.Fail(ExitCode.Unknown, $"{found.Id} is not running on {node}, and --ban only moves a resource off its current node. To ban it from {node}, add a location constraint to cluster.conf.")
                 : new ToolOutcome.Change(new CibChange.RequestMove(found.Id, null, "crm_resource", 0));
         }
 
         return options.Has("locate")
             ? Locate(options, context.Cib, found)
-            : new ToolOutcome.Fail(ExitCode.Usage, "No supported operation was specified.");
+            : new ToolOutcome.Fail(ExitCode.Usage, "No supported operation was specified. Use an option such as --locate, --cleanup or --get-parameter.");
     }
 
     /// <summary>Implements crm_mon with one-shot XML output, the only mode that agents use.</summary>

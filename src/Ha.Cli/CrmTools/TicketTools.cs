@@ -73,7 +73,7 @@ internal static class TicketTools
                 .Select(one => one.Id))),
             "info" or "details" => new ToolOutcome.Print(string.Join('\n', tickets.Select(ticket =>
                 $"{ticket.Id}\t{(ticket.IsGranted ? "granted" : "revoked")}{(ticket.IsStandby ? " [standby]" : "")}"))),
-            _ => new ToolOutcome.Fail(ExitCode.Usage, "No supported operation was specified."),
+            _ => new ToolOutcome.Fail(ExitCode.Usage, "No supported operation was specified. Use an option such as --info, --grant or --revoke."),
         };
     }
 

@@ -60,7 +60,7 @@ internal static class ToolFiles
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    return new ToolOutcome.Fail(ExitCode.Failed, $"Cannot write the file in {FileVariable}: {e.Message}");
+                    return new ToolOutcome.Fail(ExitCode.Failed, $"Cannot write the file that the environment variable {FileVariable} names: {e.Message}");
                 }
 
             case ToolOutcome.Change:

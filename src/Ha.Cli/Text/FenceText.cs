@@ -39,7 +39,7 @@ internal static class FenceText
         foreach (var level in reply.Levels)
         {
             var missing = level.Missing.Count > 0 ? $"   skipped: unknown device {string.Join(", ", level.Missing)}" : "";
-            var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   the target matches no node"
+            var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   this fencing level applies to no node"
                 : $"   for {string.Join(", ", level.Nodes)}";
             text.Append(CultureInfo.InvariantCulture, $"{level.Target,-16} level {level.Index}  {string.Join(" and ", level.Devices)}{nodes}{missing}\n");
         }

@@ -33,7 +33,7 @@ internal static class RehearsalText
         }
 
         Table(text, "outage by fault", report.ByFault);
-        Table(text, "outage by resource (affected runs only)", report.ByResource);
+        Table(text, "outage by resource (runs in which it was down)", report.ByResource);
         AppendSecondFailures(text, report.SecondFailures);
         Advice(text, report.Advice);
         return text.ToString();

@@ -207,7 +207,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         }
 
         await stream.ShutdownAsync();
-        throw new InvalidDataException($"the daemon with node ID {daemon.NodeId} has the cluster key, but is not a member of this cluster");
+        throw new InvalidDataException($"the connecting host has the cluster key, but its node ID {daemon.NodeId} is not in this node's nodes.conf");
     }
 
     private async Task Read(SslStream stream, LinkMember daemon, CancellationToken cancel)

@@ -11,7 +11,7 @@ namespace Ha.Cli.Commands.Changes;
 /// directors act on.</summary>
 internal static class BalancerCommands
 {
-    public static void AddTo(RootCommand root) => root.Add(new Command("balancer", "Take the servers of a load balancer out of service, and back in")
+    public static void AddTo(RootCommand root) => root.Add(new Command("balancer", "Drain a backend server of a load balancer, or return it to service")
     {
         Drain("drain", "Send no new connections to a server. Its open TCP connections continue", "true"),
         Drain("undrain", "Send new connections to a drained server again, once its health check passes", null),
@@ -19,7 +19,7 @@ internal static class BalancerCommands
 
     private static Command Drain(string verb, string description, string? value)
     {
-        var (balancer, server) = (Arguments.Name("balancer", "The load balancer"), Arguments.Name("server", "The server, or with servers-of the node"));
+        var (balancer, server) = (Arguments.Name("balancer", "The load balancer"), Arguments.Name("server", "The backend server's name, or a node name if the balancer uses the servers-of setting"));
         var flags = new ChangeFlags();
         var command = new Command(verb, description) { balancer, server };
         flags.AddTo(command);

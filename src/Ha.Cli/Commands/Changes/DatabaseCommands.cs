@@ -17,8 +17,8 @@ internal static class DatabaseCommands
         RollingRestart.Make(),
         AcceptLoss("accept-loss", "Promote the server with the most recent data, although it may lack committed transactions", null),
         AcceptLoss(
-            "adopt", "Promote a node with the data that it has, for example after you restored a backup there",
-            Arguments.Name("node", "The node that has the data")),
+            "adopt", "Make the database on a given node the primary with its current data, for example after you restored a backup on that node",
+            Arguments.Name("node", "The node whose database becomes the primary")),
         Mark(),
     });
 
@@ -75,7 +75,7 @@ internal static class DatabaseCommands
             var isPurge = request == DatabaseNames.PurgeRequest;
             if (isPurge && database.Published(node, DatabaseNames.Request) == DatabaseNames.RecloneRequest)
             {
-                call.Note($"A re-clone is pending on {node}, and the data that it replaces will be kept. To delete that too, run this command again afterward.");
+                call.Note($"The replica on {node} is about to be rebuilt ('ha db reclone'), which keeps a copy of its current data. To delete that copy too, run this command again after the rebuild.");
             }
 
             // A replica whose server does not start is banned from its node. The agent can re-clone it only after a
@@ -140,7 +140,7 @@ internal static class DatabaseCommands
                 return code;
             }
 
-            call.Note($"{database.Id} may now be promoted on {node ?? "the node with the most advanced data"}, even if acknowledged transactions are missing there.");
+            call.Note($"The cluster is now allowed to promote {database.Id} on {node ?? "the node with the most advanced data"}, even if acknowledged transactions are missing there.");
             return await ChangeRun.Submit(
                 parsed, flags, cancel, named: null, _ => null,
                 (reason, _) => new CibChange.Cleanup(database.Id, null, reason));

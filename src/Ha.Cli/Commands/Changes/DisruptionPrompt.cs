@@ -72,7 +72,7 @@ internal static class DisruptionPrompt
 
         if (StatusView.IsInMaintenance(cib))
         {
-            return $"{name} stays in maintenance mode, because the whole cluster is. To end that, run 'ha resume'.";
+            return $"{name} stays in maintenance mode, because the whole cluster is in maintenance mode. To end that, run 'ha resume'.";
         }
 
         var holder = change is not CibChange.SetMeta ? null : CibChanges.Apply(cib, change).Cib.Configuration.Resources

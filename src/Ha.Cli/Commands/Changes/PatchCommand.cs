@@ -34,7 +34,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained. Put -- before it", Arity = ArgumentArity.ZeroOrMore };
         var reboot = new Option<bool>("--reboot") { Description = "Reboot the host after the command has succeeded" };
         var unlock = new Option<bool>("--unlock") { Description = "Let other nodes be patched again after 'ha node patch' failed or was interrupted" };
-        var within = Arguments.DurationOption("--within", "The time limit from the start of the drain until the cluster is healthy again (default: 1h)");
+        var within = Arguments.DurationOption("--within", "Count the patching as failed unless the cluster is healthy again this long after the drain starts (default: 1h)");
         var dryRun = Arguments.DryRun();
         var command = new Command("patch", "Drain this node, run a command and return the node to service, one node at a time")
         {
@@ -45,7 +45,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             var (call, program) = (CommandRoot.InvocationOf(parsed), parsed.GetValue(words) ?? []);
             if (parsed.GetValue(unlock) == (program.Length > 0 || parsed.GetValue(reboot)))
             {
-                return call.Fail(ExitCode.Usage, "Give a command after --, or --reboot, or both. Use --unlock only on its own.");
+                return call.Fail(ExitCode.Usage, "Specify a command to run (as in 'ha node patch -- apt-get -y upgrade'), the option --reboot, or both. --unlock cannot be combined with either.");
             }
 
             using var client = call.ConnectForChange();
@@ -90,7 +90,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (Held is not { } held || isDryRun)
         {
-            return Done($"{(Held is null ? "No node is being patched." : $"Would release the lock with which {Held.Node} keeps other nodes from being patched.")} Nothing was changed.", isChanged: false);
+            return Done($"{(Held is null ? "No node is being patched." : $"Would release the patch lock of {Held.Node}, so that other nodes can be patched again.")} Nothing was changed.", isChanged: false);
         }
 
         if (!await Commit(PatchLock.Replace(_cib, null, $"released the 'ha node patch' lock of {held.Node}")))
@@ -229,7 +229,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         {
             if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "ha node patch")))
             {
-                return $"{resource.Id} could not be probed again";
+                return $"the cluster did not accept the request to re-probe {resource.Id}";
             }
         }
 
@@ -253,7 +253,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the patch command on {Self}") : null)
-            ? null : "the command lost its connection to the cluster, or the lock that lets only one node be patched at a time";
+            ? null : "'ha node patch' could not record its progress: the cluster did not accept the update, or this node's patch lock was released in the meantime";
     }
 
     private async Task<int> WaitForRelease()

@@ -67,7 +67,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
         if (replicas is [var only])
         {
-            _call.Note($"Warning: {only} is the only replica. Unless the resource has when_alone = go-on, commits block during each restart.");
+            _call.Note($"Warning: {only} is the only replica. Commits block during each restart, unless the resource parameter when_alone is set to go-on (commit without a replica).");
         }
 
         if (parsed.GetValue(flags.DryRun))
@@ -100,7 +100,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
         {
             _call.Note(pending.Count == 0 ? "The rolling restart is complete."
                 : $"All servers were restarted, but a restart is still pending on {string.Join(", ", pending.Select(server => server.Node))} "
-                    + $"({pending[0].RestartPending}). A PostgreSQL standby cannot start with a lower max_connections or similar limit than its primary. The PostgreSQL guide shows how to lower such a limit.");
+                    + $"({pending[0].RestartPending}). A PostgreSQL standby cannot start with a lower max_connections or similar limit than its primary. To lower such a limit, see /usr/share/doc/ha/docs/postgresql.md.");
         }
 
         return code;

@@ -34,8 +34,8 @@ internal sealed class TestCommand(CommandRoot root)
     };
 
     private readonly Option<string> _length = Arguments.DurationOption("--for", "Run the test for this long (default: 30s)");
-    private readonly Option<int> _writers = Clients("--writers", "Use this many database clients that write", s_default.Writers, 1);
-    private readonly Option<int> _readers = Clients("--readers", "Use this many database clients that read", s_default.Readers, 0);
+    private readonly Option<int> _writers = Clients("--writers", "The number of concurrent database clients that write rows", s_default.Writers, 1);
+    private readonly Option<int> _readers = Clients("--readers", "The number of concurrent database clients that read rows", s_default.Readers, 0);
     private readonly Option<string> _pause = Arguments.DurationOption("--pause", "Pause this long between requests (default: 1ms for a database, otherwise 50ms)");
     private readonly Option<string> _attempt = Arguments.DurationOption("--attempt", "Count a request as failed after this long (default: 1s)");
     private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait this long for the service to recover (default: 60s)");

@@ -140,7 +140,7 @@ internal static class QueryCommands
         var since = Arguments.DurationOption("--since", "Show only events this recent, such as 30m", Arguments.MaxDays);
         var node = Arguments.NameOption("--node", "Show only events about this node");
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
-        var kind = new Option<string>("--kind") { Description = "Show only events of this kind: config, plan, op, fence, member, history" };
+        var kind = new Option<string>("--kind") { Description = "Show only events of this kind: config, plan (scheduled operations), op (operation results), fence, member (membership), history (event log storage)" };
         var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };
         var cause = new Option<bool>("--cause") { Description = "Show the cause and the transition of each event" };
         var command = new Command("events", "Show the cluster's event log") { follow, since, node, resource, kind, transition, cause };

@@ -42,11 +42,11 @@ internal static class RehearseCommand
         "--operation-time", "Assume that a normal start or stop takes at most this long (default: 2s)");
 
     private static readonly Option<string> s_detection = Arguments.DurationOption(
-        "--detection-time", "Assume that a failed node is detected after this long (default: as in the running cluster, or corosync's token plus consensus timeout for a file with other nodes)");
+        "--detection-time", "Assume that a failed node is detected after this long (default: the running cluster's detection time if the file's nodes belong to it, otherwise corosync's token plus consensus timeout)");
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Show the timeline of one simulated scenario, by the seed number that the report prints. Without FILE, replay a scenario of HaCluster's own test suite",
+        Description = "Replay one simulated failure and show its timeline. The report prints the --seed number of each run that it mentions. Without FILE, replay a scenario of HaCluster's own test suite",
     };
 
     private static readonly Option<int> s_lines = new("--lines")

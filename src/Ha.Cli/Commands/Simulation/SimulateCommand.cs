@@ -19,7 +19,7 @@ internal static class SimulateCommand
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private static readonly Option<string?> s_cib = new("--cib", "-x") { Description = "Read this file, as an alternative to the FILE argument" };
+    private static readonly Option<string?> s_cib = new("--cib", "-x") { Description = "The configuration file or Pacemaker CIB to simulate (same as the FILE argument)" };
     private static readonly Option<string?> s_at = new("--at", "-t") { Description = "Evaluate rules at this date and time" };
     private static readonly Option<string?> s_summary = new("--summary") { Description = "Write the summary of the cluster status and the planned actions to this file" };
     private static readonly Option<string?> s_graph = new("--graph", "-G") { Description = "Write the transition graph to this file, in XML" };

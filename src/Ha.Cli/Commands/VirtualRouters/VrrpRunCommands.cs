@@ -38,7 +38,7 @@ internal static class VrrpRunCommands
     };
 
     private static Option<string> Name() =>
-        Arguments.NameOption("--name", "This host's name in the routers' member lists (default: the hostname)");
+        Arguments.NameOption("--name", "The name under which the configuration file lists this host as a member of its virtual routers (default: the hostname)");
 
     private static Argument<string> File() => new("file") { Description = "Configuration file with a vrrp section" };
 
@@ -104,7 +104,7 @@ internal static class VrrpRunCommands
     private static Command Check()
     {
         var (file, name) = (File(), Name());
-        var allow = new Option<bool>("--allow-waiting") { Description = "Report a missing interface or address as a warning; 'ha vrrp run' waits for it" };
+        var allow = new Option<bool>("--allow-waiting") { Description = "Report a missing network interface or IP address as a warning instead of an error, because 'ha vrrp run' waits until it appears" };
         var command = new Command("check", "Check a VRRP configuration file against this host, without changing anything") { file, name, allow };
         command.SetAction(parsed =>
         {
