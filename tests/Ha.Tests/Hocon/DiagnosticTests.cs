@@ -23,7 +23,7 @@ public sealed class DiagnosticTests
     [InlineData("a = +INFINITY", "1:5 unquoted text may not contain '+'", "write INFINITY")]
     [InlineData(
         "opts = rw,noatime\nx = 1",
-        "1:11 'noatime' has no value: = or { is expected after it",
+        "1:11 'noatime' has no value: expected '=' or '{' after the key",
         "put a value that contains a comma in quotes")]
     [InlineData("é😀 = a:b", "1:7 unquoted text may not contain ':'", "put it in quotes: \"a:b\"")]
     [InlineData(

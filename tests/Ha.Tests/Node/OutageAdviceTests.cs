@@ -274,7 +274,7 @@ public sealed class OutageAdviceTests
 
     [Theory]
     [InlineData("on", "DOWN", "ha cluster stop --cancel")]
-    [InlineData("true", "DEGRADED", "Remove it from cluster.conf.")]
+    [InlineData("true", "DEGRADED", "Remove stop-all-resources from cluster.conf, and run 'ha apply'.")]
     public void A_cluster_that_stops_all_resources_is_not_healthy(string value, string state, string advice)
     {
         Do($"property stop-all-resources {value}", "settle");

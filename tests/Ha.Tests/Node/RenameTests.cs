@@ -65,7 +65,7 @@ public sealed class RenameTests
     {
         _world.Apply(new CibChange.SetMeta("shop", "maintenance", "true", ""));
         Assert.Equal(
-            ["Maintenance mode ends for back, which will no longer be in shop."],
+            ["Maintenance mode ends for back, because the maintenance setting belongs to shop, which will no longer contain back."],
             Renames.Warnings(_world.Cib, Edit("[front, back]", "[front]")));
     }
 
@@ -142,7 +142,7 @@ public sealed class RenameTests
             ["Renaming lone to other restarts it when maintenance mode ends."],
             Renames.Warnings(_world.Cib, Edit("lone", "other")));
         Assert.Equal(
-            ["plain is unmanaged or in maintenance mode, but removing it stops it now."],
+            ["plain is unmanaged or in maintenance mode, but the cluster will still stop it immediately when it is removed from the configuration."],
             Renames.Warnings(_world.Cib, Edit("plain", "other")));
     }
 

@@ -99,7 +99,7 @@ public sealed class RunningChangeTests
         _world.Apply(change);
         _world.Do("settle", "");
         Assert.Equal(
-            $"vm was interrupted, because {why}",
+            $"vm had an outage, because {why}",
             Assert.Single(OutcomeView.Failures(change, before, _world.Cib, _world.Now)).Text);
         Assert.Empty(OutcomeView.Failures(change, _world.Cib, _world.Cib, _world.Now));
     }

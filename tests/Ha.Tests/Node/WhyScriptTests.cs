@@ -151,7 +151,7 @@ public sealed class WhyScriptTests
             epoch = command switch
             {
                 "minority" => new EpochState.Inactive("no quorum", IsQuorate: false, TimeSpan.Zero),
-                "forming" => new EpochState.Inactive("The nodes are electing a leader.", IsQuorate: true, TimeSpan.Zero) { HasVotes = true },
+                "forming" => new EpochState.Inactive("The nodes are agreeing on the new membership and synchronizing the cluster state (CIB).", IsQuorate: true, TimeSpan.Zero) { HasVotes = true },
                 _ => epoch,
             };
             if (command is not ("minority" or "forming"))

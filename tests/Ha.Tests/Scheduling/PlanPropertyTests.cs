@@ -81,14 +81,14 @@ public sealed class PlanPropertyTests
         var (one, two, three) = (ActionOf("one"), ActionOf("two"), ActionOf("three"));
         Synapse Step(PolicyAction action, params PolicyAction[] inputs) => new(action, inputs, 0);
         Assert.Null(GraphChecks.FindProblem([Step(one), Step(two, one), Step(three, one, two)]));
-        Assert.Equal("two waits for three, which is not in the graph",
+        Assert.Equal("the action two waits for three, which is not in the transition graph",
             GraphChecks.FindProblem([Step(one), Step(two, one, three)]));
-        Assert.Equal("one is in the graph twice", GraphChecks.FindProblem([Step(one), Step(one)]));
+        Assert.Equal("the scheduler planned the action one twice", GraphChecks.FindProblem([Step(one), Step(one)]));
         Assert.Equal("a loop: two waits for three waits for two",
             GraphChecks.FindProblem([Step(one), Step(two, one, three), Step(three, two)]));
         one.IsRunnable = false;
         two.Before.Add(new PolicyLink { Action = one, Kind = OrderKind.UnrunnableFirstBlocks });
-        Assert.Equal("two must follow one, which is blocked", GraphChecks.FindProblem([Step(two)]));
+        Assert.Equal("the action two was scheduled although it must follow one, which is blocked", GraphChecks.FindProblem([Step(two)]));
     }
 
     private static PolicyAction ActionOf(string key) => new() { Id = 0, Task = "start", Key = key };

@@ -131,8 +131,8 @@ public sealed class ClusterServerTests : IResourceAgents
     [Theory]
     [InlineData("in", "in", "HEALTHY", "")]
     [InlineData("in", "drained", "HEALTHY", "")]
-    [InlineData("in", "failing", "DEGRADED", "Server n3 is out of balancer web on n1: it is failing.")]
-    [InlineData("drained", "stopped", "DOWN", "Balancer web has no server, and refuses new connections to 10.0.0.100:80/tcp.")]
+    [InlineData("in", "failing", "DEGRADED", "Server n3 is out of service in balancer web on n1: it is failing.")]
+    [InlineData("drained", "stopped", "DOWN", "Balancer web has no backend server in service, and refuses new connections to 10.0.0.100:80/tcp.")]
     public void Status_shows_the_director_s_servers(string first, string second, string state, string attention)
     {
         Do("settle");
@@ -164,7 +164,7 @@ public sealed class ClusterServerTests : IResourceAgents
         Publish("n1", "in", "drained");
         var why = BalancerView.AppendTo(WhyView.Of(View(), PolicyEngine.Plan(_world.Cib, _world.Now), "web", null, [])!, _world.Cib, "web", null);
         Assert.EndsWith(
-            "n1 has the address of 10.0.0.100:80/tcp, and new connections go to n2. Server n3 is out: it is drained.", why.Answer,
+            "n1 has the balancer's IP address (10.0.0.100:80/tcp), and new connections go to n2. Server n3 is out of service: it is drained.", why.Answer,
             StringComparison.Ordinal);
         Assert.Equal("ha balancer undrain web n3", why.Next[0]);
         Assert.Equal(AccessRole.Operator, AccessRoles.RequiredFor(drain));
