@@ -25,7 +25,7 @@ internal static class AdoptionFindings
         {
             yield return new HostFinding(
                 OtherDomain, $"gtid_domain_id is {SafeText.Of(domain)}, but the cluster writes to domain 0. Earlier transactions keep their domain",
-                "remove the option, and make sure that replicas outside the cluster do not filter out domain 0");
+                "remove gtid_domain_id from the server's configuration, and make sure that replicas outside the cluster do not filter out domain 0");
         }
     }
 
@@ -44,7 +44,7 @@ internal static class AdoptionFindings
         }
         else if (isConfigured && (running.Count > 0 || ValueOf(configured, "event-scheduler") is not null))
         {
-            yield return new HostFinding(Events, $"{names} will run only on the primary, and move with it", "");
+            yield return new HostFinding(Events, $"{names} will run only on the primary. After a failover, they run on the new primary", "");
         }
     }
 

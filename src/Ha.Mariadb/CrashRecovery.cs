@@ -25,12 +25,12 @@ internal sealed partial class CrashRecovery(MariadbServer server)
     /// <summary>Why the tables may lack transactions of the binlog; empty if there is no sign of that.</summary>
     public string Problem => server.Account.Impersonate(() => Read() switch
     {
-        [Inconsistent, _] => "the tables may lack transactions of the binary log, because the data appears to come from a snapshot that was not atomic",
+        [Inconsistent, _] => "the tables may lack transactions that are in the binary log, because the data appears to come from a snapshot that was not atomic",
 
         // The server removes its PID file in a clean shutdown, which can happen while no agent is running.
         [var identity, _] when identity != FileStatus.IdentityOf(FilePath)
             && File.Exists(server.Settings.Data + MariadbPrograms.PidFile) =>
-            "the tables may lack transactions of the binary log, because the data appears to be a file copy of a running or crashed server",
+            "the tables may lack transactions that are in the binary log, because the data appears to be a file copy of a running or crashed server",
         _ => "",
     });
 

@@ -96,7 +96,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         [
             await SetWaiting(view, status, cancel),
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
-            lineageError.Length > 0 ? $"replicas cannot connect, because the primary could not publish its GTIDs: {lineageError}" : "",
+            lineageError.Length > 0 ? $"replicas cannot connect, because the primary could not share its GTIDs with the other nodes: {lineageError}" : "",
             wasHolding ? "the primary refuses writes until a replica has a copy of its data"
                 : status.IsReadOnly ? "the primary was made read-only outside the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
@@ -117,7 +117,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         await server.Control(sql => $"set global {sql.SemiSyncPrimary} = {(mustWait ? 1 : 0)}", cancel);
         if (view.Record.Needed == 0)
         {
-            server.Log(mustWait ? "commits wait for a replica again" : "commits no longer wait for a replica, because none is connected");
+            server.Log(mustWait ? "semi-synchronous replication is on again, so commits wait for a replica" : "commits no longer wait for a replica, because none is connected");
             return "";
         }
 

@@ -60,7 +60,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2 and not exists ({Threads} command like 'Binlog Dump%')",
             cancel) is { Count: > 0 })
         {
-            server.Log("disconnecting the clients whose commits wait for a replica, because they block copying the data to set up the first replica");
+            server.Log("disconnecting the clients whose commits wait for a replica. These commits block the copy of the data that a new replica needs");
             _heldFor = copy;
             await ReleaseWaitingCommits(cancel);
         }
@@ -170,7 +170,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log($"killing the server, because it could confirm commits that no replica has: {error}");
+            server.Log($"killing the server, because it might otherwise report commits to clients as successful that no replica has received: {error}");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 

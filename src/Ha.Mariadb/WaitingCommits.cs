@@ -36,7 +36,7 @@ internal sealed class WaitingCommits(MariadbServer server)
 
             if (!locking.IsCompleted && !await DisconnectAll())
             {
-                server.Log("killing the server, because its clients could not be disconnected and it could confirm commits that no replica has");
+                server.Log("killing the server, because its clients could not be disconnected and it might otherwise report commits as successful that no replica has received");
                 await server.Terminate(isClean: false, s_timeout);
             }
         }
@@ -50,7 +50,7 @@ internal sealed class WaitingCommits(MariadbServer server)
     // Takes no cancellation token: stopping halfway could let a client see a commit succeed that no replica has.
     private async Task<bool> DisconnectAll()
     {
-        server.Log("disconnecting the clients whose commits wait for a replica, because they block copying the data to set up the first replica");
+        server.Log("disconnecting the clients whose commits wait for a replica. These commits block the copy of the data that a new replica needs");
         var spared = $"({Waits} or (user = {MariadbSession.Quoted(server.Settings.User)} and not state <=> 'Commit'))";
         var areGone = false;
         for (var began = server.Time.GetTimestamp(); server.Time.GetElapsedTime(began) < s_timeout;)

@@ -18,7 +18,7 @@ internal static class PostgresFileChecks
             {
                 DatabaseFileChecks.Warn(
                     "HA2131", off.Origin, $"'{primitive.Id}': commits do not wait for a standby and max_loss is not set, so "
-                    + "no standby is promoted when the primary fails", "set max_loss in bytes, or synchronous = quorum", diagnostics);
+                    + "no standby is promoted when the primary fails", "set max_loss to the bytes of WAL that a failover may lose, or set synchronous = quorum", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)

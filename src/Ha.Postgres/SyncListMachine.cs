@@ -150,8 +150,8 @@ public static class SyncListMachine
     // An excluded standby stays in the list, and acknowledges commits, until another one can replace it.
     private static string Shortage(SyncView view, SyncList list, int connected) =>
         list.Standbys.Where(view.Excluded.Contains).ToList() is var kept && connected + kept.Count >= list.Needed
-            ? $"commits still wait for {string.Join(", ", kept)} despite the mark no-sync, because too few other standbys are available"
-            : $"commits are blocked: they need {list.Needed} of {string.Join(", ", list.Standbys)}, and {connected + kept.Count} are connected";
+            ? $"commits still wait for {string.Join(", ", kept)} despite the no-sync setting from 'ha db mark', because too few other standbys are available"
+            : $"commits are blocked: they need {list.Needed} of the standbys {string.Join(", ", list.Standbys)} to acknowledge them, and {connected + kept.Count} are connected";
 
     /// <summary>Returns the initial list for a newly promoted server. It names all other nodes, so that no transaction
     /// is acknowledged with fewer copies than before, whichever standby reconnects first.</summary>

@@ -23,7 +23,7 @@ internal static class RedisFileChecks
             {
                 DatabaseFileChecks.Warn(
                     "HA2171", primitive.Origin, $"'{primitive.Id}': a write is safe only after the Redis command WAIT has confirmed that a replica has it. A failover can lose "
-                    + "the last two seconds of other writes", "use WAIT after important writes, and set accept_loss = true to silence this warning", diagnostics);
+                    + "the last two seconds of writes that WAIT has not confirmed", "use WAIT after important writes, and set accept_loss = true to silence this warning", diagnostics);
             }
 
             DatabaseFileChecks.CheckParameters(primitive, values => RedisSettings.Read(values).Error, diagnostics);

@@ -127,7 +127,7 @@ public static class RedisHostInspection
         HostFinding Wrong(string text, string fix) => new(WrongSetting, $"{settings.ConfigFile}: {text}", fix);
         if (config.All("bind").LastOrDefault() is { } bound && bound.All(word => s_loopback.Contains(word.TrimStart('-'))))
         {
-            yield return Wrong($"bind {string.Join(' ', bound)} keeps other nodes from connecting", "set 'bind * -::*' in the Redis configuration file");
+            yield return Wrong($"bind {string.Join(' ', bound)} keeps the other nodes from connecting to this Redis server", "set 'bind * -::*' in the Redis configuration file");
         }
 
         // With ACL users, only a login shows whether the password is right.
@@ -135,7 +135,7 @@ public static class RedisHostInspection
         var password = config.Value("requirepass");
         if (!hasUsers && password.Length == 0 && config.Value("protected-mode", "yes") == "yes")
         {
-            yield return Wrong("without a password, the server refuses other hosts", "set requirepass in the Redis configuration file, and the resource parameter 'password' to the same value");
+            yield return Wrong("without a password, the server refuses connections from other hosts", "set requirepass in the Redis configuration file, and the resource parameter 'password' to the same value");
         }
 
         if (!hasUsers && password != (settings.Password ?? ""))

@@ -53,7 +53,8 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             status.HasDiskError ? "the server refuses writes because it cannot write to its disk. If the disk is full, free some space. Otherwise switch over with 'ha move'" : "",
             status.Replicas.Where(one => one.IsOnline).Min(one => (ulong?)one.LagSeconds) > 1
                 ? $"no replica has responded in the last second, so writes {(server.Settings.ContinuesWithoutReplicas ? "may exist only on the primary" : "are refused (NOREPLICAS)")}" : "",
-            unknown.Count > 0 ? $"{string.Join(", ", unknown)} is a replica outside the cluster. WAIT counts it, so a failover can lose confirmed writes" : "",
+            unknown.Count > 0 ? $"{string.Join(", ", unknown)} is a replica outside the cluster. "
+                + "The Redis command WAIT counts its acknowledgments, so a failover can lose confirmed writes" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }

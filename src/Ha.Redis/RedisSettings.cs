@@ -25,9 +25,9 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "accept_loss", IsReloadable = true, Type = "boolean", Default = "false",
-                ShortDescription = "Suppress the warning that writes without WAIT can be lost",
+                ShortDescription = "Suppress the warning that a failover can lose writes that were not confirmed with the Redis command WAIT",
             },
-            new AgentParameter { Name = "program", ShortDescription = "The path of the server binary, if it is not the package's" },
+            new AgentParameter { Name = "program", ShortDescription = "The path of the server binary, if it is not where the distribution's package installs it" },
             new AgentParameter { Name = "config", ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
             new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "The data directory, if it is not /var/lib/redis or /var/lib/valkey" },
             new AgentParameter { Name = "user", ShortDescription = "The system account that runs the server, if it is not redis or valkey" },

@@ -54,7 +54,8 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    _warn($"Cannot record the parameters of {resource} in {_directory}: {e.Message.TrimEnd('.')}. Do not change {resource} in maintenance mode before a restart of the ha daemon.");
+                    _warn($"Cannot record the parameters of {resource} in {_directory}: {e.Message.TrimEnd('.')}. "
+                        + $"If you change {resource} in maintenance mode and then restart the ha daemon, the daemon will not know which parameters {resource} was started with.");
                 }
             }
         }

@@ -129,7 +129,8 @@ internal sealed partial class DatabaseInstance
 
         if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
         {
-            var problem = SafeText.Of($"the agent can no longer log in, so a failover or a restart of ha can fail ({refusal}). Restore its access, or update the resource's credentials");
+            var problem = SafeText.Of($"the resource agent can no longer log in to the database server, so a failover or a restart of ha can fail ({refusal}). "
+                + "Restore the agent's database account, or update the resource's credentials");
             observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
         }
 
@@ -304,7 +305,7 @@ internal sealed partial class DatabaseInstance
         var name = KeptData.NameOf(_server.Time.GetUtcNow(), decision.PinsOldData);
         if (decision.Cause is { } cause && cause.Reason != _logged)
         {
-            _server.Log($"cannot replicate with the current data: {_logged = cause.Reason}");
+            _server.Log($"this node's data must be re-cloned before it can replicate from the primary: {_logged = cause.Reason}");
         }
 
         var earlier = KeptPaths();
@@ -318,7 +319,7 @@ internal sealed partial class DatabaseInstance
         if (KeptPaths().Except(earlier).FirstOrDefault() is { } kept)
         {
             var warning = decision.PinsOldData && !_state.IsRecloning
-                ? ". It may have writes that the primary lacks, so only 'ha db purge' deletes it" : "";
+                ? ". That data may have writes that the primary lacks, so it is kept until you run 'ha db purge'" : "";
             await Announce($"re-cloned; the previous data is in {kept}{warning}", cancel);
             await RemoveKept(RepairRules.Expired(NamesOf(earlier), needsRoom: false), cancel);
         }

@@ -88,7 +88,8 @@ internal sealed partial class DatabaseInstance : IDisposable
         _stopTimeout = limit > _stopTimeout ? limit : _stopTimeout;
         if (_server.Process.Find() && await Adapter.Probe(cancel) is not (ServerRole.Standby or null, ""))
         {
-            _server.Log("stopping the running server, because the resource must start as a replica, and this server is a primary, has another database's data or was started outside the cluster");
+            _server.Log("stopping the running server, because the resource must start as a replica. "
+                + "The running server is a primary, has another database's data, or was started outside the cluster");
             if (await Adapter.Stop(limit / 2) == StopOutcome.Stuck)
             {
                 return (Failed, "a server is already running, and it survived SIGKILL");
@@ -338,7 +339,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     // this one. It gets the usual time to respond.
     private async Task AttachSilent(bool isPrimary, CancellationToken cancel)
     {
-        _server.Log($"found a running server that does not respond, and is recorded as {(isPrimary ? "the primary" : "a replica")}");
+        _server.Log($"found a running server that does not respond. Based on its last known role, the cluster treats it as {(isPrimary ? "the primary" : "a replica")}");
         Enter(isPrimary ? ServerRole.Primary : ServerRole.Standby);
         if (isPrimary)
         {

@@ -87,7 +87,7 @@ public static class DatabaseMachine
         server.OwnLog.Length == 0 || cluster.Record is null || cluster.IsLastPrimary
             || cluster.Accepted?.Node == cluster.Self ? server : server with
             {
-                Divergence = new Divergence("the data has run as a primary outside the cluster, and may have transactions that no other node has")
+                Divergence = new Divergence("a primary was run on this node's data outside the cluster, so the data may have transactions that no other node has")
                 {
                     HasOwnWrites = true,
                 },
@@ -192,7 +192,7 @@ public static class DatabaseMachine
         if (IsForeign(record, server))
         {
             return Hold(
-                server.IsUnmarked ? "the cluster has not managed this data, which may be a restored backup or a different database"
+                server.IsUnmarked ? "this node's data directory was not set up by the cluster, and may hold a restored backup or a different database"
                     : "the data belongs to a different database than the cluster's",
                 cluster);
         }
@@ -231,7 +231,7 @@ public static class DatabaseMachine
 
     /// <summary>Returns the decision to leave the data to the administrator.</summary>
     internal static DatabaseDecision Hold(string reason, ClusterView cluster) => new(
-        DatabaseAction.Hold, $"{reason}. To move the data aside and copy the primary, run '{cluster.RecloneCommand}'");
+        DatabaseAction.Hold, $"{reason}. To move this node's data aside and copy the primary's data, run '{cluster.RecloneCommand}'");
 
     /// <summary>True if the node has data of another database than the record's.</summary>
     internal static bool IsForeign(SyncRecord record, ServerView server) =>

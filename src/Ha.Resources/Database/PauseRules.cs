@@ -19,7 +19,7 @@ public static class PauseRules
             DatabaseAction.Clone => $"the data will be re-cloned {Later}",
             DatabaseAction.Seal or DatabaseAction.Kill =>
                 $"the server accepts writes although the cluster did not promote it, and will be made a replica {Later}. "
-                + $"To keep its data as the database, first stop the old primary and run 'ha db adopt {cluster.Resource} {cluster.Self}'",
+                + $"To make its data the cluster's database instead, first stop the old primary and run 'ha db adopt {cluster.Resource} {cluster.Self}'",
             _ => "",
         };
 

@@ -84,7 +84,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{view.MissingData} on {cluster.Self}",
-                $"Start a node that has all of the data. To continue without it, run '{cluster.AdoptCommand}'");
+                $"Start a node that has all of the data. To continue without the missing data, run '{cluster.AdoptCommand}'");
         }
 
         if (cluster.Record is not { } record)
@@ -121,7 +121,7 @@ public static class PromotionChecks
             ? own.Position.Timeline < record.Reached.Timeline - 1 || view.Cluster.Final is not null
             : own.Position < view.Cluster.Final
                 || (own.Position.Timeline <= record.Reached.Timeline && own.Position.Lsn < record.Reached.Lsn);
-        return isBehind ? $"the data of {own.Node} ({own.Position}) is older than what it had as the primary" : "";
+        return isBehind ? $"the data of {own.Node} ({own.Position}) is older than the data that {own.Node} had while it was the primary" : "";
     }
 
     /// <summary>Returns the sorted names, separated by commas.</summary>
@@ -140,12 +140,12 @@ public static class PromotionChecks
         var absent = OthersOf(cluster, record).Where(node => !HasReported(cluster, node)).ToList();
         return absent.Count > 0
             ? new PromotionAnswer.No(
-                $"{Names(absent)} may have accepted writes alone while {cluster.Self} was down",
+                $"{Names(absent)} may have accepted writes as a primary without replicas while {cluster.Self} was down",
                 $"Start {Names(absent)}. To accept the possible data loss, run '{cluster.AcceptLossCommand}'")
             : Best(peers) is { } best && best.Position > view.Own.Position
             ? new PromotionAnswer.No(
                 $"{best.Node} has newer data than {cluster.Self}",
-                $"Wait for that node to be promoted. To choose a node's data, run '{cluster.AdoptCommand}'")
+                $"Wait for {best.Node} to be promoted. To choose which node's data to use instead, run '{cluster.AdoptCommand}'")
             : null;
     }
 
@@ -188,7 +188,7 @@ public static class PromotionChecks
 
         if (own.Trust == DataTrust.Complete)
         {
-            return new PromotionAnswer.Yes("it was the last primary");
+            return new PromotionAnswer.Yes("this node was the last primary");
         }
 
         if (own.Trust == DataTrust.Partial && WhyNotFromDisk(view, record, peers) is { Length: > 0 } reason)
@@ -202,8 +202,8 @@ public static class PromotionChecks
         return awaited.Count > 0
             ? new PromotionAnswer.No($"{Names(awaited)} may have newer data than {own.Node}", $"Start the resource on {Names(awaited)}. {orAccept}")
             : new PromotionAnswer.Yes(own.Trust == DataTrust.Partial
-                ? "all servers have restarted, and it was the last primary. Writes of the last second may be lost"
-                : "it was the last primary, and no standby that responded has newer data")
+                ? "all servers have restarted, and this node was the last primary. Writes from the last second before the restart may be lost"
+                : "this node was the last primary, and no standby that responded has newer data")
             {
                 Unchecked = Others(cluster).Where(node => !HasReported(cluster, node)).ToValueList(),
             };
@@ -226,7 +226,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 cluster.MayHaveForked(own.Position)
-                    ? $"the data of {own.Node} may have a different history than that of the last primary {record.Primary}"
+                    ? $"the data of {own.Node} may have diverged from the data of the last primary {record.Primary}"
                     : $"the server on {own.Node} has restarted, and may have lost transactions that it had acknowledged",
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
         }
@@ -243,7 +243,7 @@ public static class PromotionChecks
             && (own.Position >= last.Position || record.Needed == 0 || view.Policy.IsVolatile))
         {
             return own.Position >= last.Position
-                ? new PromotionAnswer.Yes($"it has everything that {last.Node} had when it stopped")
+                ? new PromotionAnswer.Yes($"this node has all the data that the last primary {last.Node} had when it stopped")
                 : new PromotionAnswer.AfterCatchUp(last.Node, last.Position);
         }
 
@@ -263,7 +263,7 @@ public static class PromotionChecks
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
             : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the data yet", $"{HowToRecoverPrimary(view, record)}. {orAccept}")
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
-            : new PromotionAnswer.Yes($"it is the most up-to-date of the {voters.Count} synchronous standbys that responded")
+            : new PromotionAnswer.Yes($"this node is the most up-to-date of the {voters.Count} synchronous standbys that responded")
             {
                 MayLackUnreplicatedWrites = view.Policy.MayWriteAlone,
             };
@@ -283,7 +283,7 @@ public static class PromotionChecks
             : own.Lsn >= record.Reached.Lsn ? 0 : record.Reached.Lsn - own.Lsn;
         return behind <= bound
             ? new PromotionAnswer.Yes(
-                $"commits did not wait for a standby. What {record.Primary} wrote after "
+                $"commits did not wait for a standby. The changes that {record.Primary} wrote after position "
                 + $"{(own > record.Reached ? own : record.Reached)} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
                 $"{view.Own.Node} lacks at least {behind} bytes that {record.Primary} had, which exceeds max_loss ({bound})",
@@ -314,7 +314,7 @@ public static class PromotionChecks
         // A node that is ahead may publish its score a moment after its position, so the poll must run out first.
         return Best(ahead) is { HasOwnLog: true } outside ? PromotedOutside(outside, cluster)
             : Best(ahead.Where(report => !view.IsPollOver || cluster.ScoreOf(report.Node) > 0)) is { } better
-                ? new PromotionAnswer.No($"{better.Node} has newer data than {own.Node}", "Wait for that node to be promoted")
+                ? new PromotionAnswer.No($"{better.Node} has newer data than {own.Node}", $"Wait for {better.Node} to be promoted")
             : AcceptLoss("the administrator accepted that transactions may be lost", OthersOf(cluster, cluster.Record));
     }
 
@@ -330,10 +330,10 @@ public static class PromotionChecks
         if (foreign.Count > 0)
         {
             return own.SystemId == 0
-                ? new PromotionAnswer.No($"{own.Node} is empty, and {Names(foreign)} has data", "Wait for that node to be promoted")
+                ? new PromotionAnswer.No($"{own.Node} has no data, but {Names(foreign)} has data", "Wait for a node that has data to be promoted")
                 : new PromotionAnswer.No(
                     $"{own.Node} and {Names(foreign)} have different databases",
-                    $"To choose the one that the cluster will serve, run '{cluster.AdoptCommand}'");
+                    $"To choose the database that the cluster will serve, run '{cluster.AdoptCommand}'");
         }
 
         var missing = cluster.Nodes.Where(node => !HasReported(cluster, node)).ToList();
@@ -351,7 +351,7 @@ public static class PromotionChecks
             var names = Names(former.Select(report => report.Node));
             return former.Exists(report => report.OwnLog != former[0].OwnLog)
                 ? new PromotionAnswer.No($"{names} have each run as a primary, so their data may differ", choose)
-                : new PromotionAnswer.No($"the data on {names} has run as a primary outside the cluster, and takes precedence in the first promotion", $"Wait until the server on {names} is promoted. {choose}");
+                : new PromotionAnswer.No($"the server on {names} has run as a primary outside the cluster, so it must become the cluster's first primary", $"Wait until the server on {names} is promoted. {choose}");
         }
 
         return Best(filled.Where(report => !report.HasOwnLog)) is not { } best || best.Position <= own.Position

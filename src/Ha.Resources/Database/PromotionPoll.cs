@@ -160,7 +160,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
             }))
             {
                 case PromotionAnswer.Yes yes:
-                    _server.Log($"this node can be promoted: {yes.Reason}");
+                    _server.Log($"the promotion can proceed: {yes.Reason}");
                     return ((own, yes), "");
                 case PromotionAnswer.AfterCatchUp after:
                     _server.Log($"fetching newer data from {after.Node}, up to position {after.Position}, before the promotion");

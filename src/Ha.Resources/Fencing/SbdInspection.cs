@@ -37,13 +37,13 @@ internal static class SbdInspection
                 .Where(name => !slots.ContainsValue(name))
                 .Select(name => new HostFinding(
                     "HA2190", $"{disk} has no slot for {name}, so that node cannot be fenced",
-                    "start sbd on that node; if its host name differs from its node name, map the two in target-map")));
+                    "start sbd on that node; if its host name differs from its node name, map the node name to the host name in the fence device's target-map")));
             var own = FencingDevices.PlugOf(self, parameters);
             if (daemon?.Slots.GetValueOrDefault(host.Resolve(disk)) is { } number
                 && slots.GetValueOrDefault(number) is { } watched && watched != own)
             {
                 findings.Add(new HostFinding(
-                    "HA2179", $"the sbd daemon watches the slot of {watched} on {disk}, but the device writes to the slot of {own}",
+                    "HA2179", $"the sbd daemon watches the slot of {watched} on {disk}, but the fence device writes to the slot of {own}",
                     $"write target-map {{ {self} = {watched} }}"));
             }
         }

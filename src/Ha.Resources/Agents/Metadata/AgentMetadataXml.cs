@@ -83,7 +83,7 @@ public static class AgentMetadataXml
             draft.Take(reader, parents.TryPeek(out var parent) ? parent : "");
             if (draft.Count > MaxItems)
             {
-                return $"it has more than {MaxItems} parameters, allowed values and actions";
+                return $"the XML has more than {MaxItems} parameters, allowed values and actions in total";
             }
 
             if (!reader.IsEmptyElement)

@@ -40,7 +40,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
                 Name = "announce", Type = "select", Default = "arp", Words = ["arp", "bgp"],
                 ShortDescription = "How the network learns where the address is: by ARP and neighbor discovery, or by a route that the host's FRR or BIRD advertises",
             },
-            new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long the address stays if the daemon hangs or is down, from 5s to 120s" },
+            new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long the IP address stays on the interface if the ha daemon hangs or is down, from 5s to 120s" },
         ],
         Actions =
         [

@@ -27,7 +27,7 @@ internal static class VipFileChecks
             {
                 diagnostics.Warning(
                     "HA2185", at,
-                    $"'{primitive.Id}' has no failure-timeout; if it has to start while the routers are unreachable, it stays stopped after they return",
+                    $"'{primitive.Id}' has no failure-timeout; if its start fails because the BGP routers are unreachable, the resource stays stopped even when they are reachable again",
                     "set meta.failure-timeout = 1m");
             }
         }

@@ -112,8 +112,8 @@ public static class WorkloadChecks
                 if (seen < row.Number)
                 {
                     (seen >= row.Acknowledged && row.Timeline < read.Timeline ? early : backward).Add(
-                        $"a read at {Seconds(read.BeganAt)} on timeline {read.Timeline} returned rows only up to {writer}/{seen}, although an "
-                        + $"earlier read had returned row {writer}/{row.Number}");
+                        $"a read at {Seconds(read.BeganAt)} on timeline {read.Timeline} returned the rows of writer {writer} only up to number {seen}, although an "
+                        + $"earlier read had returned row number {row.Number}");
                 }
             }
         }
