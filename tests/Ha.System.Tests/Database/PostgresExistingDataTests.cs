@@ -69,7 +69,7 @@ public sealed class PostgresExistingDataTests
         Directory.Delete(farm.DataOf("n1"), recursive: true);
         Directory.Move(farm.DataOf("backup"), farm.DataOf("n1"));
         await farm.Done("n1", "start");
-        await farm.Reports("n1", "is older than what it had as the primary");
+        await farm.Reports("n1", "had while it was the primary");
 
         farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n1");
         await farm.Done("n1", "promote");
@@ -362,7 +362,7 @@ public sealed class PostgresExistingDataTests
         await StartAll(farm);
         await farm.Healthy("n1", "n2");
         farm.Cluster.Mark("n2", DatabaseNames.NoSync);
-        await farm.Reports("n1", "commits still wait for n2 despite the mark no-sync");
+        await farm.Reports("n1", "commits still wait for n2 despite the no-sync setting");
         Assert.Equal("1", await farm.Ask("n1", "create table t (i int); select 1"));
     }
 

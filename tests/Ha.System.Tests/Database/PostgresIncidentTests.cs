@@ -29,7 +29,7 @@ public sealed class PostgresIncidentTests
         var rules = await farm.Ask("n2", "show hba_file");
         await File.WriteAllTextAsync(rules, "local all all scram-sha-256\n" + await File.ReadAllTextAsync(rules));
         farm.Signal("n2", "HUP");
-        await farm.Reports("n2", "the agent can no longer log in");
+        await farm.Reports("n2", "agent can no longer log in");
     }
 
     [Fact, Requires(Need.Postgres)]

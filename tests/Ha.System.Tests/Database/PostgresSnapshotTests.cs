@@ -52,7 +52,7 @@ public sealed class PostgresSnapshotTests
         await RunByHand(farm, "set synchronous_commit = local; insert into t select generate_series(1, 5000)");
         await farm.Done("n2", "promote");
         await farm.Done("n1", "start");
-        await IsRecloned(farm, "cannot replicate with the current data");
+        await IsRecloned(farm, "must be re-cloned before it can replicate");
     }
 
     [Fact, Requires(Need.Postgres)]

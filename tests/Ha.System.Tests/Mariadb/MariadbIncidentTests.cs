@@ -72,7 +72,7 @@ public sealed class MariadbIncidentTests
     {
         using var farm = await Start();
         await farm.Rule("n2", "set sql_log_bin = 0; alter user mysql@localhost account lock");
-        await farm.Reports("n2", "the agent can no longer log in");
+        await farm.Reports("n2", "agent can no longer log in");
     }
 
     [Fact, Requires(Need.Mariadb)]

@@ -113,7 +113,7 @@ public sealed class RedisIncidentTests
         farm.Configure("n1", $"aclfile {farm.DataOf("n1")}/users.acl");
         await farm.Reports("n1", "ACL SAVE has saved");
         await farm.Ask("n2", "config set requirepass other");
-        await farm.Reports("n2", "the agent can no longer log in");
+        await farm.Reports("n2", "agent can no longer log in");
     }
 
     [Fact, Requires(Need.Redis)]

@@ -11,12 +11,12 @@ public sealed class DecisionTests
 {
     [Theory]
     // self, record, others that answered, and the beginning of the answer.
-    [InlineData("n1 1:0/100", "7 9 n1 1 1:0/100 n2", "", "yes it was the last primary")]
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2", "", "yes it is the most up-to-date of the 1")]
+    [InlineData("n1 1:0/100", "7 9 n1 1 1:0/100 n2", "", "yes this node was the last primary")]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2", "", "yes this node is the most up-to-date of the 1")]
     [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "no an acknowledged transaction may exist only on n1, n3")]
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/90", "yes it is the most up-to-date of the 2")]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/90", "yes this node is the most up-to-date of the 2")]
     [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/110", "after n3 1:0/110")]
-    [InlineData("n2 1:0/100", "7 9 n1 2 1:0/100 n2,n3", "", "yes it is the most up-to-date of the 1")]
+    [InlineData("n2 1:0/100", "7 9 n1 2 1:0/100 n2,n3", "", "yes this node is the most up-to-date of the 1")]
     // The later timeline has more, however short.
     [InlineData("n2 1:0/900", "7 9 n1 1 1:0/100 n2,n3", "n3 2:0/110", "after n3 2:0/110")]
     [InlineData("n4 1:0/900", "7 9 n1 1 1:0/100 n2,n3", "n2 1:0/100;n3 1:0/100", "no n4 is not one of the synchronous standbys")]
@@ -24,7 +24,7 @@ public sealed class DecisionTests
     [InlineData("n2 1:0/100 8", "7 9 n1 1 1:0/100 n2", "", "no n2 has the data of another database")]
     [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n3 1:0/110 8", "no an acknowledged transaction")]
     // The old primary is there, at rest.
-    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n1 1:0/100", "yes it has everything that n1 had")]
+    [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "n1 1:0/100", "yes this node has all the data that the last primary n1 had")]
     [InlineData("n2 1:0/100", "7 9 n1 0 1:0/100 n2", "n1 1:0/120", "after n1 1:0/120")]
     // Under asynchronous replication, max_loss decides.
     [InlineData("n2 1:0/100", "7 9 n1 0 1:0/100 n2", "", "no commits did not wait")]
@@ -36,7 +36,7 @@ public sealed class DecisionTests
     [InlineData("n1 1:0/100", "", "n2 1:0/90", "no no server has been promoted yet, and n3")]
     [InlineData("n1 1:0/100", "", "n2 1:0/190;n3 0:0/0 0", "after n2")]
     [InlineData("n1 1:0/100", "", "n2 1:0/90 8;n3 0:0/0 0", "no n1 and n2 have different databases")]
-    [InlineData("n3 0:0/0 0", "", "n1 1:0/90;n2 1:0/90", "no n3 is empty")]
+    [InlineData("n3 0:0/0 0", "", "n1 1:0/90;n2 1:0/90", "no n3 has no data")]
     // An accepted loss applies only to the record that it names.
     [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "yes the administrator accepted", -1, 7)]
     [InlineData("n2 1:0/100", "7 9 n1 1 1:0/100 n2,n3", "", "no an acknowledged transaction", -1, 6)]
@@ -103,7 +103,7 @@ public sealed class DecisionTests
     [InlineData(DataState.PrimaryCrashed, null, true, "waiting for a primary")]
     [InlineData(DataState.PrimaryAtRest, null, true, "waiting for a primary")]
     [InlineData(DataState.PrimaryCrashed, 0x200UL, true, "rewind")]
-    [InlineData(DataState.PrimaryCrashed, 0x200UL, false, "waiting for the primary's first checkpoint")]
+    [InlineData(DataState.PrimaryCrashed, 0x200UL, false, "waiting for the primary's first checkpoint after its promotion, which pg_rewind needs")]
     [InlineData(DataState.PrimaryAtRest, 0x178UL, false, "start")]
     [InlineData(DataState.PrimaryAtRest, 0x100UL, true, "rewind")]
     [InlineData(DataState.PrimaryAtRest, 0x90UL, true, "rewind")]

@@ -76,7 +76,7 @@ public sealed class PromotionAdviceTests
 
     [Theory]
     [InlineData("1:0/50", "may exist only on n1")]
-    [InlineData("2:0/900", "may have a different history")]
+    [InlineData("2:0/900", "may have diverged from the data")]
     public void After_a_failed_promotion_of_adopted_data_no_other_node_is_promoted(string position, string reason)
     {
         var (adopted, nodes) = (new WalPosition(1, 0x100), (ValueList<string>)["n1", "n2", "n3"]);

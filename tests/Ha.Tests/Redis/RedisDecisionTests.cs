@@ -11,9 +11,9 @@ public sealed class RedisDecisionTests
 {
     [Theory]
     // The candidate, the record, the other reports (? marks a restarted server), the nodes that are off, the answer.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "yes it is the most up-to-date")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "yes this node is the most up-to-date")]
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "", "", "no an acknowledged transaction may exist only on n1, n3")]
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7", "", "yes it is the most up-to-date of the 2")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7", "", "yes this node is the most up-to-date of the 2")]
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:110 7", "", "after n3")]
     [InlineData("n2 2:900 7", "5 7 n1 1 2:0/0 n2,n3", "n3 3:10 7", "", "after n3")]
     // A restarted server may have lost what it acknowledged. Earlier releases report it with the identifier 0.
@@ -21,13 +21,13 @@ public sealed class RedisDecisionTests
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 2:90 7?", "", "no an acknowledged")]
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 0", "", "yes the administrator accepted", true)]
     // The old primary was demoted, and reports its final position.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:100 7", "", "yes it has everything")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:100 7", "", "yes this node has all the data")]
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:120 7", "", "after n1")]
-    [InlineData("n1 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "", "", "yes it was the last primary")]
+    [InlineData("n1 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "", "", "yes this node was the last primary")]
     // The old primary still accepts writes.
     [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n1 2:120 7!", "", "no an acknowledged")]
     // A listed replica without a copy has acknowledged nothing, and is not promoted.
-    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 7", "", "yes it is the most up-to-date")]
+    [InlineData("n2 2:100 7", "5 7 n1 1 2:0/0 n2,n3", "n3 0:0 7", "", "yes this node is the most up-to-date")]
     [InlineData("n3 0:0 7", "5 7 n1 1 2:0/0 n2,n3", "n2 2:100 7", "", "after n2")]
     [InlineData("n3 0:0 7", "5 7 n1 1 2:0/0 n3", "", "", "no n3 has no copy")]
     [InlineData("n4 2:100 7", "5 7 n1 1 2:0/0 n2", "", "", "no n4 is not one of the synchronous standbys")]
@@ -44,7 +44,7 @@ public sealed class RedisDecisionTests
     [InlineData("n1 0:0 0", "", "n2 0:0 0;n3 0:0 0", "", "yes this is the first")]
     [InlineData("n1 0:1 8", "", "n2 0:0 0;n3 0:0 0", "", "yes this is the first")]
     [InlineData("n1 0:0 0", "", "n2 0:0 0", "n3", "no no server has been promoted yet, and n3")]
-    [InlineData("n1 0:0 0", "", "n2 0:1 8;n3 0:0 0", "", "no n1 is empty, and n2 has data")]
+    [InlineData("n1 0:0 0", "", "n2 0:1 8;n3 0:0 0", "", "no n1 has no data, but n2 has data")]
     [InlineData("n1 0:1 8", "", "n2 0:1 9;n3 0:0 0", "", "no n1 and n2 have different databases")]
     public void Only_a_server_with_every_confirmed_write_is_promoted(
         string own, string record, string reports, string off, string expected, bool isAccepted = false)
