@@ -79,7 +79,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To request it anyway, add '--yes'."),
             _ when !wanted.IsConfirmed && DisruptionPrompt.WithoutDaemon(cib, change, time) is [var name, ..] => Refuse(
                 context, ExitCode.Refused,
-                $"This would get {name} fenced, because ha is not running there. Start ha there first, or add '--yes'."),
+                $"This change would get {name} fenced, because ha is not running there. Start ha on that node first, or add '--yes'."),
             _ => changes.Propose(context, change),
         });
     }

@@ -21,7 +21,7 @@ internal static class ApiCommands
             || !InProcessInvocation.CanRunInProcess(words))
         {
             await ApiServer.Refuse(
-                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "This command cannot run inside the ha daemon. Run it with the ha program.");
+                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "This command cannot run inside the ha daemon. Run it with 'ha' on the command line instead of through the API.");
             return;
         }
 

@@ -96,7 +96,7 @@ internal static class AddressCommand
             : $"The cluster now uses {text}. " + (offline.Count > 0
                 ? $"Run the same command on {string.Join(", ", offline)} before you start ha there. {Apply}"
                 : $"Check 'ha status' before you remove the old address from the host. "
-                    + $"If both are in one IPv4 subnet, first run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, or the kernel removes both. {Apply}"));
+                    + $"If the old and new addresses are in one IPv4 subnet, first run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, or the kernel removes both. {Apply}"));
     }
 
     private static async Task<int> WriteFile(MemberSession session, List<EngineNode> changed)
@@ -123,7 +123,7 @@ internal static class AddressCommand
                 !IPAddress.IsLoopback(address) && !LocalAddresses.All().Contains(address)) is { } missing
             ? $"This host does not have the address {missing}. Configure it first."
             : !isAlone && With(newest, changed.FindAll(node => node != own)) != newest
-            ? "Other nodes are running, but ha on this host is stopped or has no quorum, so only this host's address can be changed here. Run the command on a node with quorum."
+            ? "Other nodes are running, but ha on this host is stopped or has no quorum, so only this host's address can be changed here. To change another node's address, run the command on a node with quorum."
             : "";
         if (refusal.Length > 0)
         {

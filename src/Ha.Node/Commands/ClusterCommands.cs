@@ -43,7 +43,7 @@ internal static class ClusterCommands
         if (!settings.IsEmbedded)
         {
             return allowsCorosync ? (ExitCode.Ok, settings, new NodeList()) : (call.Fail(
-                ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. To create a cluster without it, run 'ha cluster make'. "
+                ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. To create a cluster without corosync, run 'ha cluster make'. "
                     + "In a corosync cluster, change corosync.conf or corosync's key on all hosts instead, then run 'corosync-cfgtool -R'."),
                 null, null);
         }
@@ -321,8 +321,8 @@ internal static class ClusterCommands
             Hosts.ClusterState.ForgetResources(settings);
         }
 
-        call.Note(error.Length > 0 ? "This host has cluster state (CIB) from an earlier membership. It cannot join, because moving that state to a backup directory failed."
-            : $"This host had cluster state (CIB) from an earlier membership, which is now in {directory}. If ha is running here, restart it.");
+        call.Note(error.Length > 0 ? "This host cannot join, because it still has the state (CIB) from when it was last in a cluster, and moving that state to a backup directory failed."
+            : $"This host still had the state (CIB) from when it was last in a cluster. That state was moved to {directory}. If ha is running here, restart it.");
         return error;
     }
 }

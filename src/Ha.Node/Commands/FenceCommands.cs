@@ -49,7 +49,7 @@ internal static class FenceCommands
 
     private static Command Levels()
     {
-        var (node, file) = (Node("Show only the levels of this node"), File());
+        var (node, file) = (Node("Show only the fencing levels of this node"), File());
         var command = new Command("levels", "Show the fencing levels and their targets") { node, file };
         command.SetAction((parsed, cancel) => WithCib(parsed, node, file, cancel, (call, found, only) =>
         {

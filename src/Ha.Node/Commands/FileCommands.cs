@@ -150,7 +150,7 @@ internal static class FileCommands
     {
         var file = FileArgument();
         var allow = AllowEnvironment();
-        var expected = new Option<long?>("--expect-rev") { Description = "Fail with status 103 unless this is the cluster's current revision" };
+        var expected = new Option<long?>("--expect-rev") { Description = "Apply only if the cluster's configuration has this revision number; otherwise exit with status 103" };
         var exitCode = new Option<bool>("--exit-code") { Description = "With --dry-run, exit with status 10 if there are differences" };
         var noAgents = NoAgents();
         var flags = new ChangeFlags();

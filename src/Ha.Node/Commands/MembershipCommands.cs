@@ -94,7 +94,7 @@ internal static class MembershipCommands
                     : session.Done($"Would remove {name}, and add {SetupSteps.Describe([node])}, which has no quorum vote until it has joined.");
             }
 
-            session.Call.Note($"Removed the old {name}. Resources can move to the new host as soon as it joins. Before that, update its fence device and run 'ha apply', which also restores the node's attributes.");
+            session.Call.Note($"Removed the old {name}. Resources can move to the new host as soon as it joins. Before it joins, update its fence device and run 'ha apply', which also restores the node's attributes.");
             return await AddLearner(session, node, old.WantedVotes ?? old.Votes, wasWitness);
         }));
     }

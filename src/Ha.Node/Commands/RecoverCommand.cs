@@ -19,7 +19,7 @@ internal static class RecoverCommand
     {
         var nodes = new Argument<string[]>("node")
         {
-            Description = "The names of all other nodes, which are removed. Each must be powered off, or have ha and all its resources stopped",
+            Description = "The names of all other nodes. They are removed from the cluster. Each must be powered off, or have ha and all its resources stopped",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());

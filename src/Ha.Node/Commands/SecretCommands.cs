@@ -31,7 +31,7 @@ internal static class SecretCommands
     }
 
     private static Option<string> State() =>
-        new("--state") { Description = "Work on the files in this state directory, without the daemon; implies --local" };
+        new("--state") { Description = "Access the secrets in this state directory directly, without the ha daemon; implies --local" };
 
     private static Command Change(Command command, bool isRemoval)
     {

@@ -27,7 +27,7 @@ internal static class SecretText
         }
         else if (isLocal && !request.IsLocal && answers.Count == 1)
         {
-            yield return $"This secret was set per node, so the other nodes are unchanged. To change it everywhere, run '{command} --all-nodes'.";
+            yield return $"This node has its own value of the secret (as set with --local), so the other nodes are unchanged. To change it everywhere, run '{command} --all-nodes'.";
         }
 
         if (!isLocal && Nodes(HostAnswer.KeptLocal) is { Length: > 0 } kept)

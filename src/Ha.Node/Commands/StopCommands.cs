@@ -34,7 +34,7 @@ internal static class StopCommands
         var yes = Arguments.Yes();
         var wait = Arguments.DurationOption("--wait", "Give up if the resources have not stopped within this time (default 10m)");
         command.Add(yes);
-        var cancel = new Option<bool>("--cancel") { Description = "Start the resources again after this command was interrupted" };
+        var cancel = new Option<bool>("--cancel") { Description = "Cancel an interrupted 'ha cluster stop' and start the resources again" };
         command.Add(wait);
         if (!isDissolving)
         {

@@ -45,7 +45,7 @@ internal sealed class ChangeReplay
         }
         else
         {
-            Error = $"cannot read the cluster state that the event history holds for the requested time: {error}";
+            Error = $"cannot read the cluster state at the requested time from the event history: {error}";
         }
 
         return null;
@@ -55,7 +55,7 @@ internal sealed class ChangeReplay
     {
         if (!CibCodec.TryDecode(HistoryCompression.Decompress(step.Content), out CibChange? change, out var error))
         {
-            Error = $"cannot read a change in the event history that is needed for the requested time: {error}";
+            Error = $"cannot reconstruct the cluster state at the requested time, because an entry in the event history is unreadable: {error}";
             return null;
         }
 

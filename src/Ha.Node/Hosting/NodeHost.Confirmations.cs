@@ -32,13 +32,13 @@ internal sealed partial class NodeHost
                 && !view.UnloggedFencing.Any(one => one.Target == name && one.State == FencingState.Succeeded))
             .ToList();
         return others.Count == 0 || NodeExplanations.SpareVotes(view) != 0 ? null
-            : $"The confirmation for {node} is stored on this node, but quorum also needs one for {string.Join(", ", others)}. "
+            : $"Your confirmation that {node} is powered off is stored on this node, but quorum also needs one for {string.Join(", ", others)}. "
                 + $"If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node.";
     }
 
     private ChangeOutcome Explained(CibChange change, ChangeOutcome outcome) =>
         change is CibChange.ConfirmOff off && !View.IsActive && outcome is ChangeOutcome.Fail { IsLate: true } late
-            ? late with { Reason = $"The confirmation for {off.Node} is stored on this node, but the cluster still has no quorum. Run 'ha status' for the next step." }
+            ? late with { Reason = $"Your confirmation that {off.Node} is powered off is stored on this node, but the cluster still has no quorum. Run 'ha status' for the next step." }
             : outcome;
 
     // The confirmed node may have continued alone while this one was down. These changes precede every promotion in

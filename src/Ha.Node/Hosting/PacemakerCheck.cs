@@ -26,9 +26,9 @@ internal static class PacemakerCheck
 
         if (!isEmbedded && !inheritsResources)
         {
-            throw new IOException("Pacemaker is running on this host, and both would manage the same cluster. Run 'systemctl disable --now pacemaker', and then start ha again");
+            throw new IOException("Pacemaker is running on this host, and it would manage the same corosync cluster as ha. Run 'systemctl disable --now pacemaker', and then start ha again");
         }
 
-        warn("Pacemaker is running on this host. If it manages the same resources as ha, they can run twice. Stop one of the two.");
+        warn("Pacemaker is running on this host. If it manages the same resources as ha, those resources can be started twice. Stop either Pacemaker or ha.");
     }
 }

@@ -80,7 +80,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
             using var valid = ClusterKey.Read(text, out _);
             if (next is null || valid is null)
             {
-                return new HostAnswer(settings.Name, HostAnswer.Failed, $"{settings.KeyFile} differs from that of the other nodes.");
+                return new HostAnswer(settings.Name, HostAnswer.Failed, $"The cluster key in {settings.KeyFile} differs from the key on the other nodes.");
             }
 
             var error = next.SequenceEqual(keys) ? "" : PrivateFile.Write(settings.KeyFile, ClusterKey.Heading + text);

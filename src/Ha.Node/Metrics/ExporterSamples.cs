@@ -37,7 +37,7 @@ internal static class ExporterSamples
 
     private static readonly Metric s_quorate = new("ha_cluster_corosync_quorate", "1 if this node has quorum");
     private static readonly Metric s_votes = new("ha_cluster_corosync_quorum_votes", "Votes, by type");
-    private static readonly Metric s_memberVotes = new("ha_cluster_corosync_member_votes", "Votes of each member");
+    private static readonly Metric s_memberVotes = new("ha_cluster_corosync_member_votes", "Quorum votes of each cluster node");
 
     /// <summary>The definitions of all these metrics.</summary>
     public static IReadOnlyList<Metric> All { get; } =

@@ -44,13 +44,13 @@ internal static class ClusterMetrics
     public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept after re-cloning a replica");
 
     public static readonly Metric BalancerServer = new(
-        "ha.balancer.server_in", "1 if a load balancer's server gets new connections, with its state as a label");
+        "ha.balancer.server_in", "1 if a load balancer sends new connections to this backend server, with the server's state as a label");
 
     public static readonly Metric Operations = new(
         "ha.operations", "Number of resource operations (a monitor counts only when its result changes)", IsCounter: true);
 
     public static readonly Metric TimeoutRatio = new(
-        "ha.operation.timeout_ratio", "Duration of the last operation as a fraction of its timeout, reported for one day");
+        "ha.operation.timeout_ratio", "Duration of the last resource operation divided by its timeout; reported for one day after the operation");
 
     public static readonly Metric Moves = new(
         "ha.moves", "Number of times that a resource, or a clone's promoted role, moved to another node", IsCounter: true);
@@ -81,7 +81,7 @@ internal static class ClusterMetrics
         "ha.vrrp.state", "Current role of a virtual router on this host, as a label (always 1)");
 
     public static readonly Metric RouterPriority = new("ha.vrrp.priority", "Effective VRRP priority, including health check weights");
-    public static readonly Metric RouterTransitions = new("ha.vrrp.transitions", "Number of changes to and from the active role", IsCounter: true);
+    public static readonly Metric RouterTransitions = new("ha.vrrp.transitions", "Number of times that a virtual router entered or left the active (VRRP master) role", IsCounter: true);
     public static readonly Metric AdvertsSent = new("ha.vrrp.adverts_sent", "VRRP advertisements sent", IsCounter: true);
     public static readonly Metric AdvertsReceived = new("ha.vrrp.adverts_received", "VRRP advertisements received", IsCounter: true);
 

@@ -90,7 +90,7 @@ internal static class BalancerReader
             : one.Servers.Any(server => IsBare(server.Check, server.Target?.Port))))
         {
             diagnostics.Warning(
-                "HA2183", PlaceOf(balancer.Origin), $"MariaDB and MySQL count each TCP check of '{balancer.Id}' as a connection error, and block the director after max_connect_errors",
+                "HA2183", PlaceOf(balancer.Origin), $"MariaDB and MySQL count each TCP check of '{balancer.Id}' as a connection error, and block the load balancer's host after max_connect_errors",
                 "set skip-name-resolve on the servers, or use a check command that logs in");
         }
 
@@ -125,7 +125,7 @@ internal static class BalancerReader
         if (balancer.Servers.IsEmpty == (balancer.ServersOf.Length == 0))
         {
             scope.Diagnostics.Error(
-                "HA2180", scope.Place, $"{scope.Path} must have either servers or servers-of",
+                "HA2180", scope.Place, $"{scope.Path} must have either servers or servers-of, but not both",
                 "write servers { a { address = 192.0.2.21 } }");
         }
 
@@ -172,11 +172,11 @@ internal static class BalancerReader
         // Without a valid listen key, there is nothing to compare the address with.
         var (problem, fix) = balancer.Listen.Port == 0 ? ("", "")
             : target.AddressFamily != balancer.Listen.AddressFamily
-                ? ("is not in the address family of the service", "use a separate balancer for IPv4 and for IPv6")
-            : target.Equals(balancer.Listen) ? ("is the service's own address and port", "use the server's own address")
+                ? ("is not of the same IP version as the balancer's listen address", "use a separate balancer for IPv4 and for IPv6")
+            : target.Equals(balancer.Listen) ? ("is the balancer's own listen address and port", "use the server's own address")
             : balancer.Forward == Forwarding.Direct && target.Port != balancer.Listen.Port
                 && target.Port != balancer.Port
-                ? ("has another port than the service, but direct routing cannot change the port", "remove the port, or set forward to nat or full-nat")
+                ? ("has a port that differs from the balancer's listen port, but direct routing cannot change the port", "remove the port, or set forward to nat or full-nat")
             : balancer.Forward != Forwarding.Direct && IPAddress.IsLoopback(target.Address)
                 ? ("is a loopback address, to which the kernel does not forward clients", "use an address of a network interface")
             : !targets.Add(target) ? ("is listed twice", "remove one, and raise the weight of the other")

@@ -228,7 +228,7 @@ internal sealed class BalancerRunner(
         if (NatConnections.Delete(balancer, server => balancer.IsUdp ? !kept.Contains(server) : ended.Contains(server))
             is not 0 and var code)
         {
-            log(true, $"Cannot delete connection tracking entries ({Marshal.GetPInvokeErrorMessage(code)}). Existing flows may keep going to a server that is out.");
+            log(true, $"Cannot delete connection tracking entries ({Marshal.GetPInvokeErrorMessage(code)}). Existing connections may keep going to a backend server that was taken out of rotation.");
         }
     }
 

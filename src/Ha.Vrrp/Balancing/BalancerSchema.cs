@@ -7,18 +7,18 @@ internal static class BalancerSchema
 {
     public const string Key = "balancers";
 
-    public static SchemaSection Balancer { get; } = new("balancers.ID", "A load balancer. In a cluster it becomes the resource ID, in the clone ID-clone",
+    public static SchemaSection Balancer { get; } = new("balancers.ID", "A load balancer. In a cluster, it runs as a resource named ID, in a clone named ID-clone",
     [
         Of("listen", ValueKind.Text, "", "Address, port and protocol of the service, such as \"192.0.2.100:80/tcp\" or \"[2001:db8::100]:53/udp\"; required"),
-        new("forward", ValueKind.Word, "full-nat", "How packets reach the servers", ["direct", "nat", "full-nat"]),
-        Of("servers", ValueKind.Object, "", "The servers, by name; at most 64"),
-        Of("servers-of", ValueKind.Text, "", "In a cluster, instead of servers: a resource, usually a clone, whose nodes are the servers"),
-        Of("port", ValueKind.Integer, "", "Port of the servers, if it differs from the service's"),
+        new("forward", ValueKind.Word, "full-nat", "How packets are forwarded to the backend servers. direct: direct routing; nat: destination NAT; full-nat: destination and source NAT", ["direct", "nat", "full-nat"]),
+        Of("servers", ValueKind.Object, "", "The backend servers, by name; at most 64"),
+        Of("servers-of", ValueKind.Text, "", "Use the cluster nodes that run this resource, usually a clone, as the backend servers, instead of listing them in 'servers'"),
+        Of("port", ValueKind.Integer, "", "Port of the backend servers, if it differs from the port in 'listen'"),
         Of("check", ValueKind.Object, "", "Health check of the servers; by default a TCP connection for a TCP service, and none for a UDP service"),
-        Of("persistence", ValueKind.Duration, "0", "Time after a client's last new connection during which it gets the same server, up to 1d; 0 for none"),
-        Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every director selects the same one"),
-        Of("fallback", ValueKind.Text, "", "Server to use while no other is in, as ADDRESS or ADDRESS:PORT; it is not checked"),
-        Of("stop-delay", ValueKind.Duration, "2s", "With servers-of, the time between taking a server out and stopping it, in which open requests can finish; up to 30s"),
+        Of("persistence", ValueKind.Duration, "0", "Keep sending a client to the same backend server for this long after its last new connection, up to 1d; 0 disables persistence"),
+        Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every load balancer host selects the same one"),
+        Of("fallback", ValueKind.Text, "", "Backend server to use while no other one is available, as ADDRESS or ADDRESS:PORT; it has no health check"),
+        Of("stop-delay", ValueKind.Duration, "2s", "With servers-of, how long the resource's stop waits after its node is taken out of rotation, so that open requests can finish; up to 30s"),
     ]);
 
     public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A server of a load balancer",
@@ -41,8 +41,8 @@ internal static class BalancerSchema
         Of("port", ValueKind.Integer, "", "Port to check, if it differs from the server's"),
         Of("interval", ValueKind.Duration, "300ms", "Pause between runs of the check, at least 100ms; for a script the default is 1s"),
         Of("timeout", ValueKind.Duration, "1s", "Timeout of one run"),
-        Of("rise", ValueKind.Integer, "2", "Number of consecutive successes after which a failing server is in again"),
-        Of("fall", ValueKind.Integer, "2", "Number of consecutive failures after which a server is out"),
+        Of("rise", ValueKind.Integer, "2", "Number of consecutive successes after which a failed backend server gets new connections again"),
+        Of("fall", ValueKind.Integer, "2", "Number of consecutive failures after which a backend server gets no new connections"),
     ]);
 
     public static IReadOnlyList<SchemaSection> All { get; } = [Balancer, Server, Check];

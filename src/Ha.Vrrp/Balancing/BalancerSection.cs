@@ -47,7 +47,7 @@ internal static class BalancerSection
 
             if (primitive.Id.Contains(':', StringComparison.Ordinal))
             {
-                diagnostics.Error("HA2180", at, $"the balancer '{primitive.Id}' has a colon in its name, which marks the instances of a clone", "rename it");
+                diagnostics.Error("HA2180", at, $"the balancer '{primitive.Id}' has a colon in its name, but colons are reserved for clone instance numbers", "rename it");
             }
         }
 

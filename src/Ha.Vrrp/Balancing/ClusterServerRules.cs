@@ -30,7 +30,7 @@ internal static class ClusterServerRules
             var known = previous.FirstOrDefault(one => one.Server.Name == node.Name && one.Server.Target is not null);
             var (state, reason) = StateOn(cib.Status.Find(node.Name), parts, balancer.ServersOf)
                 ?? (IsNeverProbed(cib, node.Name, parts)
-                    ? (ServerState.Stopped, $"{balancer.ServersOf} is not probed on this node")
+                    ? (ServerState.Stopped, $"{balancer.ServersOf} is not probed on this node, because of resource-discovery in a location constraint")
                     : (known?.State ?? ServerState.In, known?.Reason ?? ""));
             var status = new ServerStatus(new Server(node.Name, target, 1, balancer.Check), state, reason);
             servers.Add(target is null && state == ServerState.In

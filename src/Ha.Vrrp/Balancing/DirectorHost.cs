@@ -47,7 +47,7 @@ internal static class DirectorHost
         if (balancer.Forward == Forwarding.Direct && error == 0 && devices.Count == 0
             && used.Exists(status => status.IsLocal && !IPAddress.IsLoopback(status.Server.Target!.Address)))
         {
-            problem = $"this host is a server with direct routing, but would drop the clients' packets; add {balancer.Listen.Address} to its interface lo";
+            problem = $"this host is a backend server with direct routing, but would drop the clients' packets because it lacks the virtual IP; add {balancer.Listen.Address} to its interface lo";
         }
 
         return (devices.Exists(device => device != LoopbackIndex), problem);
@@ -68,7 +68,7 @@ internal static class DirectorHost
                 one with { State = ServerState.In, Reason = "" },
             { State: ServerState.In, IsLocal: false } => one.Out(
                 ServerState.Failing,
-                $"IP forwarding is off on the director; set the sysctl {(balancer.IsIpv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward")} to 1"),
+                $"IP forwarding is off on the load balancer's host; set the sysctl {(balancer.IsIpv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward")} to 1"),
             _ => one,
         });
     }

@@ -101,7 +101,7 @@ internal static class ServerRules
             var fallback = Decide(
                 balancer, new ServerStatus(new Server(Balancer.FallbackName, target, 1, null)), healthOf, routeOf);
             decided.Add(fallback.State == ServerState.In && decided.Exists(status => status.State == ServerState.In)
-                ? fallback.Out(ServerState.Standby, "it is used only while no other server is in") : fallback);
+                ? fallback.Out(ServerState.Standby, "the fallback server is used only while no other server is available") : fallback);
         }
 
         return decided;

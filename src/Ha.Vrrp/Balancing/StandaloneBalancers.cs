@@ -122,12 +122,12 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         if (request is not { Do: "drain" or "undrain", Balancer: { } id, Server: { } server }
             || !_runners.TryGetValue(id, out var runner) || runner.Report!.Servers.All(one => one.Name != server))
         {
-            return Answer("The request names no server of a balancer. Run 'ha vrrp balancers' to list them.");
+            return Answer("There is no such load balancer or backend server. Run 'ha vrrp balancers' to list them.");
         }
 
         if (runner.Configured.Servers.All(one => one.Name != server))
         {
-            return Answer("The fallback server cannot be drained. Remove it from the file instead.");
+            return Answer("The fallback server cannot be drained. Remove it from the configuration file instead.");
         }
 
         var key = KeyOf(id, server);

@@ -47,7 +47,7 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
             Select("without_quorum", "With class = free, whether the active node keeps the virtual IPs (keep) or releases them (yield) when it loses quorum", "keep", "keep", "yield"),
-            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long a node stays active after the ha daemon last confirmed its promotion, 1s to 120s" },
+            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long the promoted node stays VRRP master if its ha daemon stops renewing the promotion, 1s to 120s" },
             new AgentParameter
             {
                 Name = "announcements", Type = "integer", Default = "5",
@@ -175,7 +175,7 @@ public static class VirtualRouterParameters
     {
         if (router.Class == "bound" && router.BoundTo.Length == 0)
         {
-            from.AddError("class", "a router of this class is active only where a given resource runs, but no resource is named", "set bound_to = RESOURCE");
+            from.AddError("class", "class = bound requires bound_to, the resource that must run on the active (master) node", "set bound_to = RESOURCE");
         }
 
         if (router.Class == "free" && router.BoundTo.Length > 0)

@@ -61,7 +61,8 @@ public static class VrrpSchema
         new("checksum", ValueKind.Word, "auto", "Checksum variant for VRRP version 3 over IPv4", ["auto", "rfc9568", "rfc5798"]),
         Of("password", ValueKind.Text, "", "VRRP version 2 password, at most 8 characters; sent in plain text, so it protects only against misconfiguration"),
         Of("key", ValueKind.Text, "", "Shared key that signs advertisements between ha members, at least 16 characters"),
-        new("key-mode", ValueKind.Word, "enforce", "Use of the shared key. receive: verify signatures if present; permissive: also sign; enforce: also drop unsigned packets", ["receive", "permissive", "enforce"]),
+        new("key-mode", ValueKind.Word, "enforce",
+            "How 'key' is used for advertisements. receive: only verify signed ones; permissive: also sign outgoing ones; enforce: also drop unsigned ones", ["receive", "permissive", "enforce"]),
         Of("members", ValueKind.Object, "", "Settings for each node, as members.NODE { priority = ... }; required"),
         Of("track", ValueKind.Object, "", "Checks and interfaces that the router tracks"),
         Of("garp", ValueKind.Object, "", "Gratuitous ARP and unsolicited neighbor advertisement settings"),
@@ -74,7 +75,7 @@ public static class VrrpSchema
         Of("notify-stopped", ValueKind.List, "", "Script to run when the router stops; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-backup-on-stop", ValueKind.Boolean, "true", "When an active router stops, first run the notify scripts as if it had become backup, and then those for the stop"),
         Of("notify-user", ValueKind.Text, "", "Account that runs the notify scripts; overrides script-user"),
-        Of("notify-timeout", ValueKind.Duration, "10s", "Timeout of a notify script; with 0 a script is never killed, and the next script starts after waiting at most 10s"),
+        Of("notify-timeout", ValueKind.Duration, "10s", "Timeout of a notify script; with 0 a script is never killed, but the next script waits at most 10s for it to finish"),
     ]);
 
     /// <summary>The schema of the per-node settings of a virtual router.</summary>

@@ -53,7 +53,7 @@ internal static class KeepalivedChecks
                     Add(check, "user", HoconWriter.Text(KeepalivedFile.Account(statement)));
                     break;
                 case "init_fail":
-                    file.Note(statement, "is not needed, because every check runs once before its routers start");
+                    file.Note(statement, "is not needed, because ha runs every check once before it starts the routers that track the check");
                     break;
                 default:
                     file.Drop(statement);

@@ -127,7 +127,7 @@ internal sealed class KeepalivedFile(
         }
         else if (KeepalivedImport.IsMinor(statement.Name))
         {
-            Note(statement, "was skipped; it does not affect which host has an address");
+            Note(statement, "was skipped; it does not affect which host holds a virtual IP");
         }
         else if (!KeepalivedImport.IsHarmless(statement.Name))
         {

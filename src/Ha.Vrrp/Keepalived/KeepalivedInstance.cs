@@ -322,7 +322,7 @@ internal sealed class KeepalivedInstance
         {
             if (number > least.Min())
             {
-                _file.Lose(peer, $"now uses min_ttl {least.Min()}, because one value applies to all peers");
+                _file.Lose(peer, $"now uses min_ttl {least.Min()}, because ha applies the lowest min_ttl to all peers of a router");
             }
 
             if (peer.Words.Contains("max_ttl") && !peer.Words.Contains("255"))

@@ -55,7 +55,7 @@ internal static class KeepalivedServerCheck
         entries.Add(("fall", HoconWriter.Text(Text(retries + 1))));
         if (retries > 0)
         {
-            file.NoteOnce(service, $"{service.Value} repeats a failed check after delay_loop, not after delay_before_retry; remove interval from its check to detect a failure within a second");
+            file.NoteOnce(service, $"{service.Value} repeats a failed check after delay_loop, not after delay_before_retry; to detect a failure within a second, remove 'interval' from the check in the imported file");
         }
 
         DropOthers(file, checker);
@@ -80,7 +80,7 @@ internal static class KeepalivedServerCheck
         {
             if (s_supported.Contains(statement.Name))
             {
-                file.Lose(statement, $"was skipped, because a server has only one check and {checker!.Name} was imported; combine them in a script");
+                file.Lose(statement, $"was skipped, because a server has only one check and {checker!.Name} was imported; combine the checks in a script");
             }
             else if (statement.Name.EndsWith("_CHECK", StringComparison.Ordinal))
             {
@@ -115,7 +115,7 @@ internal static class KeepalivedServerCheck
         var urls = (checker.Block ?? []).Where(statement => statement.Name == "url").ToList();
         foreach (var other in urls.Skip(1))
         {
-            file.Lose(other, "was skipped, because a check requests only one URL; combine them in a script");
+            file.Lose(other, "was skipped, because a check requests only one URL; to test several URLs, use a script");
         }
 
         var url = urls.FirstOrDefault() ?? checker with { Block = [] };

@@ -119,7 +119,7 @@ public sealed class RoutedAddressTests
     [InlineData("FRR", true, false, false, "10.1.0.0/24", "has no working BFD")]
     [InlineData("BIRD", false, false, false, "10.1.0.0/24", "has no working BFD")]
     [InlineData("BIRD", false, true, true, "10.1.0.0/24", "graceful restart")]
-    [InlineData("FRR", false, true, false, "192.0.2.0/24", "would not follow the route")]
+    [InlineData("FRR", false, true, false, "192.0.2.0/24", "ignore its BGP route")]
     [InlineData("", false, true, false, "10.1.0.0/24", "neither FRR's bgpd nor BIRD")]
     public void The_host_check_names_what_would_delay_a_failover(
         string daemon, bool isCloned, bool hasBfd, bool restarts, string subnet, string expected)

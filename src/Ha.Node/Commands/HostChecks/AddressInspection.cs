@@ -24,7 +24,7 @@ internal static class AddressInspection
     /// <summary>Warns about an address for which <c>ha:vip</c> would find no interface.</summary>
     public static IEnumerable<HostFinding> OfSubnet(IPAddress address, IEnumerable<IPNetwork> subnets) =>
         subnets.Any(one => one.Contains(address)) ? []
-            : [new HostFinding("HA2198", $"no interface is in the subnet of {address}, so the address cannot start here", "correct the address, or set the parameter nic")];
+            : [new HostFinding("HA2198", $"no interface is in the subnet of {address}, so the virtual IP cannot start on this host", "correct the address, or set the parameter nic")];
 
     public static IEnumerable<HostFinding> OfRouted(
         IPAddress address, bool isCloned, BgpState state, IEnumerable<IPNetwork> subnets)
@@ -52,7 +52,7 @@ internal static class AddressInspection
         foreach (var subnet in subnets.Where(one => one.Contains(address)).Take(1))
         {
             yield return new HostFinding(
-                "HA2186", $"{address} is in this host's subnet {subnet}, whose other hosts use ARP and would not follow the route",
+                "HA2186", $"{address} is in this host's subnet {subnet}, where other hosts look it up by ARP and ignore its BGP route",
                 "use an address outside the hosts' subnets");
         }
     }

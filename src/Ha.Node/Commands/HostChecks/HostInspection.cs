@@ -66,7 +66,7 @@ internal static partial class HostInspection
         host.Read(file).Split('\n').Index().Where(line => DeviceSection().IsMatch(line.Item)).Take(1)
             .Select(line => new Diagnostic(
                 Severity.Warning, "HA2196", new Position(file, line.Index + 1, 1),
-                "ha does not count the vote of corosync's quorum device, so half of the nodes can continue only after a fence device has fenced the others",
+                "ha does not count the vote of corosync's quorum device, so if half of the nodes fail, the rest can continue only after a fence device has fenced the failed ones",
                 "replace the quorum device with a third corosync node that runs ha, and set nodes.NAME.witness = true for it"))
             .ToList();
 

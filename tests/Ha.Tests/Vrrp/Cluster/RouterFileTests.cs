@@ -41,7 +41,7 @@ public sealed class RouterFileTests
     [InlineData("\"192.0.2.100/24\"", "\"192.0.2.1, 192.0.2.1\"", "7:7", "twice", "remove one")]
     [InlineData("\"192.0.2.100/24\"", "\"fd00::1/64\"", "7:7", "link-local", "fe80::10/64")]
     [InlineData("class = free", "class = fencd", "8:7", "class is 'fencd'", "free, bound or fenced")]
-    [InlineData("class = free", "class = bound", "8:7", "but no resource is named", "bound_to = RESOURCE")]
+    [InlineData("class = free", "class = bound", "8:7", "class = bound requires bound_to", "bound_to = RESOURCE")]
     [InlineData("class = free", "class = free, bound_to = db", "8:21", "cannot be used with class = free", "class = bound")]
     [InlineData("class = free", "class = bound, bound_to = dx", "8:22", "no such resource", "")]
     [InlineData("class = free", "track_resources = \"dx\"", "8:7", "no such resource", "")]
