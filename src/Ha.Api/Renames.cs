@@ -76,7 +76,7 @@ internal static class Renames
 
         foreach (var (old, added) in ChangedPairs(cib, after))
         {
-            yield return $"If {added} is the same service as {old} with other settings, the cluster cannot recognize that in maintenance mode, and will stop it when you resume. Rename it and change it in separate steps.";
+            yield return $"If {added} is the same service as {old} with other settings, it can stay stopped after maintenance mode ends, until its next monitor. Rename it and change it in separate steps.";
         }
 
         foreach (var (old, added) in Pairs(cib.Configuration, after.Configuration))

@@ -95,7 +95,8 @@ public sealed class RenameTests
             .Single(state => ActivityChecks.PossiblyRunning(state).Contains("front")).Name;
         var change = Edit("front", "other");
         Assert.Equal(
-            ["Renaming front to other restarts it when maintenance mode ends."], Renames.Warnings(_world.Cib, change));
+            ["Renaming front to other restarts it when maintenance mode ends, because the cluster treats other as a new resource."],
+            Renames.Warnings(_world.Cib, change));
         _world.Apply(change);
         var log = Do($"answer monitor other on {node} rc 0", "settle", $"answer monitor other on {node} ok");
         Assert.DoesNotContain("stop", log, StringComparison.Ordinal);
@@ -139,7 +140,7 @@ public sealed class RenameTests
     {
         Do("meta lone maintenance true", "meta plain maintenance true");
         Assert.Equal(
-            ["Renaming lone to other restarts it when maintenance mode ends."],
+            ["Renaming lone to other restarts it when maintenance mode ends, because the cluster treats other as a new resource."],
             Renames.Warnings(_world.Cib, Edit("lone", "other")));
         Assert.Equal(
             ["plain is unmanaged or in maintenance mode, but the cluster will still stop it immediately when it is removed from the configuration."],

@@ -52,7 +52,7 @@ internal static class ConstraintTables
             .Key("role", s_role, "Apply only to this role of the resource",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
-                "Whether to probe the resource on the node. 'never' applies only with a negative score. 'exclusive' restricts the resource, and its probes, to the nodes that are marked 'exclusive' in its location constraints",
+                "Whether to probe the resource on the node. 'never' applies only with a negative score. 'exclusive' restricts the resource, and its probes, to the nodes marked 'exclusive' in its location constraints",
                 one => one.ResourceDiscovery, (one, word) => one with { ResourceDiscovery = word }, "always")
             .SchemaOnly("rule", "Instead of node, a rule that gives a score to the nodes that match it", ValueKind.Object)
             .Key("rules", new RulesForm("rule", "rule"), "Instead of a single node, a list of rules, each of which gives a score to the nodes that match it",
