@@ -307,7 +307,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         if (item is HoconNode.Scalar { IsQuoted: false } scalar && scalar.Text.Any(HoconText.IsBlank))
         {
             diagnostics.Warning(
-                "HA1102", item.At, $"'{scalar.Text}' is one element of the list, not several",
+                "HA1102", item.At, $"'{scalar.Text}' is one element of the list, not several, because spaces do not separate elements",
                 "separate the elements with commas, or put the element in quotes", length: scalar.Text.Length);
         }
     }
@@ -318,7 +318,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         text.Take();
         if (text.Here != '{')
         {
-            diagnostics.Error("HA1020", at, "unquoted text may not contain '$'", "put it in quotes, or write ${path}");
+            diagnostics.Error("HA1020", at, "unquoted text may not contain '$'", "put the text in quotes, or write ${KEY} to substitute the value of another key");
             return null;
         }
 

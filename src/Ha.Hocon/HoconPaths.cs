@@ -102,7 +102,7 @@ internal static class HoconPaths
         {
             diagnostics.Error(
                 isKey ? "HA1013" : "HA1022", text.At,
-                $"a {(isKey ? "key" : "path")} may not contain '{HoconText.Show(text.Here)}'", "put it in quotes");
+                $"a {(isKey ? "key" : "path")} may not contain '{HoconText.Show(text.Here)}'", "put the name in quotes");
         }
         else
         {
@@ -122,7 +122,7 @@ internal static class HoconPaths
             ( > 0, true) => ($"a {what} may not end with a dot", "remove the dot"),
             ( > 0, false) => ($"a {what} may not contain two dots in a row", "remove one dot, or write \"\" between the dots for an empty name"),
             _ when text.IsEnd || text.Here is '\n' or '}' => ($"a {what} is expected", ""),
-            _ => ($"a {what} is expected, not '{HoconText.Show(text.Here)}'", text.Here == '*' ? "put it in quotes"
+            _ => ($"a {what} is expected, not '{HoconText.Show(text.Here)}'", text.Here == '*' ? "put the name in quotes"
                 : ""),
         };
         diagnostics.Error(isKey ? "HA1014" : "HA1023", text.At, message, fix);

@@ -307,7 +307,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         if (environment.Allowed.Contains(name) && environment.Read(name) is { } text)
         {
             diagnostics.Warning(
-                "HA1107", substitution.At, $"{substitution.Text} is taken from the environment of this host",
+                "HA1107", substitution.At, $"{substitution.Text} is taken from the environment of this host, because the configuration does not define it",
                 "set the value in the file, so that it is the same on every host", length: substitution.Text.Length);
             return [new Layer.Known(new HoconScalar(substitution.At, text, isQuoted: true))];
         }

@@ -39,7 +39,7 @@ internal static class HoconStrings
         var result = letters.ToString();
         if (HasLoneSurrogate(result))
         {
-            diagnostics.Error("HA1026", at, "this string contains an unpaired UTF-16 surrogate", "write both \\uXXXX escapes of the pair");
+            diagnostics.Error("HA1026", at, "this string contains an unpaired UTF-16 surrogate", "write a character above U+FFFF as a surrogate pair, that is, two \\uXXXX escapes such as \\uD83D\\uDE00");
             return null;
         }
 

@@ -217,7 +217,7 @@ public static class HoconUnits
         }
         catch (Exception e) when (e is FormatException or OverflowException)
         {
-            return "it is not a valid ISO 8601 duration, such as PT30S";
+            return "the value is not a valid ISO 8601 duration, such as PT30S";
         }
     }
 }

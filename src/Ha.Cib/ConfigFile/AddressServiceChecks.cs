@@ -48,7 +48,7 @@ internal static class AddressServiceChecks
             .FirstOrDefault(one => one.Members.Count > 1 && one.Members.Any(member => member.Id == primitive.Id));
         if (group is not null && group.Members[^1].Id != primitive.Id)
         {
-            yield return ("HA2189", $"this resource is not last in group '{group.Id}', so each restart of the ha daemon would restart the members after it", $"make '{primitive.Id}' the group's last member");
+            yield return ("HA2189", $"this resource is not last in group '{group.Id}', so each restart of the ha daemon would restart the group members that follow it", $"make '{primitive.Id}' the group's last member");
         }
         else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))
         {

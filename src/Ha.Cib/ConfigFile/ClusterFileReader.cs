@@ -159,7 +159,7 @@ public static class ClusterFileReader
                 "HA2009", item.At, $"unknown key {item.Name}",
                 Suggestion.Nearest(item.Name, names) is { } meant
                     ? $"did you mean {meant}?"
-                    : "remove it, or start its name with _ if it is only used in substitutions", length: item.Name.Length);
+                    : "remove the key, or start its name with an underscore (_) if it is only a variable for ${...} substitutions", length: item.Name.Length);
         }
     }
 
@@ -194,7 +194,7 @@ public static class ClusterFileReader
             {
                 context.Diagnostics.Error(
                     "HA2015", item.At,
-                        $"fencing-levels.{item.Name} must be a list of lists: [[first], [second, third]]");
+                        $"fencing-levels.{item.Name} must be a list of lists, with one list of fence devices for each level, such as [[ipmi], [pdu1, pdu2]]");
                 continue;
             }
 

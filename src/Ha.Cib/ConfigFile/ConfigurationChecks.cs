@@ -129,7 +129,7 @@ internal static class ConfigurationChecks
                     "HA2034", PlaceOf(loop[^1].Origin),
                     "these ordering constraints form a cycle: "
                         + string.Join(" -> ", loop.Select(order => order.First).Append(loop[^1].Then)),
-                    "remove one of these constraints, or write kind = Optional in one");
+                    "remove one of these constraints, or write kind = Optional in one of them");
                 return;
             }
         }

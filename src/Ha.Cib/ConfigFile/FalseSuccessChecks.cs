@@ -30,14 +30,15 @@ internal static class FalseSuccessChecks
         if (Enabled(device, "missing_as_off") is { } missing)
         {
             Warn(
-                missing.Origin, $"with {missing.Name}, a node that the device cannot find (wrong plug name, or a virtual machine that has moved to another hypervisor) counts as fenced while it still runs",
+                missing.Origin,
+                $"because the parameter {missing.Name} is set, a node that the device cannot find (wrong plug name, or a virtual machine that has moved to another hypervisor) counts as fenced while it still runs",
                 $"remove {missing.Name}");
         }
 
         if (Enabled(device, "network_fencing") is { } network)
         {
             Warn(
-                network.Origin, $"with {network.Name}, the node counts as fenced once its network is blocked, while it can still write to its disks",
+                network.Origin, $"because the parameter {network.Name} is set, the node counts as fenced once its network is blocked, while it can still write to its disks",
                 $"remove {network.Name} if the nodes share a disk");
         }
 

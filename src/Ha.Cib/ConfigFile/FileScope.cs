@@ -360,7 +360,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             Diagnostics.Error(
                 "HA2001", item.At,
                     $"{scope.Join(item.Name)} is defined in several files: {string.Join(", ", item.Files)}",
-                "rename one of them, or set override = true in the last file to merge them");
+                "rename one of them, or set override = true in the last file's definition to merge the definitions");
         }
     }
 

@@ -189,7 +189,7 @@ internal static class ResourceReader
         var at = body.PlaceOf("members");
         if (names.IsEmpty && body.Raw("members") is not HoconArray { Items.Count: > 0 })
         {
-            body.Diagnostics.Error("HA2021", at, $"group '{id}' has no members", "write members = [first, second]");
+            body.Diagnostics.Error("HA2021", at, $"group '{id}' has no members", "list the ids of the group's resources, as in members = [first, second]");
         }
 
         foreach (var name in names)
@@ -227,7 +227,7 @@ internal static class ResourceReader
         string id, FileScope body, Dictionary<string, Primitive> primitives, Dictionary<string, Group> groups,
         Dictionary<string, string> used)
     {
-        var of = body.Required("of", "write the resource or group to clone: of = NAME");
+        var of = body.Required("of", "name the resource or group to clone with the key 'of', as in of = NAME");
         var meta = body.Sets("meta", $"{id}-meta", PropertyCatalog.Meta);
         body.RejectUnknownKeys(SchemaCatalog.Clone);
         var at = body.PlaceOf("of");

@@ -17,16 +17,16 @@ public static class SchemaCatalog
 {
     /// <summary>The top-level keys of the file.</summary>
     public static SchemaSection Root { get; } =
-        new("", "Top-level sections. Keys of your own, for use in substitutions, must start with _",
+        new("", "The top-level sections of the file. Any other top-level key, such as a variable for ${...} substitutions, must start with an underscore (_)",
     [
         Object("cluster", "Name and options of the cluster"),
         Object("nodes", "Attributes of the cluster's nodes, by name; optional"),
         Object("quorum", "A copy of corosync's quorum settings; needed only if the cluster uses corosync"),
         Object("totem", "A copy of corosync's totem settings; needed only if the cluster uses corosync"),
         Object("rsc-defaults", "Default meta attributes for all resources"),
-        Object("rsc-defaults-sets", "Named sets of rsc-defaults, each of which applies while its rule matches"),
+        Object("rsc-defaults-sets", "Named sets of default meta attributes for resources. Each set applies only while its rule matches"),
         Object("op-defaults", "Default settings for all operations"),
-        Object("op-defaults-sets", "Named sets of op-defaults, each of which applies while its rule matches"),
+        Object("op-defaults-sets", "Named sets of default operation settings. Each set applies only while its rule matches"),
         Object("templates", "Shared resource definitions, by id. A resource uses one with its template key"),
         Object("resources", "The resources that the cluster manages, such as virtual IPs and services, by id"),
         Object("groups", "Groups of resources that run on the same node and start in order, by id"),
@@ -47,7 +47,7 @@ public static class SchemaCatalog
     [
         Text("name", "The cluster's name"),
         Object("properties", "Cluster options"),
-        Object("properties-sets", "Named sets of properties, each of which applies while its rule matches"),
+        Object("properties-sets", "Named sets of cluster options. Each set applies only while its rule matches"),
     ]);
 
     /// <summary>The schema of a node.</summary>
@@ -58,7 +58,7 @@ public static class SchemaCatalog
         new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. To change them in a running cluster, run 'ha node add NAME --votes N'"),
         new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node that was added with 'ha node add --witness' needs no such setting"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
-        Object("attributes-sets", "Named sets of attributes, each of which applies while its rule matches"),
+        Object("attributes-sets", "Named sets of node attributes. Each set applies only while its rule matches"),
         Object("utilization", "The node's capacity, such as cpu = 8. See placement-strategy"),
         Object("utilization-sets", "Named sets of the node's capacities, each of which applies while its rule matches"),
     ]);
@@ -109,19 +109,20 @@ public static class SchemaCatalog
     ]);
 
     /// <summary>The schema of an attribute set with a rule or a score.</summary>
-    public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID", "Values that apply while a rule matches. PLACE-sets stands for params-sets, meta-sets, properties-sets and similar keys",
+    public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID",
+        "A named set of settings that apply only while a rule matches. In this heading, PLACE-sets is a placeholder for params-sets, meta-sets, properties-sets and similar keys",
     [
-        Object("rule", "The rule that must match (default: the set always applies)"),
-        new("score", ValueKind.Score, "0", "If several sets define the same name, the set with the highest score is used"),
+        Object("rule", "The rule that must match for this set of settings to apply (default: the set always applies)"),
+        new("score", ValueKind.Score, "0", "The priority of this set of settings. If several sets define the same setting, the value from the set with the highest score is used"),
         Object("values", "The settings that apply while the set's rule matches, as NAME = VALUE"),
     ]);
 
     /// <summary>The schema of an alert.</summary>
     public static SchemaSection Alert { get; } = new("alerts.ID", "A notification by email, webhook, journal entry or program",
     [
-        Text("path", "How the alert is sent: ha:mail, ha:webhook, ha:journal, or the path of a program that exists on every node and that the coordinator runs as root; required"),
-        List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. Use secret://NAME to hide one"),
-        List("events", "The event types to send: nodes, fencing, resources, attributes (default: the first three)"),
+        Text("path", "How the alert is sent: ha:mail, ha:webhook, ha:journal, or the path of a program that exists on every node and is run as root on the coordinator node (Pacemaker's DC); required"),
+        List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. To keep a recipient out of the file, store it with 'ha secret set NAME' and write secret://NAME"),
+        List("events", "The event types to send: nodes, fencing, resources, attributes (default: nodes, fencing and resources)"),
         List("attributes", "Send attribute events only for these node attributes (default: all)"),
         new("timeout", ValueKind.Duration, "30s", "Time limit for one delivery attempt"),
         new("retry-for", ValueKind.Duration, "1h", "How long a failed delivery is retried. Later events for that recipient wait meanwhile"),

@@ -32,7 +32,7 @@ internal static class SiteChecks
         {
             diagnostics.Warning(
                 "HA2193", at, "if a site is lost together with its fence devices, its nodes cannot be fenced, so no resource fails over",
-                $"set up watchdog fencing ({WatchdogPromise.Option}), which is tried after the devices");
+                $"set up watchdog fencing ({WatchdogPromise.Option}), which takes over if the fence devices fail");
         }
     }
 }

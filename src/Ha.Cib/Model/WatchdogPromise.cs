@@ -94,7 +94,7 @@ public static class WatchdogPromise
     /// not.</summary>
     public static string? PolicyConflict(Configuration configuration) =>
         configuration.Property("no-quorum-policy") is { } policy and ("freeze" or "ignore" or "demote")
-            ? $"with no-quorum-policy = {policy}, a node without quorum keeps running its resources" : null;
+            ? $"with no-quorum-policy = {policy}, a node without quorum keeps running its resources, so watchdog fencing would be unsafe" : null;
 
     /// <summary>Returns true if a majority remains after the loss of any one voter. Otherwise a single failure would
     /// make all nodes reset.</summary>

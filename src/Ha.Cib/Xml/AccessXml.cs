@@ -33,7 +33,9 @@ internal static class AccessXml
             var name = (who.Name == "acl_group" ? "@" : "") + (who["name"] ?? who.Id);
             if (who.Name is not ("acl_target" or "acl_group") || kinds.Count == 0 || kinds.Contains(Kind.None))
             {
-                scope.Warning("HA4004", who, "its permissions do not match any HaCluster role, so it gets no access", "grant access with the cluster option access-admins, access-operators or access-viewers");
+                scope.Warning("HA4004", who,
+                    "the permissions of this user or group do not match any HaCluster role (admin, operator or viewer), so it gets no access",
+                    "grant access with the cluster option access-admins, access-operators or access-viewers");
             }
             else
             {

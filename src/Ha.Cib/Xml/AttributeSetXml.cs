@@ -87,7 +87,7 @@ internal static class AttributeSetXml
         var name = written["name"] ?? pair["name"];
         if (string.IsNullOrEmpty(name))
         {
-            scope.Warning("HA4022", written, "it has no name and is ignored");
+            scope.Warning("HA4022", written, "this element has no name and is ignored");
             return;
         }
 

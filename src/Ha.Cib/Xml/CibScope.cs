@@ -91,7 +91,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
             return value;
         }
 
-        Error("HA4013", element, $"it has no attribute '{attribute}'", $"write {attribute}=\"...\"");
+        Error("HA4013", element, $"the element is missing the required attribute '{attribute}'", $"write {attribute}=\"...\"");
         return "";
     }
 

@@ -54,7 +54,7 @@ internal static class CibSizeChecks
             if (resource is Group { Members.Count: > MaxMembers } group)
             {
                 return Refuse(diagnostics, group.Origin, Named(group),
-                    $"it has {group.Members.Count} members, but the limit is {MaxMembers}",
+                    $"the group has {group.Members.Count} members, but the limit is {MaxMembers}",
                     "split it into several groups");
             }
         }

@@ -160,7 +160,7 @@ internal static class OrderLoopChecks
         var shown = names.Count <= MaxShown ? names : [.. names[..MaxShown], "..."];
         diagnostics.Warning("HA4064", new Position(origin.File ?? "", origin.Line, origin.Column),
             $"these ordering constraints form a cycle, so none of the resources can start: {string.Join(" -> ", shown)}",
-            "remove one of these constraints, or give one kind=\"Optional\"");
+            "remove one of these constraints, or set kind=\"Optional\" on one of them");
     }
 
     private static bool IsStart(string? action) => action is null or "start";

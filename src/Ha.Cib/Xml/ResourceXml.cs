@@ -101,7 +101,7 @@ internal static class ResourceXml
         var members = element.All("primitive").Select(member => PrimitiveOf(scope, member)).ToValueList();
         if (members.IsEmpty)
         {
-            scope.Warning("HA4030", element, "it has no members");
+            scope.Warning("HA4030", element, "the group has no members");
         }
 
         return new Group
@@ -122,13 +122,13 @@ internal static class ResourceXml
         var child = element.Children.Find(child => child.Name is "primitive" or "group");
         if (child is null)
         {
-            scope.Error("HA4031", element, "it contains no resource to clone", "add a primitive or a group to it");
+            scope.Error("HA4031", element, "the clone contains no resource to clone", "add a <primitive> or a <group> element to the clone");
             return null;
         }
 
         foreach (var other in element.Children.Where(other => other.Name is "primitive" or "group" && other != child))
         {
-            scope.Error("HA4032", other, $"{element} already contains a resource to clone", "put the resources in a group");
+            scope.Error("HA4032", other, $"{element} already contains a resource to clone, and a clone can contain only one", "put the resources in a group, and clone the group");
         }
 
         return new Clone
@@ -151,7 +151,7 @@ internal static class ResourceXml
         var container = element.Children.Find(child => s_technologies.Contains(child.Name));
         if (container is null)
         {
-            scope.Error("HA4033", element, "it has no container", "add <podman image=\"...\"/> to it");
+            scope.Error("HA4033", element, "the bundle has no container", "add <podman image=\"...\"/> to the bundle");
             return null;
         }
 

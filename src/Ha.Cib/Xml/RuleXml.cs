@@ -22,7 +22,7 @@ internal static class RuleXml
         }
 
         scope.Error(
-            "HA4010", written, $"its id-ref attributes form a cycle, or include more than {MaxReferences} rules",
+            "HA4010", written, $"the id-ref attributes of this rule form a cycle, or refer to more than {MaxReferences} rules",
             "remove the id-ref that leads back to this rule, or write the rules without id-ref");
         return null;
     }

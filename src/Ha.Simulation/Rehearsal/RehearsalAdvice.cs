@@ -153,7 +153,7 @@ public static class RehearsalAdvice
             {
                 yield return new Advice(
                     "single-place", resource.Id, $"{resource.Id} can run only on {places[0]}, so it cannot fail over",
-                    "Allow a second node by removing a ban or adding a location constraint");
+                    "Allow the resource to run on a second node by removing a ban or adding a location constraint");
             }
         }
     }
@@ -199,13 +199,13 @@ public static class RehearsalAdvice
             {
                 yield return new Advice(
                     "no-monitor", resource.Id, $"{resource.Id} has no recurring monitor, so its failures are not detected",
-                    "Remove enabled = false from its monitor operation");
+                    "Remove enabled = false from the resource's monitor operation");
             }
             else if (interval > s_longInterval)
             {
                 yield return new Advice(
                     "rare-monitor", resource.Id, $"{resource.Id} is monitored only every {interval.TotalSeconds:0} s, so a failure can go undetected for that long",
-                    "Shorten its monitor interval");
+                    "Shorten the resource's monitor interval");
             }
         }
     }
@@ -218,14 +218,14 @@ public static class RehearsalAdvice
             yield return new Advice(
                 "stop-timeout-dominates", resource.Id,
                 $"The stop timeout of {resource.Id} is {resource.StopTimeout.TotalSeconds:0} s. If a stop hangs, fencing and failover are delayed by that long",
-                "Reduce the timeout to 1.5 times the longest stop that you have measured");
+                "Reduce the stop timeout to 1.5 times the longest stop that you have measured");
         }
 
         if (subject.DetectionTime > s_longDetection)
         {
             yield return new Advice(
                 "late-detection", "the cluster", $"Detecting a node failure takes {subject.DetectionTime.TotalSeconds:0} s, and failover cannot begin before then",
-                "Reduce lost-after in nodes.conf, or the token timeout if the cluster uses corosync");
+                "Reduce lost-after in nodes.conf (the time until a silent node counts as failed), or the token timeout if the cluster uses corosync");
         }
     }
 

@@ -348,14 +348,14 @@ public sealed class RehearsalRun
             .ToList();
         if (failed.Count > 0)
         {
-            return $"its {failed[^1].Entry.Operation} operation failed on {string.Join(", ", failed.Select(item => item.Name).Distinct())}";
+            return $"the resource's {failed[^1].Entry.Operation} operation failed on {string.Join(", ", failed.Select(item => item.Name).Distinct())}";
         }
 
         var banned = view.Cib.Status.Nodes.Where(node => node.Attributes.Any(set => set.Values.Any(pair =>
             pair.Name.StartsWith($"fail-count-{resource.Id}#", StringComparison.Ordinal)))).Select(node => node.Name).ToList();
         return banned.Count > 0
-            ? $"it failed too often on {string.Join(", ", banned)}"
-            : $"none of the remaining nodes ({string.Join(", ", on.Select(host => host.Name))}) is allowed to run it";
+            ? $"the resource failed too often on {string.Join(", ", banned)}"
+            : $"none of the remaining nodes ({string.Join(", ", on.Select(host => host.Name))}) is allowed to run the resource";
     }
 
     private int VotesOf(List<SimulatedHost> hosts) =>

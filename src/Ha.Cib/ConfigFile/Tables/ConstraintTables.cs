@@ -32,7 +32,8 @@ internal static class ConstraintTables
             .Key("score", s_score, "In a colocation constraint, the score for keeping the members of the set on the same node", one => one.Score, (one, score) => one with { Score = score })
             .Key("kind", new WordForm(s_kinds, "kind"), "How strictly the set's members are ordered among themselves: Mandatory, Optional or Serialize",
                 one => one.Kind, (one, kind) => one with { Kind = kind })
-            .Key("ordering", new WordForm(["group", "listed"], "ordering"), "In a colocation constraint, whether each member of the set is placed with the previous member (group) or with the next member (listed)",
+            .Key("ordering", new WordForm(["group", "listed"], "ordering"),
+                "In a colocation constraint, whether each member of the set is placed with the previous member (value 'group') or with the next member (value 'listed')",
                 one => one.Ordering, (one, ordering) => one with { Ordering = ordering }, "group", before: "action");
 
     private static readonly SetsForm s_sets = new(ResourceSet);
@@ -41,7 +42,7 @@ internal static class ConstraintTables
         "location", "rsc_location", "Constraints that place resources on nodes or ban them from nodes",
         (id, at) => new LocationConstraint { Id = id, Origin = at },
         new ElementTable<LocationConstraint>("constraints.location.ID", "Makes a resource prefer or avoid a node")
-            .Key("rsc", new TargetForm("write the resource: rsc = NAME", "rsc-pattern"), "The id of the resource or tag",
+            .Key("rsc", new TargetForm("name the constraint's resource with rsc = NAME", "rsc-pattern"), "The id of the resource or tag",
                 one => one.Resource, (one, name) => one with { Resource = name })
             .Key("rsc-pattern", s_text, "Instead of rsc, a regular expression that matches resource ids. A leading ! inverts the match",
                 one => one.ResourcePattern, (one, pattern) => one with { ResourcePattern = pattern })
@@ -61,7 +62,7 @@ internal static class ConstraintTables
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
         AfterReading = NodeOrRules,
-        ImportError = one => one.Node is null && one.Rules.IsEmpty ? "it has neither a node nor a rule" : "",
+        ImportError = one => one.Node is null && one.Rules.IsEmpty ? "the location constraint has neither a node nor a rule" : "",
         AfterImport = one => one.Rules.IsEmpty
             ? one with { Score = one.Score ?? "0" }
             : one with { Node = null, Score = null },
@@ -73,7 +74,7 @@ internal static class ConstraintTables
         new ElementTable<ColocationConstraint>("constraints.colocation.ID", "Places a resource on the same node as another resource, or away from it")
             .Key("rsc", new TargetForm("set rsc to the dependent resource"), "The dependent resource, which is placed relative to with-rsc",
                 one => one.Resource, (one, name) => one with { Resource = name })
-            .Key("with-rsc", new TargetForm("set with-rsc to the resource that the dependent resource (rsc) is colocated with"), "The primary resource, which is placed first",
+            .Key("with-rsc", new TargetForm("set with-rsc to the resource that the dependent resource (rsc) is colocated with"), "The resource that rsc is colocated with. The cluster chooses this resource's node first",
                 one => one.WithResource, (one, name) => one with { WithResource = name })
             .Key("rsc-role", s_role, "The role of rsc to which the constraint applies",
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started")
@@ -87,7 +88,7 @@ internal static class ConstraintTables
                 one => one.Score, (one, score) => one with { Score = score }, "INFINITY")
             .Key("node-attribute", s_text, "Treat nodes with the same value of this node attribute as the same location",
                 one => one.NodeAttribute, (one, name) => one with { NodeAttribute = name })
-            .Key("influence", s_flag, "Whether the location preferences of rsc influence the placement of with-rsc (default: the meta attribute critical of rsc)",
+            .Key("influence", s_flag, "Whether the location preferences of rsc influence the placement of with-rsc (default: the value of rsc's meta attribute 'critical')",
                 one => one.Influence, (one, flag) => one with { Influence = flag })
             .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets })
             .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",
@@ -116,7 +117,8 @@ internal static class ConstraintTables
                 one => one.FirstInstance, (one, number) => one with { FirstInstance = number })
             .XmlOnly("then-instance", s_text, "constraints on individual clone instances are not supported",
                 one => one.ThenInstance, (one, number) => one with { ThenInstance = number })
-            .Key("kind", new WordForm(s_kinds), "Mandatory: the later action requires the first. Optional: they are ordered only if both are scheduled. Serialize: they never overlap",
+            .Key("kind", new WordForm(s_kinds),
+                "How strict the order is. Mandatory: the 'then' action requires the 'first' action. Optional: the order applies only if both actions are scheduled. Serialize: the two never run at the same time",
                 one => one.Kind, (one, kind) => one with { Kind = kind }, "Mandatory")
             .XmlOnly("score", s_score, "", one => one.Score, (one, score) => one with { Score = score })
             .Key("symmetrical", s_flag, "Whether the opposite actions run in reverse order, so that starting A before B also means stopping B before A",
@@ -135,9 +137,9 @@ internal static class ConstraintTables
         "ticket", "rsc_ticket", "Constraints that make resources depend on a ticket",
         (id, at) => new TicketConstraint { Id = id, Ticket = "", Origin = at },
         new ElementTable<TicketConstraint>("constraints.ticket.ID", "Lets a resource run only while a ticket is granted to this cluster, as in multi-site setups")
-            .Key("ticket", new RequiredForm("write the ticket's name"), "The name of the ticket; required",
+            .Key("ticket", new RequiredForm("set the key 'ticket' to the ticket's name"), "The name of the ticket; required",
                 one => one.Ticket, (one, name) => one with { Ticket = name ?? "" })
-            .Key("rsc", new TargetForm("write the resource that needs the ticket"), "The resource that depends on the ticket",
+            .Key("rsc", new TargetForm("set rsc to the resource that needs the ticket"), "The resource that depends on the ticket",
                 one => one.Resource, (one, name) => one with { Resource = name }, before: "ticket")
             .Key("rsc-role", s_role, "Apply only to this role of the resource",
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started", before: "ticket")

@@ -64,7 +64,7 @@ internal sealed class SetsForm(ElementTable<ResourceSet> table) : ValueForm<Valu
             if (sets[^1].Members.IsEmpty)
             {
                 set.Diagnostics.Error(
-                    "HA2021", set.Place, $"{set.Path} has no members", "write members = [first, second]");
+                    "HA2021", set.Place, $"{set.Path} has no members", "list the ids of the set's resources, as in members = [first, second]");
             }
         }
 
@@ -103,7 +103,7 @@ internal sealed class SetsForm(ElementTable<ResourceSet> table) : ValueForm<Valu
     public override (ValueList<ResourceSet> Value, string Problem) Import(
         ValueList<ResourceSet> value, string owner, ImportedNames names) =>
         value.Any(set => set.Members.IsEmpty)
-            ? (default, "one of its resource sets is empty")
+            ? (default, "one of the constraint's resource sets is empty")
             : (value.Select((set, index) => table.Import(
                 set.Id.Length > 0 ? set : set with { Id = IdOf(owner, index) }, owner, names).Element).ToValueList(), "");
 

@@ -60,7 +60,7 @@ internal static class RuleTables
         new ElementTable<DateExpression>("expressions[] with start, end or date-spec", "A rule condition that tests the current date and time")
             .SchemaOnly("id", "An optional id")
             .Key("operation", new WordForm(["gt", "lt", "in_range", "date_spec"]),
-                "How the current time is tested: after 'start' (gt), before 'end' (lt), between them (in_range), or against 'date-spec' (date_spec). By default, it follows from which of these keys are set",
+                "How the current time is tested: after 'start' (gt), before 'end' (lt), between them (in_range), or against 'date-spec' (date_spec). By default, the test depends on which of these keys are set",
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })
             .Key("start", s_text, "The start of the period, as an ISO 8601 date and time", one => one.Start, (one, start) => one with { Start = start })
             .Key("end", s_text, "The end of the period, as an ISO 8601 date and time", one => one.End, (one, end) => one with { End = end })

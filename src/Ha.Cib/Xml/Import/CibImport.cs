@@ -121,7 +121,7 @@ public static class CibImport
             if (!areNumbers)
             {
                 notes.Add("HA4102", node.Origin,
-                    $"node '{node.Name}' was given the id {nodes.Count + 1} because the CIB's node IDs are not usable as numbers; change it to the node's ID in nodes.conf or corosync.conf");
+                    $"node '{node.Name}' was given the id {nodes.Count + 1} because the CIB's node IDs are not usable as numbers; change this id in the imported file to the node's ID in nodes.conf or corosync.conf");
             }
 
             nodes.Add(node with
