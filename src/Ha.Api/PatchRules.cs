@@ -26,7 +26,7 @@ internal static class PatchRules
         PreviewView.StoppedByDrain(cib, Drain(node, isOn: true), now) is [_, ..] stopped
             ? $"no other node can run {string.Join(", ", stopped)}"
         : DatabaseView.BlockedWithout(cib, node) is [var database, ..]
-            ? $"writes to {database} would be blocked, as too few replicas would remain and the resource has when_alone = wait"
+            ? $"writes to {database} would be blocked, as too few replicas would remain and the resource is set to wait for a replica (when_alone = wait)"
         : reboots && cib.Configuration.Nodes.Count > 1 && PreviewView.LosesQuorumWithout(cib, node)
             ? "the other nodes would lose quorum during the reboot" : null;
 
@@ -50,9 +50,9 @@ internal static class PatchRules
         {
             return held.Fail(view.Cib, held.Phase switch
             {
-                PatchPhase.Running => "the patch command did not finish in time",
-                PatchPhase.Rebooting => "the node did not return from its reboot in time",
-                _ => "the cluster did not become healthy in time",
+                PatchPhase.Running => "the drain and the command given to 'ha node patch' did not finish within the time limit (--within)",
+                PatchPhase.Rebooting => "the node did not return from its reboot within the time limit (--within)",
+                _ => "the cluster did not become healthy within the time limit (--within)",
             });
         }
 

@@ -14,7 +14,7 @@ internal static class HostNotes
         let path = DiskReport.FullDirectoryOf(state)
         where path is not null && state is { IsMember: true, IsProcessUp: true }
         select new AttentionReply(
-            $"The disk of {path} on {state.Name} is full. If a write fails there, {state.Name} stops its resources and leaves the cluster.",
+            $"The file system that contains {path} on {state.Name} is full. If a write fails there, {state.Name} stops its resources and leaves the cluster.",
             $"Free some space on {state.Name}.");
 
     /// <summary>Returns the node with a note if it is online and was fenced within the last hour.</summary>

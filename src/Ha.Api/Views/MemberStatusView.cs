@@ -20,7 +20,7 @@ internal static class MemberStatusView
         {
             var hasJoined = cib.Status.Find(member.Name) is { Expected: not null };
             var note = member.IsLeaving ? "being removed"
-                : member.IsLearner ? "has no vote until it joins"
+                : member.IsLearner ? "has no quorum vote until it joins the cluster"
                 : hasJoined ? "" : "has never joined";
             var at = nodes.FindIndex(node => node.Name == member.Name);
             if (at < 0)
@@ -60,7 +60,7 @@ internal static class MemberStatusView
         else if (PatchLock.Of(cib) is { Phase: PatchPhase.Running or PatchPhase.Rebooting } held)
         {
             attention.Add(new AttentionReply(
-                $"{held.Node} is being patched by 'ha node patch'.", "If that command was interrupted, run 'ha node patch --unlock'."));
+                $"{held.Node} is being patched by 'ha node patch'.", "If 'ha node patch' was interrupted, run 'ha node patch --unlock' to release its lock."));
         }
 
         return attention.Count == 0 && nodes.SequenceEqual(status.Nodes) ? status : status with

@@ -25,7 +25,7 @@ internal sealed record Preview(PlanReply Reply, string Refusal, IReadOnlyList<st
 /// the cluster uses.</summary>
 internal static class PreviewView
 {
-    private const string ProbeWarning = " This assumes that no resource changed its state during maintenance. The cluster probes the resources first, and may act on what it finds.";
+    private const string ProbeWarning = " This preview assumes that no resource changed its state during maintenance. The cluster probes the resources first, and may act on what it finds.";
 
     public static Preview Of(Cib cib, CibChange change, long now)
     {
@@ -136,8 +136,8 @@ internal static class PreviewView
     /// <summary>Returns the reason for one of the nodes of <see cref="FencedOnResume"/>.</summary>
     public static string WhyFenced(Cib cib, string node) => cib.Status.Find(node) switch
     {
-        { IsMember: true, IsProcessUp: true } => "an operation failed there",
-        { IsMember: true } => "ha is not running on it; to avoid the fencing, first run 'systemctl start ha' on that host",
+        { IsMember: true, IsProcessUp: true } => "a resource operation failed on that node",
+        { IsMember: true } => "ha is not running on that node; to avoid the fencing, first run 'systemctl start ha' on that host",
         _ => "it is unreachable",
     };
 

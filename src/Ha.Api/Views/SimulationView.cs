@@ -143,7 +143,7 @@ internal static class SimulationView
             return;
         }
 
-        text.Append("\nResources that stay as they are, and why\n");
+        text.Append("\nResources with no planned action, and the reason for each\n");
         var width = Math.Clamp(rows.Max(row => row.Id.Length), 8, MinWidth);
         foreach (var row in rows)
         {

@@ -179,8 +179,8 @@ internal static class StatusView
                 : node.IsMaintenance && cib.Status.Find(node.Name) is { IsProcessUp: not true } state
                 ? new AttentionReply(
                     $"{(state.IsMember == true ? $"ha is not running on {node.Name}" : $"{node.Name} is offline")}."
-                        + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " Its resources are unmanaged until ha is started on that node."
-                            : state.Expected == "member" ? " It will be fenced when maintenance mode ends." : ""),
+                        + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " The node's resources are unmanaged until ha is started on that node."
+                            : state.Expected == "member" ? " The node will be fenced when maintenance mode ends." : ""),
                     state.IsMember == true ? $"Run 'systemctl start ha' on {node.Name}."
                         : $"Power on {node.Name} or repair its network, and check that ha is running there.")
                 : new AttentionReply(

@@ -122,7 +122,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             .FirstOrDefault();
         var (code, then) = policy?.Value switch
         {
-            "freeze" => (Cause.NoQuorumFreeze, "its running resources continue but no others start"),
+            "freeze" => (Cause.NoQuorumFreeze, "it keeps its running resources but starts no others"),
             "ignore" => (Cause.NoQuorumFreeze, "it starts no resources, even though no-quorum-policy is ignore"),
             "demote" => (Cause.NoQuorumDemote, "it demotes its promoted resources and stops the others"),
             _ => (Cause.NoQuorumStop, "it stops its resources"),

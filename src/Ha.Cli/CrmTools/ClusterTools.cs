@@ -119,7 +119,7 @@ internal static class ClusterTools
             }
 
             return !options.Has("meta") || options["parameter-value"] is not { } value
-                ? new ToolOutcome.Fail(ExitCode.Unknown, "Only meta and utilization attributes can be set, with --parameter-value. To change a parameter, edit cluster.conf and run 'ha apply'.")
+                ? new ToolOutcome.Fail(ExitCode.Unknown, "--set-parameter requires --parameter-value and either --meta or --utilization. To change an instance parameter, edit cluster.conf and run 'ha apply'.")
                 : new ToolOutcome.Change(new CibChange.SetMeta(found.Id, set, value, "crm_resource"));
         }
 
@@ -156,7 +156,7 @@ internal static class ClusterTools
     public static ToolOutcome Daemon(ToolOptions options, ToolContext context) => options.Has("version") || options.Has("features")
         ? new ToolOutcome.Print($"Pacemaker {EmulatedPacemaker.Version}"
             + (options.Has("features") ? $"\n Supporting v{EmulatedPacemaker.FeatureSet}:" : ""))
-        : new ToolOutcome.Fail(ExitCode.Unknown, "This host runs HaCluster, so only --version and --features are supported. The daemon is started with 'ha run'.");
+        : new ToolOutcome.Fail(ExitCode.Unknown, "This host runs HaCluster, so pacemakerd supports only --version and --features. The HaCluster daemon is started with 'ha run'.");
 
     /// <summary>Returns the nodes on which a resource, or an instance of it, is running.</summary>
     public static ValueList<string> RunningOn(Cib cib, string resource) => cib.Status.Nodes

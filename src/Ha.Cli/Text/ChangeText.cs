@@ -65,7 +65,12 @@ internal static class ChangeText
         { Name: "maintenance" } => Maintenance($"Node {set.Node}", set.Value),
         { IsPermanent: false, Value: DatabaseNames.RecloneRequest or DatabaseNames.PurgeRequest
             or DatabaseNames.RestartRequest } =>
-            $"Requested a {set.Value} of the database on {set.Node}.",
+            set.Value switch
+            {
+                DatabaseNames.RecloneRequest => $"Requested a rebuild of the replica on {set.Node} from the primary.",
+                DatabaseNames.PurgeRequest => $"Requested the deletion of the old data that earlier rebuilds kept on {set.Node}.",
+                _ => $"Requested a restart of the database on {set.Node}.",
+            },
         _ => $"{(set.Value is null ? "Removed" : "Set")} the attribute {set.Name} of node {set.Node}.",
     };
 

@@ -20,7 +20,7 @@ internal static class FenceText
         {
             text.Append(target.Attempts.Count == 0
                 ? $"✘ {target.Node}   no fence device can fence this node, so its resources cannot fail over if it becomes unreachable\n"
-                : $"✔ {target.Node}   {Count(target.Attempts.Count, "fencing method")}, at most {Seconds(target.LongestSeconds)} in total\n");
+                : $"✔ {target.Node}   {Count(target.Attempts.Count, "fencing method")}, taking at most {Seconds(target.LongestSeconds)} in total\n");
             foreach (var attempt in target.Attempts)
             {
                 var level = attempt.Level is { } index ? string.Create(CultureInfo.InvariantCulture, $"level {index}  ") : "";
@@ -87,7 +87,7 @@ internal static class FenceText
         var failed = reply.Probes.Count(probe => probe.State == "failed");
         text.Append(reply.Probes.Count == 0
             ? "No fence device is configured.\n"
-            : reply.Good ? $"All fence devices responded to {reply.From}. No node was fenced.\n"
+            : reply.Good ? $"All fence devices responded when tested from {reply.From}. No node was fenced.\n"
             : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "check")} failed on {reply.From}" : $"Tested from {reply.From}")}. No node was fenced.\n");
         foreach (var finding in reply.Findings)
         {

@@ -12,7 +12,7 @@ internal static class RevisionsText
     {
         if (reply.Revisions.Count == 0)
         {
-            return "This node has no record of any revision. Run 'ha apply' to create one.\n";
+            return "This node has no stored revision of the configuration. Run 'ha apply' to create one.\n";
         }
 
         var who = Math.Max(4, reply.Revisions.Max(item => Shown(item.Who).Length));

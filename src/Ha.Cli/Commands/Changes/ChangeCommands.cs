@@ -22,7 +22,7 @@ internal static class ChangeCommands
     private static Command Move()
     {
         var name = Arguments.Name("resource", "The resource, group or clone to move");
-        var to = Arguments.NameOption("--to", "Move it to this node (default: the best other node)");
+        var to = Arguments.NameOption("--to", "Move the resource to this node (default: another node, chosen by the scheduler)");
         var flags = new ChangeFlags();
         var command = new Command("move", "Move a resource to another node, without leaving a constraint behind") { name, to };
         flags.AddTo(command);

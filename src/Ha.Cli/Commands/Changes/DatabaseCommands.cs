@@ -15,7 +15,7 @@ internal static class DatabaseCommands
         Request(DatabaseNames.RecloneRequest, "Rebuild a replica from the primary. Its old data is kept in a separate directory"),
         Request(DatabaseNames.PurgeRequest, "Delete the old data that was kept on a node when its replica was rebuilt"),
         RollingRestart.Make(),
-        AcceptLoss("accept-loss", "Promote the server with the most recent data, although it may lack committed transactions", null),
+        AcceptLoss("accept-loss", "Accept data loss: promote the available server with the most recent data, even if it lacks committed transactions", null),
         AcceptLoss(
             "adopt", "Make the database on a given node the primary with its current data, for example after you restored a backup on that node",
             Arguments.Name("node", "The node whose database becomes the primary")),
@@ -92,7 +92,7 @@ internal static class DatabaseCommands
                 return code;
             }
 
-            call.Note($"Requested a reclone of the database on {node}.");
+            call.Note($"Requested a rebuild of the replica on {node} from the primary.");
             return await ChangeRun.Submit(
                 parsed, flags, cancel, named: null, _ => null,
                 (reason, _) => new CibChange.Cleanup(database.Id, node, reason));
@@ -123,8 +123,8 @@ internal static class DatabaseCommands
             if (database.Primary is not null || (database.Record is null && node is null))
             {
                 return call.Fail(ExitCode.Refused, database.Primary is { } primary
-                    ? $"{database.Id} has a primary on {primary}. To replace its data, run 'ha stop {database.CloneId}' first."
-                    : $"{database.Id} has never had a primary. Run 'ha db adopt {database.Id} NODE' with the node that has the data.");
+                    ? $"{database.Id} has a primary on {primary}. This command is only for a database without a primary. To replace the primary's data, run 'ha stop {database.CloneId}' first."
+                    : $"{database.Id} has never had a primary. Run 'ha db adopt {database.Id} NODE', where NODE is the node whose data the first primary should use.");
             }
 
             // Refused promotions may have banned the candidates, so their failures are cleared as well.
@@ -172,7 +172,7 @@ internal static class DatabaseCommands
                 if (DatabaseView.All(cib).FirstOrDefault(one => one.NeedsSynchronous(node)) is { } database)
                 {
                     return call.Fail(
-                        ExitCode.Refused, $"Without {node}, {database.Id} would have too few synchronous replicas, which can block commits. To mark the node anyway, add --yes.");
+                        ExitCode.Refused, $"Without {node}, {database.Id} would have too few synchronous replicas, which can block commits. To exclude the node anyway, add --yes.");
                 }
             }
 

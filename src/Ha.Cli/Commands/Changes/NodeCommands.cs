@@ -125,7 +125,7 @@ internal static class NodeCommands
         var call = CommandRoot.InvocationOf(parsed);
         if (!call.Interactive)
         {
-            return Task.FromResult(call.Fail(ExitCode.Refused, $"{what} Add --yes to confirm this without a terminal."));
+            return Task.FromResult(call.Fail(ExitCode.Refused, $"{what} There is no terminal to ask for confirmation, so add --yes to proceed."));
         }
 
         return call.Confirm(what) ? null : Task.FromResult(call.Fail(ExitCode.Refused, "Canceled. Nothing was changed."));

@@ -32,11 +32,11 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     public static Command Make()
     {
         var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained. Put -- before it", Arity = ArgumentArity.ZeroOrMore };
-        var reboot = new Option<bool>("--reboot") { Description = "Reboot the host after the command has succeeded" };
-        var unlock = new Option<bool>("--unlock") { Description = "Let other nodes be patched again after 'ha node patch' failed or was interrupted" };
-        var within = Arguments.DurationOption("--within", "Count the patching as failed unless the cluster is healthy again this long after the drain starts (default: 1h)");
+        var reboot = new Option<bool>("--reboot") { Description = "Reboot the host while it is drained, after the given command (if any) has succeeded" };
+        var unlock = new Option<bool>("--unlock") { Description = "Release the cluster-wide lock that a failed or interrupted 'ha node patch' left behind, so that other nodes can be patched" };
+        var within = Arguments.DurationOption("--within", "Time limit from the start of the drain until the cluster is healthy again. After that, the patching counts as failed (default: 1h)");
         var dryRun = Arguments.DryRun();
-        var command = new Command("patch", "Drain this node, run a command and return the node to service, one node at a time")
+        var command = new Command("patch", "Drain this node, run a command such as a package upgrade, and undrain the node. Only one node is patched at a time")
         {
             words, reboot, unlock, within, dryRun,
         };
@@ -144,7 +144,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             if (Held is { } held && (held.Phase == PatchPhase.Failed) != (held.Node == Self))
             {
                 return call.Fail(ExitCode.Refused, held.Phase == PatchPhase.Failed ? $"{held.FailureText} {held.Advice}"
-                    : $"{Self} is already being patched. If that command was interrupted, run 'ha node undrain {Self}' and 'ha node patch --unlock'.");
+                    : $"{Self} is already being patched. If the earlier 'ha node patch' was interrupted, run 'ha node undrain {Self}' and 'ha node patch --unlock'.");
             }
 
             var isOthers = Held is { } other && other.Node != Self;
@@ -252,7 +252,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
-            ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the patch command on {Self}") : null)
+            ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the command given to 'ha node patch' on {Self}") : null)
             ? null : "'ha node patch' could not record its progress: the cluster did not accept the update, or this node's patch lock was released in the meantime";
     }
 
@@ -268,7 +268,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         if (Held is { } last && last.Node == Self)
         {
             return call.Fail(ExitCode.NotAchieved, last.Phase == PatchPhase.Failed ? $"{last.FailureText} {last.Advice}"
-                : $"{Self} has not returned to service in time. Run 'ha status' for details.");
+                : $"{Self} has not returned to service within the time limit (--within). Run 'ha status' for details.");
         }
 
         return Done($"{Self} has been patched, and the cluster is healthy.");

@@ -24,7 +24,7 @@ internal static class HistoryCommands
     {
         var revision = new Argument<long?>("revision")
         {
-            Description = "The revision whose changes to show (default: list all revisions)",
+            Description = "Show the changes that this revision made (default: list all revisions)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var other = new Argument<long?>("other")

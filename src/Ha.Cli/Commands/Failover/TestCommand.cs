@@ -18,7 +18,7 @@ internal sealed class TestCommand(CommandRoot root)
 
     private readonly Argument<string> _host = new("host")
     {
-        Description = "The service's virtual IP or host name, or an http:// or https:// URL. For a database, also several hosts separated by commas",
+        Description = "The service's virtual IP or host name, or an http:// or https:// URL. For a database, you can list several hosts, separated by commas",
     };
 
     private readonly Option<string> _kind = new("--kind")

@@ -35,7 +35,7 @@ internal static class CommandManual
         ("77", "Permission denied"),
         ("78", "The configuration has errors"),
         ("102", "The connection to the ha daemon was lost"),
-        ("103", "The configuration was changed in the meantime, so its revision is not the expected one"),
+        ("103", "The configuration is no longer at the expected revision (see --expect-rev), because another change was applied first"),
         ("105", "The resource, node or other object does not exist"),
         ("106", "This node has no quorum"),
         ("107", "The command was refused, because it is unsafe or was not confirmed"),
@@ -106,7 +106,7 @@ internal static class CommandManual
             """,
             ("Explain the state of a resource", "ha why web"),
             ("Explain why the resource web does not run on n2", "ha why web --on n2"),
-            ("Explain its state 20 minutes ago", "ha why web --at 20m")),
+            ("Explain the state that the resource web had 20 minutes ago", "ha why web --at 20m")),
         new("events", Inspect, """
             Shows configuration changes, resource operations, fencing and membership changes, oldest first. Times are in
             UTC.
@@ -139,7 +139,7 @@ internal static class CommandManual
             start'. If other resources would stop or move too, the command is refused unless you name them with --allow
             or add --yes.
             """,
-            ("Preview which other resources would stop with db", "ha stop db --dry-run"),
+            ("Preview which other resources would stop if db were stopped", "ha stop db --dry-run"),
             ("Stop a resource and one that depends on it", "ha stop db --allow web")),
         new("restart", Resources, """
             Stops a resource and starts it again. Resources that depend on it restart too. To restart a replicated
@@ -180,7 +180,7 @@ internal static class CommandManual
             ("Let n1 run resources again", "ha node undrain n1"),
             ("Put n1 in maintenance mode", "ha node maintenance n1"),
             ("Add a node", "ha node add n3=10.0.0.13"),
-            ("Add a third host that only votes", "ha node add w=10.0.0.19 --witness"),
+            ("Add a witness, a host that votes for quorum but runs no resources", "ha node add w=10.0.0.19 --witness"),
             ("Upgrade this host's packages and reboot it when no other node is being patched", "ha node patch --reboot -- apt-get -y upgrade"),
             ("Replace a failed host with a new one of the same name", "ha node replace n3"),
             ("Allow a failover after fencing failed and you powered n2 off yourself", "ha node confirm-off n2")),
@@ -194,7 +194,7 @@ internal static class CommandManual
             Drains a server of a load balancer on all nodes, for example before you update it. 'ha status' lists the
             servers, and 'ha why' explains why one gets no connections. Without a cluster, use 'ha vrrp drain'.
             """,
-            ("Send no new connections to server a", "ha balancer drain www a"),
+            ("Send no new connections to the backend server 'a' of the balancer www", "ha balancer drain www a"),
             ("Use it again", "ha balancer undrain www a")),
         new("check", Configure, """
             Reports the errors and warnings of a configuration file, each with its line and a code that 'ha help CODE'
@@ -202,7 +202,7 @@ internal static class CommandManual
             setups may differ.
             """,
             ("Check /etc/ha/cluster.conf", "ha check"),
-            ("Check a file on a host without the agents, and fail on warnings", "ha check cluster.conf --no-agents --strict"),
+            ("Check a file on a host where the resource agents are not installed, and fail on warnings", "ha check cluster.conf --no-agents --strict"),
             ("Check /etc/ha/node.conf", "ha check --node")),
         new("diff", Configure, """
             Lists the settings that applying the file would add (+), change (~) or remove (-). The exit status is 0 if
@@ -289,7 +289,7 @@ internal static class CommandManual
             detection time. Elsewhere it uses --detection-time, or corosync's timing from the file's totem section or
             defaults.
             """,
-            ("Simulate failures against /etc/ha/cluster.conf", "ha rehearse"),
+            ("Simulate failures of the cluster that /etc/ha/cluster.conf describes", "ha rehearse"),
             ("Write a report with charts", "ha rehearse cluster.conf --runs 200 --html report.html")),
         new("token", Other, """
             Manages the tokens with which users sign in to this host's web UI. Each token has a role: viewer, operator

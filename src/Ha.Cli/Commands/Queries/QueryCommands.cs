@@ -142,7 +142,7 @@ internal static class QueryCommands
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
         var kind = new Option<string>("--kind") { Description = "Show only events of this kind: config, plan (scheduled operations), op (operation results), fence, member (membership), history (event log storage)" };
         var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };
-        var cause = new Option<bool>("--cause") { Description = "Show the cause and the transition of each event" };
+        var cause = new Option<bool>("--cause") { Description = "Also show what caused each event, and the scheduler transition that it belongs to" };
         var command = new Command("events", "Show the cluster's event log") { follow, since, node, resource, kind, transition, cause };
         command.SetAction(async (parsed, cancel) =>
         {

@@ -46,7 +46,7 @@ internal static class RehearseCommand
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Replay one simulated failure and show its timeline. The report prints the --seed number of each run that it mentions. Without FILE, replay a scenario of HaCluster's own test suite",
+        Description = "Replay the simulation run with this number, as printed in the report, and show its timeline. Without FILE, replay a scenario of HaCluster's own test suite",
     };
 
     private static readonly Option<int> s_lines = new("--lines")

@@ -55,7 +55,7 @@ internal static class SimulateCommand
     public static void AddTo(RootCommand root)
     {
         var events = new SimulateOptions();
-        var command = new Command("simulate", "Show what the scheduler would do with a file, like crm_simulate")
+        var command = new Command("simulate", "Show the actions that the scheduler would plan for a configuration file or CIB, like crm_simulate")
         {
             s_file, s_cib, s_at, s_crm, s_summary, s_graph, s_scores, s_dot, s_all, s_planOnly, s_batch, s_out,
             s_allow,

@@ -47,7 +47,7 @@ internal static class VrrpRunCommands
         var (file, name, control) = (File(), Name(), Control());
         var debug = new Option<bool>("--debug") { Description = "Enable debug logging" };
         var guarded = new Option<string?>("--guarded") { Hidden = true };
-        var command = new ServiceCommand("run", "Run the virtual routers and load balancers in a file, without a cluster; SIGHUP reloads the file and SIGTERM stops them")
+        var command = new ServiceCommand("run", "Run the virtual routers and load balancers that a file defines, without a cluster. SIGHUP reloads the file, and SIGTERM stops the process")
         {
             file, name, control, debug, guarded,
         };

@@ -228,7 +228,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
                 && indexes.Keys.All(name => LinkDevice.Find(name) is not null)
                 && VrrpConfigResolver.Fits(running, InterfaceAddresses.Of))
             {
-                log.Write(LogLevel.WarningLevel, "guard", "An interface was re-created. Reloading the virtual routers.");
+                log.Write(LogLevel.WarningLevel, "guard", "A network interface was re-created. Reloading the virtual routers so that they use the new interface.");
                 return file;
             }
 
@@ -259,7 +259,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             .Where(router => reloaded.Waiting.ContainsKey(router.Id) && reloaded.All.Routers.Any(
                 next => next.Source.Id == router.Id && next.Source.Interface != router.Interface)).ToList();
         lost.ForEach(router => log.Write(
-            LogLevel.ErrorLevel, "guard", $"Router '{router.Id}' is running, but could not run on its new interface. {reloaded.Waiting[router.Id]}"));
+            LogLevel.ErrorLevel, "guard", $"Router '{router.Id}' keeps its current interface, because it cannot run on the interface that the changed configuration file names. {reloaded.Waiting[router.Id]}"));
         return lost.Count == 0;
     }
 

@@ -39,7 +39,7 @@ internal static class WatchCommands
         var (device, file) = Sources();
         var address = new Argument<string?>("address")
         {
-            Description = "Watch only this IP address, and also report unanswered requests for it",
+            Description = "Watch only this IP address, and also report ARP requests and neighbor solicitations for it that get no reply",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var watch = new Command("watch", "Watch which MAC address has each IP address, and report moves and conflicts")
