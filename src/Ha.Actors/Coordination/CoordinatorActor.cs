@@ -303,7 +303,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
             _isSettled = isSettled;
             if (isSettled)
             {
-                _log.Info("The cluster is idle.");
+                _log.Info("The cluster is idle. No resource actions are pending.");
                 _log.Debug($"T{_transition} settled at {view.CommitIndex}");
             }
             else

@@ -29,7 +29,7 @@ public sealed partial class ExecutorActor
                 break;
             case LeaveStep.EnterMaintenance:
                 Propose(new CibChange.SetAttribute(
-                    _self, "maintenance", "true", IsPermanent: false, "ha is stopping on this node, but leaves unmanaged resources running, and also the resources that they depend on"));
+                    _self, "maintenance", "true", IsPermanent: false, "ha is stopping on this node, but unmanaged resources and the resources that they depend on keep running"));
                 break;
             case LeaveStep.ProbeAgain again:
                 Propose(new CibChange.ForgetHistory(_self, again.ResourceId, OperationKey: null));

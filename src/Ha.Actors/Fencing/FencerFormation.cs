@@ -211,9 +211,9 @@ public sealed partial class FencerActor
 
     // Explains a job's delay for the journal.
     private string DelayReason(ReplicaView view, FencingJob work) =>
-        work.WaitedForBoot ? "because it was just fenced and may still be booting"
+        work.WaitedForBoot ? "because that node was just fenced and may still be booting"
         : !work.IsInRace ? "because of priority-fencing-delay"
         : FenceRaceRules.Loses(view.Cib, _self, work.Target)
-            ? "to avoid a fence race, because the other node runs at least as many resources as this one"
+            ? "to avoid a fence race, because the node to be fenced runs at least as many resources as this node"
         : "to avoid a fence race, because this node's network links are down";
 }

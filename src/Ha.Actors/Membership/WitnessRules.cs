@@ -17,7 +17,7 @@ public static class WitnessRules
         }
 
         return added.Find(node => !RunsNothing(before, node, now)) is { } busy
-            ? $"{busy} cannot become a witness while it may run resources. Run 'ha node drain {busy} --wait' first, or stop ha there."
+            ? $"{busy} cannot become a witness while resources may be running on it. Run 'ha node drain {busy} --wait' first, or stop ha there."
             : null;
     }
 

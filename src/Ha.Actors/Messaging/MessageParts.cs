@@ -65,7 +65,7 @@ public sealed class PartCollector
         if (bytes.Length is < MessageParts.HeaderBytes or > MessageParts.HeaderBytes + MessageParts.MaxPartBytes
             || BinaryPrimitives.ReadUInt16BigEndian(bytes) != MessageParts.Magic)
         {
-            return "the packet has an invalid size or header";
+            return "a network packet has an invalid size or header";
         }
 
         var number = BinaryPrimitives.ReadUInt32BigEndian(bytes[2..]);

@@ -82,7 +82,7 @@ internal static class AdoptionMachine
         var next = state with { Phase = received };
         return !message.IsLast ? next
             : message.SnapshotBytes == soFar.SnapshotBytes ? VerifyAndAdopt(step, next, received, soFar)
-            : DiscardTransfer(step, next, received, "part of the transferred data is missing");
+            : DiscardTransfer(step, next, received, "part of the CIB copy that another node sent is missing");
     }
 
     /// <summary>Announces the adoption to the other members once the base is on disk.</summary>

@@ -68,11 +68,11 @@ public sealed class DiskActor(IActorRef replica, ReplicaConfig config, StateDisk
 
         if (isReported)
         {
-            _log.Info($"The disk of {disk.Directory} has free space again.");
+            _log.Info($"The file system that holds {disk.Directory} has free space again.");
         }
         else
         {
-            _log.Warning($"The disk of {disk.Directory} is full. Free some space, or this node will leave the cluster when a write fails.");
+            _log.Warning($"The file system that holds {disk.Directory} is full. Free some space, or this node will leave the cluster when a write fails.");
         }
 
         var path = isReported ? null : disk.Directory;

@@ -12,7 +12,7 @@ public static class DivergenceErrors
 
     /// <summary>The error of a node that discards its log.</summary>
     public const string FromMajority =
-        "This node's cluster state (CIB) differs from that of most nodes. The node takes no actions until it has copied theirs, which is automatic.";
+        "This node's cluster state (CIB) differs from that of most nodes. The node takes no actions until it has automatically copied the CIB from those nodes.";
 
     /// <summary>True if a log line is one of these errors.</summary>
     public static bool IsReportedBy(string text) => text.StartsWith(OfLog, StringComparison.Ordinal)

@@ -293,7 +293,7 @@ internal static class FormationMachine
         };
         if (!FormationChecks.MayClose(state, promising))
         {
-            step.Log(LogLevel.WarningLevel, "Too few nodes responded to form a cluster membership with quorum. Retrying.");
+            step.Log(LogLevel.WarningLevel, "The cluster cannot reach quorum, because too few nodes responded. Retrying.");
             return Gather(step, state, promising.View);
         }
 

@@ -299,7 +299,7 @@ public sealed record ReplicaState
     public EpochState Epoch => (Phase, Disk) switch
     {
         (not ReplicaPhase.Working, DiskState.Failed) => new EpochState.Inactive(
-            "This node cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the disk of /var/lib/ha and 'journalctl -u ha'.", IsQuorateNow, InactiveSince),
+            "This node cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the file system that holds /var/lib/ha, and run 'journalctl -u ha'.", IsQuorateNow, InactiveSince),
         (not ReplicaPhase.Working, DiskState.Lost) => new EpochState.Inactive(
             "The cluster state (CIB) on this node's disk was damaged or lost. The node does not count toward quorum until it has received a copy from another node.", IsQuorateNow,
             InactiveSince),

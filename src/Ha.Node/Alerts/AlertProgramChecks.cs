@@ -34,5 +34,5 @@ internal static class AlertProgramChecks
     private static string? Problem(string program) => !Environment.IsPrivilegedProcess ? null
         : StatWithTimeout.Try(program, () => ScriptSecurity.Problem([Path.GetFullPath(program)]), out var problem)
         ? problem
-        : "its file system does not respond";
+        : "the program's file system does not respond";
 }

@@ -58,6 +58,6 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
         }
 
         log(
-            LogLevel.WarningLevel, PlainText.Line(text) + (more == 0 ? "" : $" ({more} more denials were not logged)"));
+            LogLevel.WarningLevel, PlainText.Line(text) + (more == 0 ? "" : $" ({more} more denied requests from this user were not logged)"));
     }
 }

@@ -74,12 +74,12 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 ReplyJson.Default.PlanReply),
             GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
                 context, ExitCode.Refused,
-                $"This would also stop or move {string.Join(", ", disturbed)}. To accept that, add '--allow {string.Join(' ', disturbed)}' or '--yes'."),
+                $"This command would also stop or move {string.Join(", ", disturbed)}. To accept that, add '--allow {string.Join(' ', disturbed)}' or '--yes'."),
             GuardVerdict.Unreachable unreachable => Refuse(
                 context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To request it anyway, add '--yes'."),
             _ when !wanted.IsConfirmed && DisruptionPrompt.WithoutDaemon(cib, change, time) is [var name, ..] => Refuse(
                 context, ExitCode.Refused,
-                $"This change would get {name} fenced, because ha is not running there. Start ha on that node first, or add '--yes'."),
+                $"This change would cause {name} to be fenced, because ha is not running there. Start ha on that node first, or add '--yes'."),
             _ => changes.Propose(context, change),
         });
     }

@@ -114,7 +114,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         catch (OperationCanceledException)
         {
             process.Kill();
-            return (null, $"the simulation did not finish within {s_timeout.TotalMinutes:0} minutes");
+            return (null, $"the failure simulation ('ha rehearse') did not finish within {s_timeout.TotalMinutes:0} minutes");
         }
     }
 
@@ -122,5 +122,5 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         output.StartsWith('{') && JsonSerializer.Deserialize(output, ReplyJson.Default.ErrorReply) is { Text: var text }
             ? text
             : error.Trim() is { Length: > 0 } lines ? lines.Split('\n')[0]
-            : string.Create(CultureInfo.InvariantCulture, $"the simulation exited with status {code}");
+            : string.Create(CultureInfo.InvariantCulture, $"the failure simulation ('ha rehearse') exited with status {code}");
 }

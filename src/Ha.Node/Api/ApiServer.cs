@@ -164,7 +164,7 @@ internal sealed class ApiServer : IAsyncDisposable
             case StatusCodes.Status404NotFound:
                 await Refuse(
                     context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                    $"There is no {path}. The valid paths are {string.Join(", ", ApiRoutes.Paths)}.");
+                    $"The API has no path {path}. The valid paths are {string.Join(", ", ApiRoutes.Paths)}.");
                 break;
             case StatusCodes.Status405MethodNotAllowed:
                 await Refuse(

@@ -37,7 +37,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
             // This call reads files or may block for a long time, so the daemon refuses it. The client (ha-front) then
             // runs the full ha executable, which has the caller's file permissions.
             await ApiServer.Refuse(
-                context, StatusCodes.Status409Conflict, ExitCode.BadData, "The API does not run Pacemaker tool commands that read files or wait. Run the tool on the command line instead.");
+                context, StatusCodes.Status409Conflict, ExitCode.BadData, "The API does not run Pacemaker tool commands that read files or can block for a long time. Run the tool on the command line instead.");
             return;
         }
 

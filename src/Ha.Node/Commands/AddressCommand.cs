@@ -56,7 +56,7 @@ internal static class AddressCommand
         var (call, text) = (session.Call, SetupSteps.Describe(changed));
         if (With(session.NodeList, changed) == session.NodeList)
         {
-            return ClusterCommands.Unchanged(call, session.NodeList, $"The cluster already uses {text}.");
+            return ClusterCommands.Unchanged(call, session.NodeList, $"The node addresses are already set to {text}.");
         }
 
         if (NodeListChecks.FirstErrorOfNew(With(session.NodeList, changed)) is { Length: > 0 } error)
@@ -81,7 +81,7 @@ internal static class AddressCommand
             if (HostRequests.Problems(await session.Ask(check)) is { Length: > 0 } problem)
             {
                 return call.Fail(
-                    ExitCode.Refused, $"{problem} Add the new address to {node.Name} first, and keep the old one for now. "
+                    ExitCode.Refused, $"{problem} Add the new address to a network interface of {node.Name} first, and keep the old one for now. "
                         + "Alternatively, stop ha on that host, change its address, and run this command there.");
             }
         }
@@ -93,7 +93,7 @@ internal static class AddressCommand
                 : MemberRequestRules.SetAddresses(session.Cib, session.Members, next.ToMembers(), session.Reason));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would change the addresses to {text}."
-            : $"The cluster now uses {text}. " + (offline.Count > 0
+            : $"Changed the node addresses to {text}. " + (offline.Count > 0
                 ? $"Run the same command on {string.Join(", ", offline)} before you start ha there. {Apply}"
                 : $"Check 'ha status' before you remove the old address from the host. "
                     + $"If the old and new addresses are in one IPv4 subnet, first run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, or the kernel removes both. {Apply}"));
@@ -121,7 +121,7 @@ internal static class AddressCommand
             : answers.FirstOrDefault(answer => answer.State == HostAnswer.NotMember) is { } removed ? removed.Problem()
             : own?.Addresses.FirstOrDefault(address =>
                 !IPAddress.IsLoopback(address) && !LocalAddresses.All().Contains(address)) is { } missing
-            ? $"This host does not have the address {missing}. Configure it first."
+            ? $"This host does not have the address {missing}. Configure it on a network interface first."
             : !isAlone && With(newest, changed.FindAll(node => node != own)) != newest
             ? "Other nodes are running, but ha on this host is stopped or has no quorum, so only this host's address can be changed here. To change another node's address, run the command on a node with quorum."
             : "";
@@ -141,7 +141,7 @@ internal static class AddressCommand
         }
 
         return session.Done($"{settings.NodesFile} now lists {SetupSteps.Describe(changed)}. "
-            + (isAlone ? "No other node is reachable, so run the same command on each of them. " : "")
+            + (isAlone ? "No other node is reachable, so run the same command on every other node. " : "")
             + $"Start ha on this host if it is stopped. {Apply}");
     }
 }

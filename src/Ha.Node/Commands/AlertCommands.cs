@@ -13,7 +13,7 @@ internal static class AlertCommands
 {
     public static void AddTo(RootCommand root)
     {
-        var name = Arguments.Name("name", "Test only this alert");
+        var name = Arguments.Name("name", "The name of the alert to test (default: all alerts)");
         name.Arity = ArgumentArity.ZeroOrOne;
         name.CompletionSources.Clear();
         var test = new Command("test", "Send a test alert to every recipient from this node")

@@ -111,7 +111,7 @@ internal static class BackupCommands
             call.Print(
                 new BackupReply { File = Path.GetFullPath(path), Revision = cib.Revision },
                 ReplyJson.Default.BackupReply,
-                reply => $"Saved revision {reply.Revision} and the files and secrets of {state.Node} to {path}.\n");
+                reply => $"Saved configuration revision {reply.Revision} and the files and secrets of {state.Node} to {path}.\n");
             return ExitCode.Ok;
         });
         return command;

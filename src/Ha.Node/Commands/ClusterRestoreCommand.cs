@@ -26,7 +26,7 @@ internal static class ClusterRestoreCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());
-        var command = new Command("restore", "Recreate a lost cluster from a backup, starting on this empty host")
+        var command = new Command("restore", "Recreate a lost cluster from a backup, with this host as its first node. The host must not be in a cluster")
         {
             file, nodes, config, dryRun, yes,
         };

@@ -33,7 +33,7 @@ internal static class FenceCommands
 
     private static Command Targets()
     {
-        var (node, file) = (Node("Show only this node"), File());
+        var (node, file) = (Node("Show only the devices that fence the named node"), File());
         var command = new Command("targets", "Show which devices fence each node, in which order, and how long that can take")
         {
             node, file,
@@ -49,7 +49,7 @@ internal static class FenceCommands
 
     private static Command Levels()
     {
-        var (node, file) = (Node("Show only the fencing levels of this node"), File());
+        var (node, file) = (Node("Show only the fencing levels of the named node"), File());
         var command = new Command("levels", "Show the fencing levels and their targets") { node, file };
         command.SetAction((parsed, cancel) => WithCib(parsed, node, file, cancel, (call, found, only) =>
         {
@@ -62,7 +62,7 @@ internal static class FenceCommands
 
     private static Command History()
     {
-        var node = Node("Show only the fencing of this node");
+        var node = Node("Show only the fencing history of the named node");
         var command = new Command("history", "Show which nodes were fenced, when, by which device and why") { node };
         command.SetAction((parsed, cancel) => WithCib(parsed, node, null, cancel, (call, found, only) =>
         {
@@ -77,7 +77,7 @@ internal static class FenceCommands
 
     private static Command Test()
     {
-        var (node, file) = (Node("Test only the devices that fence this node"), File());
+        var (node, file) = (Node("Test only the devices that fence the named node"), File());
         var command = new Command("test", "Query every fence device from this host for the power state of its targets, without fencing")
         {
             node, file,

@@ -35,7 +35,7 @@ internal static class FileCommands
 
     private static Option<string[]> AllowEnvironment() => new("--allow-env")
     {
-        Description = "Allow the file to use these environment variables",
+        Description = "Allow the configuration file to read these environment variables",
         AllowMultipleArgumentsPerToken = true,
     };
 
@@ -228,5 +228,5 @@ internal static class FileCommands
     }
 
     private static void Report(Invocation call, string path, ClusterFile read, bool always) =>
-        DiagnosticsText.Print(call, path, read.Diagnostics, always, $"Run 'ha apply {path} --dry-run' to preview it.");
+        DiagnosticsText.Print(call, path, read.Diagnostics, always, $"Run 'ha apply {path} --dry-run' to preview the changes.");
 }

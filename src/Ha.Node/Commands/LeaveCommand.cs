@@ -115,7 +115,7 @@ internal static class LeaveCommand
         call.Note($"This host has left the cluster{(isDisabled ? ", and ha.service is disabled" : "")}. The cluster's files are now in {directory}. "
             + (IsRemoved() || !isListed
                 ? $"Delete any mention of {settings.Name} from cluster.conf before the next 'ha apply'."
-                : $"No other node confirmed the removal. If the cluster still exists, run 'ha node remove {settings.Name}' there."));
+                : $"No other node confirmed the removal. If the cluster still exists, run 'ha node remove {settings.Name}' on one of its nodes."));
         return ClusterCommands.PrintMembership(call, new NodeList(), []);
     }
 

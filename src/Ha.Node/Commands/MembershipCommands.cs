@@ -84,7 +84,8 @@ internal static class MembershipCommands
             if (session.Cib.Configuration.Nodes.Any(
                 one => one.Name == name && BooleanText.IsTrue(one.Attributes.EffectiveValue("standby"))))
             {
-                session.Call.Note($"Warning: {name} is drained, but the new host will not be. To keep resources away from it, set 'nodes.{name}.attributes.standby = true' and run 'ha apply' before it joins.");
+                session.Call.Note($"Warning: {name} is drained (in standby), but its replacement host will not be. To keep resources off the new host, "
+                    + $"set 'nodes.{name}.attributes.standby = true' and run 'ha apply' before it joins.");
             }
 
             var code = await Remove(session, name);
@@ -94,7 +95,8 @@ internal static class MembershipCommands
                     : session.Done($"Would remove {name}, and add {SetupSteps.Describe([node])}, which has no quorum vote until it has joined.");
             }
 
-            session.Call.Note($"Removed the old {name}. Resources can move to the new host as soon as it joins. Before it joins, update its fence device and run 'ha apply', which also restores the node's attributes.");
+            session.Call.Note($"Removed the old host of node {name}. Resources can move to the new host as soon as it joins. "
+                + "Before it joins, update its fence device and run 'ha apply', which also restores the node's attributes.");
             return await AddLearner(session, node, old.WantedVotes ?? old.Votes, wasWitness);
         }));
     }

@@ -39,7 +39,7 @@ internal static class SecretCommands
         var name = Arguments.Name("name", "The secret's name, as in secret://NAME");
         name.CompletionSources.Clear();
         var (state, dryRun) = (State(), Arguments.DryRun());
-        var local = new Option<bool>("--local") { Description = "Change only this node's own value, which overrides the cluster-wide one" };
+        var local = new Option<bool>("--local") { Description = "Change the secret only on this node. A node-local value overrides the cluster-wide one" };
         var all = new Option<bool>("--all-nodes") { Description = "Also override values that were set on individual nodes with --local" };
         command.Add(name);
         Array.ForEach<Option>([local, all, state, dryRun], command.Add);

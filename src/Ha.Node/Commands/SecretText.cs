@@ -23,7 +23,7 @@ internal static class SecretText
             : $"{(request.IsDryRun ? "Would store" : "Stored")} the secret {name} on {where}.";
         if (!hasDaemon && !request.IsLocal)
         {
-            yield return $"The ha daemon is stopped or is an older version. Repeat the command on each node, or run '{command} --all-nodes' when the daemon is running.";
+            yield return $"The other nodes are unchanged, because the ha daemon is stopped or is an older version. Repeat the command on each node, or run '{command} --all-nodes' when the daemon is running.";
         }
         else if (isLocal && !request.IsLocal && answers.Count == 1)
         {

@@ -87,7 +87,9 @@ internal static class StopCommands
         var code = session.IsDryRun ? ExitCode.Ok : await Mark(session, session.Present, null, reason);
         code = session.IsDryRun || code != ExitCode.Ok ? code
             : await session.Commit(() => new MemberDecision(new CibChange.SetProperty(StopAll, null, reason), ""));
-        return code == ExitCode.Ok ? session.Done("Canceling the cluster stop starts the resources again.") : code;
+        return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
+            ? "Would cancel 'ha cluster stop' and start the resources again."
+            : "Canceled 'ha cluster stop'. The cluster starts the resources again.");
     }
 
     private static async Task<string> Refusal(MemberSession session, bool isDissolving)
@@ -196,7 +198,7 @@ internal static class StopCommands
 
         var answers = await session.Ask(
             new HostRequest(isDissolving ? HostRequestKind.Dissolve : HostRequestKind.Stop) { Nodes = ready });
-        var advice = isDissolving ? "Run 'ha cluster leave' there." : "Run 'systemctl stop ha' there.";
+        var advice = isDissolving ? "Run 'ha cluster leave' on each node named above." : "Run 'systemctl stop ha' on each node named above.";
         if (HostRequests.Problems(answers) is { Length: > 0 } problems)
         {
             return call.Fail(ExitCode.NotAchieved, $"All resources are stopped, but ha did not stop everywhere. {problems} {advice}");

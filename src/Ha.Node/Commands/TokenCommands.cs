@@ -33,14 +33,14 @@ internal static class TokenCommands
         var (name, state) = (Name("The user's name, which is recorded in events"), State());
         var role = new Option<string>("--role")
         {
-            Description = "Set the role: viewer, operator or admin",
+            Description = "Set the user's role: viewer, operator or admin",
             DefaultValueFactory = _ => "viewer",
         };
         role.AcceptOnlyFromAmong("viewer", "operator", "admin");
-        var length = Arguments.DurationOption("--for", "Set the lifetime, up to ten years (default 90d)", Arguments.MaxDays);
+        var length = Arguments.DurationOption("--for", "Set how long the token is valid, up to ten years (default 90d)", Arguments.MaxDays);
         var same = new Option<bool>("--same") { Description = "Reuse a token that was created on another node, reading it from standard input" };
         var dryRun = Arguments.DryRun();
-        var command = new Command("add", "Create a token and show it once") { name, role, length, same, state, dryRun };
+        var command = new Command("add", "Create a sign-in token for the web UI and print it. It cannot be shown again") { name, role, length, same, state, dryRun };
         command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
             var (whose, span) =

@@ -94,11 +94,11 @@ internal static class WebCommand
             new WebReply { Address = entrance.Address }, ReplyJson.Default.WebReply, reply => reply.Address + "\n");
         if (!call.Json)
         {
-            call.Note($"Your role is {access.Role}. The URL works once, within {WebLimits.KeyTimeout.TotalMinutes:0} minutes. Press Ctrl-C to stop the web UI.");
+            call.Note($"Your role is {access.Role}. The URL works once, and expires in {WebLimits.KeyTimeout.TotalMinutes:0} minutes. Press Ctrl-C to stop the web UI.");
             if (Environment.GetEnvironmentVariable("SSH_CONNECTION") is { Length: > 0 })
             {
                 port = entrance.Port;
-                call.Note($"To reach it from your workstation, first run 'ssh -N -L {port}:127.0.0.1:{port} {Environment.MachineName}' there.");
+                call.Note($"To reach the web UI from your workstation, first run 'ssh -N -L {port}:127.0.0.1:{port} {Environment.MachineName}' there.");
             }
         }
 

@@ -157,10 +157,10 @@ internal sealed class HostService : IDisposable
             return Ok();
         }
 
-        var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, "it ran ha cluster leave");
+        var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, "'ha cluster leave' was run on that node");
         return decision.Change is not { } change ? Failed(decision.Refusal)
             : await _node.Propose(change, name, ApiLimits.ChangeDeadline, cancel) is ChangeOutcome.Ok ? Ok()
-            : Failed("The cluster did not confirm the removal. Check 'ha status'.");
+            : Failed("The cluster did not confirm the removal of the node. Check 'ha status'.");
     }
 
     // A child process collects the report, so that a long journal does not stay in the daemon's memory.

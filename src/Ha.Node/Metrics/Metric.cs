@@ -22,7 +22,7 @@ internal static class ClusterMetrics
         "ha.spare_nodes", "Number of other nodes that a resource could fail over to");
 
     public static readonly Metric Quorate = new("ha.quorate", "1 if this node has quorum");
-    public static readonly Metric Votes = new("ha.votes", "Quorum votes: expected, present, needed");
+    public static readonly Metric Votes = new("ha.votes", "Number of quorum votes, by the 'type' label: expected, present, or needed for quorum");
     public static readonly Metric MemberUp = new("ha.member.up", "1 if the node is a cluster member");
     public static readonly Metric NodeInfo = new("ha.node.info", "State and ha version of a node, as labels (always 1)");
     public static readonly Metric NodeDrained = new("ha.node.drained", "1 if the node is drained (in standby)");

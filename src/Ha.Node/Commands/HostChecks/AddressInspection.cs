@@ -31,7 +31,7 @@ internal static class AddressInspection
     {
         if (state.Problem(address.AddressFamily).Split("; ") is [var problem, var fix])
         {
-            yield return new HostFinding("HA2186", $"{address} cannot be advertised, because {problem}", fix);
+            yield return new HostFinding("HA2186", $"{address} cannot be advertised over BGP, because {problem}", fix);
         }
 
         var sessions = state.Sessions.Where(one => one.Families.Contains(address.AddressFamily)).ToList();

@@ -48,13 +48,13 @@ internal static class DrbdInspection
             // DRBD 9's own quorum gives the same protection.
             yield return new HostFinding(
                 Code, $"{name} has no fencing policy, so outdated data can be promoted after DRBD's link has failed",
-                "write 'fencing resource-and-stonith;' in its disk section (net section in DRBD 9), and set the fence-peer and unfence-peer handlers");
+                "write 'fencing resource-and-stonith;' in the DRBD resource's disk section (net section in DRBD 9), and set the fence-peer and unfence-peer handlers");
         }
     }
 
     private static IEnumerable<HostFinding> OfHandler(string resource, string handler, string command)
     {
-        var fix = $"write {handler} \"PATH={Tools}:$PATH /usr/lib/drbd/crm-{handler}.9.sh\"; in its handlers section";
+        var fix = $"write {handler} \"PATH={Tools}:$PATH /usr/lib/drbd/crm-{handler}.9.sh\"; in the DRBD resource's handlers section";
         if (command.Trim().Length == 0)
         {
             yield return new HostFinding(Code, $"{resource} has a fencing policy, but no {handler} handler", fix);

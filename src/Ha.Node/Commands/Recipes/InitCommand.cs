@@ -30,7 +30,7 @@ internal sealed class InitCommand
     private readonly Option<string[]> _parameters = new("--param") { Description = "Set a parameter of the database or virtual machine (repeatable)", HelpName = "NAME=VALUE" };
     private readonly Option<string?> _fence = new("--fence")
     {
-        Description = $"Fence nodes with this agent, with 'watchdog', or with 'none' in a test cluster (default: {RecipeFencing.DefaultAgent})",
+        Description = $"Use this fence agent, or 'watchdog' for watchdog fencing, or 'none' to disable fencing in a test cluster (default: {RecipeFencing.DefaultAgent})",
         HelpName = "AGENT",
     };
 
@@ -183,7 +183,7 @@ internal sealed class InitCommand
         var argument = path == ClusterFileInput.DefaultPath ? "" : $" {path}";
         var test = request.Recipe.Test.Replace("ADDRESS", request.Address?.Split('/')[0] ?? "ADDRESS", StringComparison.Ordinal);
         draft.Steps.Add($"Run 'ha apply{argument}'. It checks the file and shows the changes."
-            + (cib.Configuration.Resources.IsEmpty ? "" : " The file replaces the cluster's current resources."));
+            + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources."));
         if (request.Fence is not ("none" or "watchdog"))
         {
             draft.Steps.Add("Run 'ha fence test' on every node. It checks the fence devices and switches nothing off.");

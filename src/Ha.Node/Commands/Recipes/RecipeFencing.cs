@@ -40,7 +40,7 @@ internal static class RecipeFencing
         var isPerNode = isBmc || request.FenceParameters.Any(one => one is { Node: not null, Name: not Plug });
         if (!isPerNode && !request.Nodes.All(node => request.FenceParameters.Any(one => one.Node == node)))
         {
-            draft.Steps.Add("Check target-map in the file. It assumes that the fence device knows each host by its node name.");
+            draft.Steps.Add("Check target-map in the generated file. The map assumes that the fence device knows each host by its node name.");
         }
 
         var shared = Shared(request, agent, isBmc, isPerNode, draft);

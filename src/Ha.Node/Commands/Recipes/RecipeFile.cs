@@ -19,7 +19,7 @@ internal static class RecipeFile
             _ => Database(request, draft),
         };
         var threshold = recipe.Name is "postgresql" or "mariadb" or "redis"
-            ? "# Do not set migration-threshold. A refused promotion counts as a failure, and could then stop a healthy replica."
+            ? "# Do not set migration-threshold. When the agent refuses to promote a replica, that counts as a failure, so a threshold could stop a healthy replica."
             : "migration-threshold = 3     # Move to another node after three failures.";
         var fencing = RecipeFencing.Of(request, draft);
         draft.Steps.AddRange(recipe.Steps.Select(step => step.Replace("UNIT", unit ?? "UNIT", StringComparison.Ordinal)));
@@ -67,7 +67,7 @@ internal static class RecipeFile
 
     private static string Unit(string id, string? unit, RecipeDraft draft) => $$"""
           {{id}} {
-            agent = {{draft.Value(unit is null ? null : $"systemd:{unit}", "\"systemd:UNIT\" for the service's unit", "--unit UNIT")}}
+            agent = {{draft.Value(unit is null ? null : $"systemd:{unit}", "\"systemd:UNIT\", where UNIT is the service's systemd unit", "--unit UNIT")}}
             op {
               start { timeout = 100s }    # Longer than systemd's own default of 90s.
               stop { timeout = 100s }     # If a stop fails or times out, the node is fenced.
@@ -178,14 +178,14 @@ internal static class RecipeFile
         {
             "redis" =>
             [
-                ("password", "secret://redis", "The same as requirepass in redis.conf."),
+                ("password", "secret://redis", "This password must match requirepass in redis.conf."),
                 ("accept_loss", "true", "A failover can lose writes that the client did not confirm with the Redis command WAIT."),
             ],
             "postgresql" => [("pgdata", null, ""), ("replication_password", "secret://replicator", "")],
             _ => [("replication_password", "secret://replicator", "")],
         };
         values.Add(request.Nodes.Count > 2
-            ? ("when_alone", "wait", "Acknowledge no writes while no replica is connected.")
+            ? ("when_alone", "wait", "The primary acknowledges writes only while a replica is connected.")
             : ("when_alone", "go-on", "Keep accepting writes without a replica. They then exist on one node only."));
         return Parameters(values, "the data directory", request, draft);
     }
