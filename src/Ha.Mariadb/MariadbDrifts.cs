@@ -126,7 +126,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
         }
 
         _startedWith ??= (server.Process.Id, programs.StartedWith ?? options);
-        RestartReason = options.SequenceEqual(_startedWith.Value.Options) ? "" : "the configuration files were changed";
+        RestartReason = options.SequenceEqual(_startedWith.Value.Options) ? "" : "the configuration files were changed after the database server started";
         return MariadbInspection.BinlogFilter(_startedWith.Value.Options);
     }
 

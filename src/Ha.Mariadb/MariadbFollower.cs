@@ -204,7 +204,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (!isBeginning && marker.Era >= era - 1)
         {
             Divergence = new Divergence(
-                $"the server has transactions up to GTID sequence number {status.Number}, but {record.Primary} was promoted at sequence number {record.Reached.Lsn}");
+                $"the server has transactions up to GTID sequence number {status.Number}, but {record.Primary} was promoted at sequence number {record.Reached.Lsn}, so the two servers have diverged");
             return;
         }
 

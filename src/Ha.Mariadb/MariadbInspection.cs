@@ -123,7 +123,7 @@ public static class MariadbInspection
         {
             DataKind.Marked => "",
             DataKind.Unmarked when files.Source is { UsesGtids: false } plain =>
-                $"{settings.Data} has a replica of {SafeText.Of(plain.Host)} that does not use GTIDs, so the cluster treats it as a different database, and no server is promoted "
+                $"{settings.Data} has a replica of {SafeText.Of(plain.Host)} that does not use GTIDs. The cluster therefore treats the replica's data as a different database, and no server is promoted "
                 + "until you run 'ha db adopt'. To avoid that, first run this SQL on the replica: stop slave; change master to master_use_gtid = slave_pos; start slave",
             DataKind.Unmarked => files.ConfiguredSource is { } source
                 ? DataPlans.Replica(settings.Data, SafeText.Of(source))

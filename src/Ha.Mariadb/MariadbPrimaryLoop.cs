@@ -96,7 +96,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         [
             await SetWaiting(view, status, cancel),
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
-            lineageError.Length > 0 ? $"replicas cannot connect, because the primary could not share its GTIDs with the other nodes: {lineageError}" : "",
+            lineageError.Length > 0 ? $"replicas cannot connect, because the resource agent could not send the primary's GTID history to the other nodes: {lineageError}" : "",
             wasHolding ? "the primary refuses writes until a replica has a copy of its data"
                 : status.IsReadOnly ? "the primary was made read-only outside the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
@@ -200,7 +200,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
         else if (voters.Find(one => one.ReachedPoint >= stuck.Point) is { } voter)
         {
-            server.Log($"letting a waiting commit complete, because {voter.Node} has received it but sent no semi-sync acknowledgment");
+            server.Log($"letting a waiting commit complete, because the replica {voter.Node} has received the transaction but sent no semi-sync acknowledgment");
             await server.Execute(release, cancel);
         }
     }

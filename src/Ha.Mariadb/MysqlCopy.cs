@@ -128,7 +128,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
                 && requestIds.Split(',').Contains(requestId))
             {
                 return tables.Length == 0 ? ""
-                    : $"a copy of {primary} would lack the rows of {tables}, because MySQL clones only InnoDB tables. On that server, run 'set sql_log_bin = 0; alter table ... engine = InnoDB'";
+                    : $"a copy of {primary} would lack the rows of {tables}, because MySQL clones only InnoDB tables. On {primary}, run for each table: 'set sql_log_bin = 0; alter table ... engine = InnoDB'";
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);
@@ -170,7 +170,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log($"killing the server, because it might otherwise report commits to clients as successful that no replica has received: {error}");
+            server.Log($"killing the server, so that clients do not see a commit succeed that no replica has received. Ending the commits that wait for a replica failed: {error}");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 

@@ -137,7 +137,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
         {
             _threads = null;
             server.Log($"applied the relay log up to {status.Applied}"
-                + (status.Source?.ApplyError is { Number: not 0 } failure ? $". The rest cannot be applied ({failure.Text})" : ""));
+                + (status.Source?.ApplyError is { Number: not 0 } failure ? $". The rest of the relay log cannot be applied ({failure.Text})" : ""));
         }
     }
 }

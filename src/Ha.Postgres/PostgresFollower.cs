@@ -376,7 +376,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         {
             // pg_rewind changes nothing, and writes no backup label, if the WAL ends before the new timeline begins.
             // But crash recovery has just ended that WAL with a checkpoint where the primary has other records.
-            error = $"the data is older than it was when {primary} was promoted, as after a rollback of the disk, and pg_rewind cannot repair that";
+            error = $"this node's data is older than it was when {primary} was promoted (its disk may have been restored from a snapshot), and pg_rewind cannot repair that";
             _damaged = new Divergence(error);
         }
 

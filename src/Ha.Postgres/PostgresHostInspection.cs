@@ -141,7 +141,7 @@ public static class PostgresHostInspection
         : Directory.GetFileSystemEntries(directory, "patroni*.service").Select(path => SafeText.Of(Path.GetFileName(path)))
             .Order(StringComparer.Ordinal).Select(unit => new HostFinding(
                 OtherStarter, $"systemd starts {unit} at boot, and Patroni could then start or promote this server outside the cluster's control",
-                $"if it manages this database, pause Patroni, and run 'systemctl disable --now {unit}' and 'systemctl mask {unit}'"));
+                $"if Patroni manages this database, pause Patroni, and run 'systemctl disable --now {unit}' and 'systemctl mask {unit}'"));
 
     private static async Task<ValueList<HostFinding>> Version(
         PostgresDataDirectory dataDirectory, PostgresSettings settings, ServerAccount account, CancellationToken cancel)

@@ -39,7 +39,7 @@ public sealed record PostgresSettings
                 Name = "when_alone", IsReloadable = true, Type = "select", Default = "wait", Words = ["wait", "go-on"],
                 ShortDescription = "Whether commits block (wait) or continue (go-on) when too few standbys are connected",
             },
-            new AgentParameter { Name = "max_loss", IsReloadable = true, Type = "integer", ShortDescription = "The bytes of WAL that a failover may lose under asynchronous replication" },
+            new AgentParameter { Name = "max_loss", IsReloadable = true, Type = "integer", ShortDescription = "The maximum amount of WAL, in bytes, that a failover may lose when commits do not wait for a standby" },
             new AgentParameter
             {
                 Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],

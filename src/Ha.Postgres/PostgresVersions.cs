@@ -34,7 +34,7 @@ public static class PostgresVersions
         : major == 0 ? "PG_VERSION does not contain a version number"
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"it is from PostgreSQL {major}, but ha:postgresql supports {Oldest} to {Newest}{(major < Oldest ? "; upgrade it with pg_upgrade" : "")}");
+            $"the data directory is from PostgreSQL {major}, but ha:postgresql supports {Oldest} to {Newest}{(major < Oldest ? "; upgrade it with pg_upgrade" : "")}");
 
     /// <summary>True if this version's pg_rewind supports <c>--config-file</c>.</summary>
     public static bool CanRewindWithConfig(int major) => major >= RewindsWithConfig;

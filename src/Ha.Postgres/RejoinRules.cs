@@ -16,6 +16,6 @@ public static class RejoinRules
             (_, null) => ("waiting for a primary", null),
             (DataState.PrimaryAtRest, { Fork: > 0 } up) when checkpoint < up.Fork => ("", null),
             (_, { IsReady: false }) => ("waiting for the primary's first checkpoint after its promotion, which pg_rewind needs", null),
-            _ => ("", new Divergence("the server was the primary, and may have WAL that the new primary lacks") { CanRewind = true }),
+            _ => ("", new Divergence("this node's server was the primary, and may have WAL that the new primary lacks") { CanRewind = true }),
         };
 }

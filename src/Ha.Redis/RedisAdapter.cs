@@ -181,7 +181,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             Problem = role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
             Drifts = await FindDrifts(role, status, config, cancel),
-            RestartReason = config.IsSameAs(server.Config) ? "" : "the configuration file was changed",
+            RestartReason = config.IsSameAs(server.Config) ? "" : "the configuration file was changed after the Redis server started",
         };
     }
 

@@ -84,7 +84,7 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
         FinalFile.Parse(Read(FinalFile.FileName)) is not { } final || final.Offset != Marker?.Offset
         || Current(config, final.Kind, final.Offset) is not { } now ? (false, "")
         : now.Name != final.Name && account.Impersonate(() => Path.Exists(PathOf(final.Name)))
-            ? (false, SafeText.Of($"the latest data is in {PathOf(final.Name)}, but the configuration names {now.Name}, which is older. "
+            ? (false, SafeText.Of($"the latest data is in {PathOf(final.Name)}, but the Redis configuration names the older file {now.Name}. "
                 + $"Restore the previous file name in the Redis configuration, or move {now.Name} away and rename {final.Name} to {now.Name}"))
         : (now.Bytes < final.Bytes, "");
 
@@ -118,7 +118,7 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     /// <summary>Returns a warning if the ACL file has the users with which replicas connect, otherwise empty.</summary>
     public string SavedReplicaUsers(RedisConfig config) => config.Value("aclfile") is { Length: > 0 } file
         && Read(file).Split('\n').Any(line => line.StartsWith($"user {RedisServer.UserOf("")}", StringComparison.Ordinal))
-            ? SafeText.Of($"ACL SAVE has saved the cluster's replication users in the ACL file, so a server that is started by hand could overwrite the data of its replicas. "
+            ? SafeText.Of($"ACL SAVE has saved the cluster's replication users in the ACL file, so replicas could log in to a server that is started by hand, and have their data overwritten. "
             + $"In {file}, remove the lines that begin with 'user ha-'")
             : "";
 

@@ -33,7 +33,7 @@ public static class RedisHostInspection
     public const string OtherDirectory = "HA2177";
 
     private const string RewrittenText =
-        "CONFIG REWRITE has saved the agent's settings in the Redis configuration file, so a server that is started by hand could overwrite the data of its replicas";
+        "CONFIG REWRITE has saved the agent's settings in the Redis configuration file, so replicas could log in to a server that is started by hand, and have their data overwritten";
 
     private const string RewrittenLines = "the lines that begin with 'user ha-', 'replicaof', 'masteruser' and 'min-replicas-to-write'";
 
@@ -110,8 +110,8 @@ public static class RedisHostInspection
         var config = account.Impersonate(() => RedisConfig.Read(settings.ConfigFile, RedisConfig.LinesOf));
         var files = new RedisDataDirectory(settings.Data, account);
         return files.Marker is not null ? "" : files.DataFiles(config) is [_, ..] names
-            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (a file without keys does not count as data)")
-            : IsRunning(settings, account) ? DataPlans.Filled($"the server that runs in {settings.Data}", "no snapshot yet, but may have keys in memory")
+            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (if these files contain no Redis keys, the cluster treats this node as empty)")
+            : IsRunning(settings, account) ? DataPlans.Filled($"the running Redis server with the data directory {settings.Data}", "no RDB snapshot yet, but may have keys in memory")
             : DataPlans.Empty(settings.Data);
     }
 

@@ -38,7 +38,11 @@ public sealed record RedisSettings
                 Name = "tls", Type = "boolean", Default = "false",
                 ShortDescription = "Accept only TLS connections on the server's port, using the certificates that the Redis configuration file names",
             },
-            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "If set to any duration, a replica that is disconnected from the primary fails the /replica health check" },
+            new AgentParameter
+            {
+                Name = "max_lag", IsReloadable = true, Type = "second",
+                ShortDescription = "If set, a replica that is disconnected from the primary fails the /replica health check. Any duration has the same effect",
+            },
         ],
         Actions =
         [

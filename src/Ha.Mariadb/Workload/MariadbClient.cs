@@ -97,7 +97,7 @@ internal sealed class MariadbClient(
         catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {
             CloseSession();
-            return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, [], isSent ? "timed out waiting for a reply" : "timed out connecting");
+            return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, [], isSent ? "timed out waiting for a reply from the database server" : "timed out connecting");
         }
         catch (MySqlException refused) when (refused.SqlState is { Length: > 0 } && refused.ErrorCode is
             MySqlErrorCode.OptionPreventsStatement or MySqlErrorCode.AccessDenied or MySqlErrorCode.NoSuchTable)
@@ -112,7 +112,7 @@ internal sealed class MariadbClient(
         {
             CloseSession();
             return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, [],
-                broken is MySqlException { Number: > 0 } error ? $"{error.Number} {error.Message}" : "the connection was lost");
+                broken is MySqlException { Number: > 0 } error ? $"{error.Number} {error.Message}" : "the connection to the database server was lost");
         }
     }
 

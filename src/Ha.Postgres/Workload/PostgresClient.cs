@@ -96,7 +96,7 @@ internal sealed class PostgresClient(PrimaryConnector connector, WorkloadPlan pl
         {
             CloseSession();
             return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, default,
-                isSent ? "timed out waiting for a reply" : "timed out connecting");
+                isSent ? "timed out waiting for a reply from the database server" : "timed out connecting");
         }
         catch (PostgresException refused)
         {
@@ -113,7 +113,7 @@ internal sealed class PostgresClient(PrimaryConnector connector, WorkloadPlan pl
         {
             CloseSession();
             return (isSent ? AttemptOutcome.Unknown : AttemptOutcome.Failed, default,
-                isSent ? "the connection was lost" : "cannot connect");
+                isSent ? "the connection to the database server was lost" : "cannot connect");
         }
 
         async Task<T> Once()

@@ -127,7 +127,7 @@ internal sealed class RedisClient(
         catch (Exception e) when (RedisServer.IsExpected(e) || e is OperationCanceledException)
         {
             CloseSession();
-            return (isSent, [], e is TimeoutException ? "timed out waiting for a reply" : isSent ? "the connection was lost" : "cannot connect");
+            return (isSent, [], e is TimeoutException ? "timed out waiting for a reply from the Redis server" : isSent ? "the connection to the Redis server was lost" : "cannot connect");
         }
     }
 

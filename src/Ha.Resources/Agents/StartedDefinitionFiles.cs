@@ -84,7 +84,7 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
         {
             // An outdated definition would be worse than none.
             File.Delete(path);
-            throw new IOException("the file cannot be written");
+            throw new IOException($"{path}.new cannot be written");
         }
     }
 

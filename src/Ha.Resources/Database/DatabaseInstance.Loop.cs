@@ -124,7 +124,7 @@ internal sealed partial class DatabaseInstance
         {
             _isRoleAssumed = found != ServerRole.Primary;
             observed = !_isRoleAssumed ? observed
-                : observed with { Failure = "the last primary was restarted as a replica, and has not been promoted again" };
+                : observed with { Failure = "this node was the last primary, but its server was restarted as a replica, and has not been promoted again" };
         }
 
         if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
@@ -254,7 +254,7 @@ internal sealed partial class DatabaseInstance
         var error = _facts.AcceptedLoss is null ? "" : await MarkUnchecked(own, _facts.Cluster.Nodes, cancel);
         if (error.Length == 0 && (await _facts.CommitRecord(null, record, cancel)).Length == 0)
         {
-            await Announce("the running server was adopted as the primary without a restart", cancel);
+            await Announce("the cluster took over the running server as the primary without a restart", cancel);
         }
     }
 
@@ -319,7 +319,7 @@ internal sealed partial class DatabaseInstance
         if (KeptPaths().Except(earlier).FirstOrDefault() is { } kept)
         {
             var warning = decision.PinsOldData && !_state.IsRecloning
-                ? ". That data may have writes that the primary lacks, so it is kept until you run 'ha db purge'" : "";
+                ? ". The previous data may have writes that the primary lacks, so it is kept until you run 'ha db purge'" : "";
             await Announce($"re-cloned; the previous data is in {kept}{warning}", cancel);
             await RemoveKept(RepairRules.Expired(NamesOf(earlier), needsRoom: false), cancel);
         }

@@ -16,7 +16,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_loginInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(10);
-    private static readonly DatabaseDecision s_joining = new(DatabaseAction.Wait, "the server is joining as a replica");
+    private static readonly DatabaseDecision s_joining = new(DatabaseAction.Wait, "the server is being set up as a replica");
     private static readonly DatabaseDecision s_idle = new(DatabaseAction.Wait);
 
     private readonly DatabaseServer _server;

@@ -87,7 +87,7 @@ public static class DatabaseMachine
         server.OwnLog.Length == 0 || cluster.Record is null || cluster.IsLastPrimary
             || cluster.Accepted?.Node == cluster.Self ? server : server with
             {
-                Divergence = new Divergence("a primary was run on this node's data outside the cluster, so the data may have transactions that no other node has")
+                Divergence = new Divergence("this node's server has run as a primary outside the cluster, so its data may have transactions that no other node has")
                 {
                     HasOwnWrites = true,
                 },
@@ -218,7 +218,7 @@ public static class DatabaseMachine
         if (isComparable && ((cluster.IsPrimaryUp && server is { IsReplicating: true, MayStillDiverge: false })
             || (isKnown && !server.Position!.Value.MayExceed(promotedAt))))
         {
-            return new DatabaseDecision(DatabaseAction.MarkChecked, "the server is joining as a replica");
+            return new DatabaseDecision(DatabaseAction.MarkChecked, "the server is being set up as a replica");
         }
 
         return !isKnown && server.Divergence is null ? null : Hold(

@@ -35,7 +35,7 @@ internal sealed class FailoverTimings(
 
     private async Task PublishAfterFirstCommit(long promoted)
     {
-        var text = $"promoted: data check took {Ms(_began, _chosen)}, CIB update {Ms(_chosen, _committed)}, server promotion {Ms(_committed, promoted)}";
+        var text = $"promoted: comparing the nodes' data took {Ms(_began, _chosen)}, CIB update {Ms(_chosen, _committed)}, server promotion {Ms(_committed, promoted)}";
         var before = await completed();
         var now = before;
         while (now is not null && now == before && time.GetElapsedTime(promoted) < s_commitTimeout)
@@ -50,7 +50,7 @@ internal sealed class FailoverTimings(
             return;
         }
 
-        var end = now > before ? $"first commit {Ms(promoted, time.GetTimestamp())} later" : "no client writes yet";
+        var end = now > before ? $"first commit {Ms(promoted, time.GetTimestamp())} later" : "no client has committed a write yet";
         await facts.PublishEvent($"{text}, {end}", CancellationToken.None);
     }
 

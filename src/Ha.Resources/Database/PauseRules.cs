@@ -15,7 +15,7 @@ public static class PauseRules
         var postponed = decision.Action switch
         {
             DatabaseAction.Launch or DatabaseAction.Restart => $"the server will be started {Later}",
-            DatabaseAction.Rewind => $"the data will be rewound {Later}",
+            DatabaseAction.Rewind => $"the data will be rewound to the point where it diverged from the primary {Later}",
             DatabaseAction.Clone => $"the data will be re-cloned {Later}",
             DatabaseAction.Seal or DatabaseAction.Kill =>
                 $"the server accepts writes although the cluster did not promote it, and will be made a replica {Later}. "

@@ -69,15 +69,15 @@ public static class PromotionChecks
         if (cluster.Accepted?.Node is { } chosen)
         {
             return chosen == cluster.Self
-                ? AcceptLoss($"the administrator chose the data of {chosen}", Others(cluster))
-                : new PromotionAnswer.No($"the administrator chose the data of {chosen}", $"Start the resource on {chosen}");
+                ? AcceptLoss($"the administrator chose the data of {chosen} for the new primary", Others(cluster))
+                : new PromotionAnswer.No($"the administrator chose the data of {chosen} for the new primary", $"Start the resource on {chosen}");
         }
 
         if (cluster.NeverPromotes)
         {
             return new PromotionAnswer.No(
                 $"{cluster.Self} is excluded from promotion",
-                $"To allow it, run 'ha db mark {cluster.Self} {(cluster.NeverAcknowledges ? "no-sync" : "no-promote")} --off'");
+                $"To allow its promotion, run 'ha db mark {cluster.Self} {(cluster.NeverAcknowledges ? "no-sync" : "no-promote")} --off'");
         }
 
         if (view.MissingData.Length > 0 && cluster.Accepted is null)
@@ -183,7 +183,7 @@ public static class PromotionChecks
 
         if (RollbackEvidence(view, record) is { Length: > 0 } evidence)
         {
-            return new PromotionAnswer.No(evidence, $"The disk of {own.Node} may have been restored from a snapshot. {orAccept}. To choose a node's data, run '{cluster.AdoptCommand}'");
+            return new PromotionAnswer.No(evidence, $"The disk of {own.Node} may have been restored from a snapshot. {orAccept}. To choose which node's data the cluster will serve, run '{cluster.AdoptCommand}'");
         }
 
         if (own.Trust == DataTrust.Complete)
@@ -254,7 +254,7 @@ public static class PromotionChecks
                 .Where(node => !voters.Exists(report => report.Node == node)).ToList();
             var advice = missing.TrueForAll(cluster.Members.Contains)
                 ? "Make sure that the server on one of these nodes runs, has its data and is not in maintenance mode"
-                : "Start one of these nodes";
+                : $"Start at least one of the nodes {Names(missing)}";
             return new PromotionAnswer.No(
                 $"an acknowledged transaction may exist only on {Names(missing)}", $"{advice}. {orAccept}");
         }

@@ -172,7 +172,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
 
                     if (_server.Facts.AcceptedLoss is null)
                     {
-                        return (null, $"{error}. To continue without that data, run '{view().AcceptLossCommand}'");
+                        return (null, $"{error}. To continue the promotion without the newer data, run '{view().AcceptLossCommand}'");
                     }
 
                     unreachable.Add(after.Node);

@@ -63,7 +63,7 @@ public static class ReadinessRules
             && (server.NeedsFirstCopy || server.Divergence is not null || state.IsRecloning
                 || decision.Action == DatabaseAction.Hold || DatabaseMachine.IsForeign(cluster.Record, server)))
         {
-            obstacle = $"{cluster.Self} cannot be promoted with its current data. If no node can be promoted, choose the node with the best data or a restored backup, and run '{cluster.AdoptCommand}'";
+            obstacle = $"{cluster.Self} cannot be promoted with its current data. If no node can be promoted, choose the node with the most complete data, or restore a backup. Then run '{cluster.AdoptCommand}'";
         }
 
         var problem = decision.Problem.Length > 0 ? decision.Problem : ReplicaProblem(policy, cluster, server, backlog);

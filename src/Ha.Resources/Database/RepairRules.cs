@@ -66,7 +66,7 @@ public static class RepairRules
 
         return !cause.IsRoutine
             && (history.Recloned.Count >= MaxAttempts || history.Recloned.Any(earlier => IsSame(earlier, reason)))
-                ? DatabaseMachine.Hold($"{reason}. A re-clone did not fix this, so correct the cause first", cluster)
+                ? DatabaseMachine.Hold($"{reason}. A re-clone did not fix this problem, so correct its cause before you re-clone again", cluster)
                 : Copy(state, cluster, server, now) with { Cause = state.IsRecloning ? null : cause };
     }
 

@@ -84,7 +84,7 @@ internal static class SbdInspection
         if (power > 0 && power <= wait)
         {
             yield return new HostFinding(
-                "HA2191", $"power_timeout is {power} s, so the agent gives up before the msgwait of {wait} s on {disk} has passed",
+                "HA2191", $"power_timeout is {power} s, so the fence agent gives up before the msgwait of {wait} s on {disk} has passed",
                 $"write params.power_timeout = {needed}");
         }
 

@@ -43,7 +43,8 @@ public static class DatabaseFileChecks
             && count is > 0 and < 1_000_000)
         {
             Warn(
-                "HA2119", limit.Origin, $"'{primitive.Id}': with migration-threshold = {count}, refused promotions can ban a healthy replica, and commits can then block",
+                "HA2119", limit.Origin,
+                $"'{primitive.Id}': with migration-threshold = {count}, a healthy replica can be banned from its node, because each promotion that the agent refuses counts as a failure. Commits can then block",
                 $"set meta.migration-threshold = INFINITY for '{primitive.Id}'", diagnostics);
         }
     }

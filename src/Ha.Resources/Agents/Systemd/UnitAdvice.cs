@@ -49,8 +49,8 @@ internal static class UnitAdvice
         // section.
         if (unit.FileState == "generated" && around.Starters.FirstOrDefault(IsBootTarget) is { } target)
         {
-            advice.Add($"{target.Name} starts {unit.Name} at boot, so it could run on several hosts. Remove the [Install] section from the file "
-                + $"that generates it (see 'systemctl show -p SourcePath {unit.Name}'), then run 'systemctl daemon-reload'");
+            advice.Add($"{target.Name} starts {unit.Name} at boot, so the service could run on several hosts. Remove the [Install] section from the file "
+                + $"that generates the unit (see 'systemctl show -p SourcePath {unit.Name}'), then run 'systemctl daemon-reload'");
         }
 
         foreach (var starter in starters)
@@ -73,7 +73,7 @@ internal static class UnitAdvice
 
     private static string MomentOf(string trigger) => Path.GetExtension(trigger) switch
     {
-        ".socket" => "at the first connection",
+        ".socket" => "when a client connects to the socket",
         ".timer" => "on a schedule",
         _ => "when a file changes",
     };

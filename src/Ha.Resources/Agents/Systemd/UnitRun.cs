@@ -155,7 +155,7 @@ internal sealed class UnitRun(
                 case UnitStep.Answer answer:
                     return answer;
                 case UnitStep.Submit when ++_jobs > maxJobs:
-                    return new UnitStep.Answer(1, $"{Situation}; gave up after {maxJobs} systemd jobs");
+                    return new UnitStep.Answer(1, $"{Situation}; gave up after {maxJobs} systemd jobs to {action} the unit");
                 case UnitStep.Submit submit:
                     var (asked, answerNow) = await Submit(connection, submit.Method, path);
                     if (asked is null)

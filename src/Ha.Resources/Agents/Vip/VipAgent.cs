@@ -33,12 +33,12 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         Parameters =
         [
             new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, ShortDescription = "The IPv4 or IPv6 address" },
-            new AgentParameter { Name = "cidr_netmask", Type = "integer", ShortDescription = "The prefix length, such as 24. Defaults to that of the interface's subnet" },
+            new AgentParameter { Name = "cidr_netmask", Type = "integer", ShortDescription = "The prefix length of the IP address, such as 24. Defaults to the prefix length of the interface's subnet" },
             new AgentParameter { Name = "nic", ShortDescription = "The network interface. Defaults to the one whose subnet contains the address, or to ha0 with announce = bgp" },
             new AgentParameter
             {
                 Name = "announce", Type = "select", Default = "arp", Words = ["arp", "bgp"],
-                ShortDescription = "How the network learns where the address is: by ARP and neighbor discovery, or by a route that the host's FRR or BIRD advertises",
+                ShortDescription = "How the IP address is announced: 'arp' sends gratuitous ARP or IPv6 neighbor advertisements, 'bgp' has the host's FRR or BIRD advertise a route",
             },
             new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long the IP address stays on the interface if the ha daemon hangs or is down, from 5s to 120s" },
         ],

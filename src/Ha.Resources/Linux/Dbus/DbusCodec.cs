@@ -44,20 +44,20 @@ internal static partial class DbusCodec
         bytes = 0;
         if (prefix.Length < PrefixBytes)
         {
-            error = "the message is too short";
+            error = "the D-Bus message is too short";
             return false;
         }
 
         if (prefix[0] is not (LittleEndian or BigEndian) || prefix[3] != Version)
         {
-            error = "unknown byte order or protocol version";
+            error = "the D-Bus message has an unknown byte order or protocol version";
             return false;
         }
 
         long body = UInt(prefix, 4, prefix[0]);
         long fields = UInt(prefix, 12, prefix[0]);
         var all = PrefixBytes + ((fields + 7) & ~7L) + body;
-        error = all > MaxMessageBytes ? $"the message has {all} bytes, more than the limit of {MaxMessageBytes}" : "";
+        error = all > MaxMessageBytes ? $"the D-Bus message has {all} bytes, more than the limit of {MaxMessageBytes}" : "";
         bytes = error.Length == 0 ? (int)all : 0;
         return error.Length == 0;
     }
@@ -76,7 +76,7 @@ internal static partial class DbusCodec
 
         if (length != bytes.Length)
         {
-            error = $"the message has {bytes.Length} bytes instead of {length}";
+            error = $"the D-Bus message has {bytes.Length} bytes instead of {length}";
             return false;
         }
 
@@ -91,7 +91,7 @@ internal static partial class DbusCodec
 
         if (!reader.TryAlign(8) || reader.At != bytes.Length - (int)UInt(bytes, 4, bytes[0]))
         {
-            error = "the header does not end where the body begins";
+            error = "the header of the D-Bus message does not end where the body begins";
             return false;
         }
 
@@ -115,7 +115,7 @@ internal static partial class DbusCodec
             rest = rest[type.Length..];
         }
 
-        error = reader.At == bytes.Length ? MissingOf(header) : "unexpected bytes after the body";
+        error = reader.At == bytes.Length ? MissingOf(header) : "unexpected bytes after the body of the D-Bus message";
         message = error.Length == 0 ? header with { Body = body.ToValueList() } : null;
         return error.Length == 0;
     }
@@ -199,7 +199,7 @@ internal static partial class DbusCodec
                 case ( > Field.Descriptors, _):
                     break;
                 default:
-                    error = $"header field {(byte)code} has the wrong type or is unsupported";
+                    error = $"D-Bus header field {(byte)code} has the wrong type or is unsupported";
                     return false;
             }
         }
@@ -210,13 +210,13 @@ internal static partial class DbusCodec
 
     private static string MissingOf(DbusMessage message) => message switch
     {
-        { Serial: 0 } => "the serial is 0",
-        { Kind: DbusKind.Call, Path: "" } or { Kind: DbusKind.Call, Member: "" } => "a call without path or member",
+        { Serial: 0 } => "the serial number of the D-Bus message is 0",
+        { Kind: DbusKind.Call, Path: "" } or { Kind: DbusKind.Call, Member: "" } => "a D-Bus method call lacks its path or member",
         { Kind: DbusKind.Signal, Path: "" } or { Kind: DbusKind.Signal, Member: "" }
-            or { Kind: DbusKind.Signal, Interface: "" } => "a signal without path, interface or member",
-        { Kind: DbusKind.Answer, ReplySerial: 0 } or { Kind: DbusKind.Error, ReplySerial: 0 } => "a reply without a reply serial",
-        { Kind: DbusKind.Error, ErrorName: "" } => "an error without a name",
-        { Kind: < DbusKind.Call or > DbusKind.Signal } => "unknown message type",
+            or { Kind: DbusKind.Signal, Interface: "" } => "a D-Bus signal lacks its path, interface or member",
+        { Kind: DbusKind.Answer, ReplySerial: 0 } or { Kind: DbusKind.Error, ReplySerial: 0 } => "a D-Bus reply lacks the serial number of its call",
+        { Kind: DbusKind.Error, ErrorName: "" } => "a D-Bus error reply lacks the error name",
+        { Kind: < DbusKind.Call or > DbusKind.Signal } => "unknown D-Bus message type",
         _ => "",
     };
 

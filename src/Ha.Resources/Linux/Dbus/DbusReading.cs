@@ -21,7 +21,7 @@ internal static partial class DbusCodec
             {
                 if (At >= _bytes.Length || _bytes[At] != 0)
                 {
-                    return Refuse("padding is missing, or is not zero");
+                    return Refuse("padding in the D-Bus message is missing, or is not zero");
                 }
 
                 At++;
@@ -35,7 +35,7 @@ internal static partial class DbusCodec
             value = null;
             if (depth > MaxDepth)
             {
-                return Refuse($"values are nested more than {MaxDepth} deep");
+                return Refuse($"values in the D-Bus message are nested more than {MaxDepth} deep");
             }
 
             switch (type[0])
@@ -74,7 +74,7 @@ internal static partial class DbusCodec
 
             if (type == 'b' && bits > 1)
             {
-                return Refuse($"invalid boolean value {bits}");
+                return Refuse($"invalid boolean value {bits} in the D-Bus message");
             }
 
             value = new DbusValue.Number(type, bits);
@@ -97,13 +97,13 @@ internal static partial class DbusCodec
 
             if (bytes[..^1].Contains((byte)0) || bytes[^1] != 0 || !System.Text.Unicode.Utf8.IsValid(bytes))
             {
-                return Refuse("a string is not valid UTF-8 or contains a NUL character");
+                return Refuse("a string in the D-Bus message is not valid UTF-8 or contains a NUL character");
             }
 
             var text = s_utf8.GetString(bytes[..^1]);
             if ((type == 'g' && !DbusSignature.IsValid(text)) || (type == 'o' && !text.StartsWith('/')))
             {
-                return Refuse(type == 'g' ? "invalid signature" : "an object path does not begin with /");
+                return Refuse(type == 'g' ? "invalid signature in the D-Bus message" : "an object path in the D-Bus message does not begin with /");
             }
 
             value = new DbusValue.Text(type, text);
@@ -138,7 +138,7 @@ internal static partial class DbusCodec
 
             if (At != end)
             {
-                return Refuse("an array ends in the middle of an element");
+                return Refuse("an array in the D-Bus message ends in the middle of an element");
             }
 
             value = new DbusValue.Array(element.ToString(), items.ToValueList());
@@ -156,7 +156,7 @@ internal static partial class DbusCodec
             var type = ((DbusValue.Text)signature!).Value;
             if (type.Length == 0 || DbusSignature.FirstType(type) != type.Length)
             {
-                return Refuse("a variant does not have exactly one type");
+                return Refuse("a variant in the D-Bus message does not have exactly one type");
             }
 
             if (!TryRead(type, depth + 1, out var content))
@@ -196,7 +196,7 @@ internal static partial class DbusCodec
             bytes = default;
             if (count > _bytes.Length - At)
             {
-                return Refuse("the message is truncated");
+                return Refuse("the D-Bus message is truncated");
             }
 
             bytes = _bytes.Slice(At, count);
