@@ -99,7 +99,7 @@ public sealed class ClusterKey : IDisposable
 
         error = secrets.Count switch
         {
-            0 => "the file contains no key; copy it from another node",
+            0 => "the cluster key file contains no key; copy the file from another node",
             > MaxKeys => $"the file contains {secrets.Count} keys, but at most {MaxKeys} are allowed (more than one is needed only during key rotation)",
             _ => "",
         };
@@ -109,7 +109,7 @@ public sealed class ClusterKey : IDisposable
         }
 
         var key = Of(secrets[0], secrets.Count > 1 ? secrets[1] : null);
-        error = key is null ? "the file contains an invalid key; copy it from another node" : "";
+        error = key is null ? "the cluster key file contains an invalid key; copy the file from another node" : "";
         return key;
     }
 

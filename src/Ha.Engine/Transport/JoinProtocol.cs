@@ -60,7 +60,7 @@ public static class JoinProtocol
             }
             catch (Exception e) when (e is IOException or InvalidDataException)
             {
-                return $"{endpoint} rejected the token, because it is used, revoked or older than an hour. For a new one, run 'ha node add {token.Node}' there.";
+                return $"{endpoint} rejected the token, because the token was already used, was revoked or is older than an hour. For a new token, run 'ha node add {token.Node}' on that node.";
             }
         }
 

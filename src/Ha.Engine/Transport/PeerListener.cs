@@ -236,7 +236,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
             if (_reported.Count < MaxReported && _reported.Add(from))
             {
                 events.OnWarning(fault is InvalidDataException ? $"Refused a connection from {from}: {fault.Message}."
-                    : $"Refused a connection from {from}, which does not have this node's cluster key. If it is a cluster node, one of the two has the wrong key. Run 'ha status' on both.");
+                    : $"Refused a connection from {from}, which does not have this node's cluster key. If that host is a cluster node, either it or this node has the wrong key. Run 'ha status' on both nodes.");
             }
         }
     }

@@ -12,7 +12,7 @@ internal static class BalancerParameters
     public static AgentMetadata Metadata { get; } = new()
     {
         Agent = BalancerReport.Agent,
-        ShortDescription = "A load balancer on nftables. The balancers section creates these resources",
+        ShortDescription = "A load balancer that uses nftables. Define it in the 'balancers' section of the configuration, which creates this resource",
         Parameters = BalancerSchema.Balancer.Keys.Select(key => new AgentParameter
         {
             Name = NameOf(key.Name),

@@ -100,7 +100,7 @@ internal static class BalancerReader
             diagnostics.Error(
                 "HA2180", PlaceOf(balancers[^1].Origin),
                 $"a file may have at most {Balancer.MaxBalancers} balancers, with {Balancer.MaxServersInAll} servers in all",
-                "remove some, or move them to other hosts");
+                "remove some balancers or backend servers, or move some balancers to other hosts");
         }
     }
 
@@ -179,7 +179,7 @@ internal static class BalancerReader
                 ? ("has a port that differs from the balancer's listen port, but direct routing cannot change the port", "remove the port, or set forward to nat or full-nat")
             : balancer.Forward != Forwarding.Direct && IPAddress.IsLoopback(target.Address)
                 ? ("is a loopback address, to which the kernel does not forward clients", "use an address of a network interface")
-            : !targets.Add(target) ? ("is listed twice", "remove one, and raise the weight of the other")
+            : !targets.Add(target) ? ("is listed twice", "list the server only once; to send it more connections, raise its weight")
             : ("", "");
         if (problem.Length > 0)
         {

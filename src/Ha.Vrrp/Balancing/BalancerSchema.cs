@@ -18,7 +18,7 @@ internal static class BalancerSchema
         Of("persistence", ValueKind.Duration, "0", "Keep sending a client to the same backend server for this long after its last new connection, up to 1d; 0 disables persistence"),
         Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every load balancer host selects the same one"),
         Of("fallback", ValueKind.Text, "", "Backend server to use while no other one is available, as ADDRESS or ADDRESS:PORT; it has no health check"),
-        Of("stop-delay", ValueKind.Duration, "2s", "With servers-of, how long the resource's stop waits after its node is taken out of rotation, so that open requests can finish; up to 30s"),
+        Of("stop-delay", ValueKind.Duration, "2s", "How long to delay stopping the servers-of resource after its node stops getting new connections, so that open requests can finish; up to 30s"),
     ]);
 
     public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A server of a load balancer",
@@ -30,7 +30,7 @@ internal static class BalancerSchema
 
     public static SchemaSection Check { get; } = new("balancers.ID.check", "A server's health check. Without http or command, it opens a TCP connection",
     [
-        Of("enabled", ValueKind.Boolean, "true", "Run the check; with false, the server is assumed to be healthy"),
+        Of("enabled", ValueKind.Boolean, "true", "Whether to run the health check; with false, the backend server is assumed to be healthy"),
         Of("http", ValueKind.Text, "", "Path to request with HTTP GET, such as \"/healthz\""),
         Of("tls", ValueKind.Boolean, "false", "With http, use HTTPS; the certificate is not verified"),
         Of("host", ValueKind.Text, "", "With http, the Host header and TLS server name; by default the server's address"),
@@ -40,7 +40,7 @@ internal static class BalancerSchema
         Of("address", ValueKind.Text, "", "Address to check, if it differs from the server's"),
         Of("port", ValueKind.Integer, "", "Port to check, if it differs from the server's"),
         Of("interval", ValueKind.Duration, "300ms", "Pause between runs of the check, at least 100ms; for a script the default is 1s"),
-        Of("timeout", ValueKind.Duration, "1s", "Timeout of one run"),
+        Of("timeout", ValueKind.Duration, "1s", "Timeout of one run of the health check"),
         Of("rise", ValueKind.Integer, "2", "Number of consecutive successes after which a failed backend server gets new connections again"),
         Of("fall", ValueKind.Integer, "2", "Number of consecutive failures after which a backend server gets no new connections"),
     ]);

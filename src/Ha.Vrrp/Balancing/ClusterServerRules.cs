@@ -30,7 +30,7 @@ internal static class ClusterServerRules
             var known = previous.FirstOrDefault(one => one.Server.Name == node.Name && one.Server.Target is not null);
             var (state, reason) = StateOn(cib.Status.Find(node.Name), parts, balancer.ServersOf)
                 ?? (IsNeverProbed(cib, node.Name, parts)
-                    ? (ServerState.Stopped, $"{balancer.ServersOf} is not probed on this node, because of resource-discovery in a location constraint")
+                    ? (ServerState.Stopped, $"{balancer.ServersOf} is assumed to be stopped on this node, because resource-discovery in a location constraint disables its probe")
                     : (known?.State ?? ServerState.In, known?.Reason ?? ""));
             var status = new ServerStatus(new Server(node.Name, target, 1, balancer.Check), state, reason);
             servers.Add(target is null && state == ServerState.In

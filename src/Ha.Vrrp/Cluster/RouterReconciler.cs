@@ -66,7 +66,7 @@ internal sealed class RouterReconciler(
     public RouterOrder BeginGrant(ClusterRouter router, ulong grantNumber)
     {
         (_grantNumber, _renewedAt) = (grantNumber, Now);
-        log($"The cluster promoted the router on this node, so it may become VRRP master (promotion number {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
+        log($"The cluster promoted the router on this node, so the router is allowed to become VRRP master (promotion ID {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
         return new RouterOrder(RouterOrderKind.Grant, GrantNumber: grantNumber, Length: router.GrantLength);
     }
 
@@ -221,7 +221,7 @@ internal sealed class RouterReconciler(
         var why = Ha.Vrrp.Notify.RoleChange.CauseText(process.Cause);
         var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel);
         _isReported = error.Length == 0;
-        log(_isReported ? $"Became active through VRRP election ({why})." : $"Became active through VRRP election, but the cluster has not recorded it yet: {error}");
+        log(_isReported ? $"Became active through VRRP election ({why})." : $"Became active through VRRP election, but the cluster does not list this node as promoted yet: {error}");
     }
 
     private bool IsForeign(RouterStatus? status) => status is { ActivePeer: { Length: > 0 } peer }

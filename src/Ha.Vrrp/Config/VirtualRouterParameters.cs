@@ -43,11 +43,11 @@ public static class VirtualRouterParameters
             Select("foreign", "Whether routers outside the cluster, such as keepalived, share this VRID", "false", "true", "false"),
             new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "With foreign = true, take over from an active router that has a lower priority" },
             new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "With foreign = true, the VRRP priority, 1 to 254" },
-            Select("checksum", "Checksum variant for VRRP version 3 over IPv4; auto uses the same variant as the peers", "auto", "auto", "rfc9568", "rfc5798"),
+            Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto does as the peers do", "auto", "auto", "rfc9568", "rfc5798"),
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
             Select("without_quorum", "With class = free, whether the active node keeps the virtual IPs (keep) or releases them (yield) when it loses quorum", "keep", "keep", "yield"),
-            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long the promoted node stays VRRP master if its ha daemon stops renewing the promotion, 1s to 120s" },
+            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long the promoted node stays VRRP master after its ha daemon hangs or exits, 1s to 120s" },
             new AgentParameter
             {
                 Name = "announcements", Type = "integer", Default = "5",
@@ -181,7 +181,7 @@ public static class VirtualRouterParameters
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
             from.AddError(
-                "bound_to", "this parameter cannot be used with class = free", "set class = bound, or use track_resources instead");
+                "bound_to", "bound_to cannot be used with class = free", "set class = bound, or use track_resources instead");
         }
 
         if (router.HasForeignPeers && router.Class != "free")

@@ -254,7 +254,7 @@ public static class VrrpReader
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            ReportError(scope, "password", $"{scope.Path} has a password, which VRRP version 3 does not support", "set version = 2, or use key instead");
+            ReportError(scope, "password", $"{scope.Path} has a password, which VRRP version 3 does not support", "set version = 2, or replace 'password' with the setting 'key'");
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > MaxPassword)
         {

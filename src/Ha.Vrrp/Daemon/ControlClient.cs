@@ -67,7 +67,7 @@ internal sealed class ControlClient(string control) : IDisposable
         byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(request, VrrpJson.Default.VrrpRequest), (byte)'\n'];
         await _stream!.WriteAsync(line, timeout.Token);
         return await _reader!.ReadLineAsync(timeout.Token)
-            ?? throw new IOException("the connection was closed");
+            ?? throw new IOException("the connection to the VRRP process was closed");
     }
 
     private void Close()

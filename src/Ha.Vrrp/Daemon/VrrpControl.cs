@@ -135,7 +135,7 @@ internal sealed class VrrpControl : IDisposable
             {
                 if (line.Length > MaxLineLength)
                 {
-                    writer.WriteLine(Text(new VrrpAnswer(false, "The request is too long.")));
+                    writer.WriteLine(Text(new VrrpAnswer(false, "The request to the VRRP control socket is too long.")));
                     return;
                 }
 

@@ -262,7 +262,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             if (!IsOutdated && !_ended.Task.IsCompleted && _sharedMemory is null && _link.IsOutdated)
             {
                 IsOutdated = true;
-                _log.Write(LogLevel.WarningLevel, "link", "An interface was re-created. Restarting the virtual routers.");
+                _log.Write(LogLevel.WarningLevel, "link", "A network interface that a virtual router uses was deleted and created again. Restarting the virtual routers.");
                 Leave();
             }
 
@@ -396,7 +396,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
         VirtualRouterNote.ActiveBesideGrant => "another router is active although the cluster promoted this node",
         VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; check quorum, the bound_to resource and, with class = fenced, which node is promoted",
-        VirtualRouterNote.OldGrant => "ignored a promotion by the cluster, because it had already ended or been replaced by a newer one",
+        VirtualRouterNote.OldGrant => "ignored an outdated request from the cluster to promote this router; that promotion has already ended, or a newer one has replaced it",
         VirtualRouterNote.PriorityChanged => "this router's priority changed, because the result of a tracked check changed",
         VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",
         _ => "",

@@ -93,7 +93,7 @@ internal static class KeepalivedChecks
                     : file.Number(statement, statement.Value, int.MinValue, int.MaxValue);
                 if (statement.Words.Contains("overwrite"))
                 {
-                    file.Lose(statement, "was imported without overwrite, so an existing file keeps its value at startup; remove the file before the service starts");
+                    file.Lose(statement, "was imported without the option 'overwrite', so ha does not reset an existing track file at startup; to reset the value, delete that file before ha starts");
                 }
             },
             weight: 1);
@@ -155,7 +155,7 @@ internal static class KeepalivedChecks
         else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))
             || words.Any(word => word is "&&" or "||" or ">>" or "2>") || words is [['<' or '>', ..], ..])
         {
-            file.Lose(statement, "uses shell syntax, so it now runs through /bin/sh -c, although keepalived 2.2 passes the operators as plain arguments; move the command to a script");
+            file.Lose(statement, "uses shell syntax, so ha runs it with /bin/sh -c; keepalived 2.2 uses no shell and treats operators such as && as plain arguments, so results may differ; move the command to a script");
             Add(check, "command", KeepalivedFile.Texts(["/bin/sh", "-c", text]));
         }
         else if (words.Count > 0)

@@ -159,7 +159,7 @@ public static class KeepalivedImport
         }
         else if (KeepalivedChecks.TestsKeepalived(statement))
         {
-            file.Lose(statement, $"{check.Name} was skipped, because it refers to keepalived itself and would always fail");
+            file.Lose(statement, $"{check.Name} was skipped, because it refers to the keepalived process or service, and would always fail once ha replaces keepalived");
         }
         else if (check.Entries.Exists(entry => entry.Item1 is "command" or "process" or "file"))
         {
@@ -214,7 +214,7 @@ public static class KeepalivedImport
                     break;
                 case "vrrp_strict":
                     file.Lose(
-                        statement, "was skipped, so unlike keepalived in strict mode, ha accepts packets to the virtual IPs and does not ignore auth_pass; "
+                        statement, "was skipped, because ha has no strict mode. Unlike keepalived in that mode, ha uses auth_pass and accepts packets addressed to the virtual IPs; "
                         + "remove vrrp_strict, or, to drop those packets, set accept = false on each router");
                     break;
                 default:

@@ -295,7 +295,7 @@ internal sealed class KeepalivedInstance
 
         if (statement is { Name: "unicast_peer", Block: null })
         {
-            _file.Lose(statement, "has no braces. ha sends to this peer, but keepalived ignores it and misreads the lines that follow; correct keepalived.conf on all hosts first");
+            _file.Lose(statement, "has no braces around its address. ha sends advertisements to this peer, but keepalived ignores the peer and misreads the next lines; first add braces in keepalived.conf on all hosts");
         }
 
         Add("transport", HoconWriter.Text("unicast"));

@@ -37,7 +37,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (_entries.Exists(entry => entry.Key == key))
         {
-            file.Lose(statement, "was skipped, because a router can have only one script for each role; call both from one script");
+            file.Lose(statement, "was skipped, because a router can have only one script for each role; write one script that calls this script and the one that was imported");
             return;
         }
 

@@ -91,7 +91,7 @@ internal static class KeepalivedRoutes
         }
         else if (option.StartsWith("track_group", StringComparison.Ordinal))
         {
-            file.Note(line, $"was imported without {option}, because ha has no track groups");
+            file.Note(line, $"was imported without {option}, because ha does not support keepalived's track_group");
         }
         else
         {

@@ -55,7 +55,10 @@ internal static class KeepalivedServerCheck
         entries.Add(("fall", HoconWriter.Text(Text(retries + 1))));
         if (retries > 0)
         {
-            file.NoteOnce(service, $"{service.Value} repeats a failed check after delay_loop, not after delay_before_retry; to detect a failure within a second, remove 'interval' from the check in the imported file");
+            file.NoteOnce(
+                service,
+                $"{service.Value} was imported without delay_before_retry, so ha waits delay_loop before it repeats a failed check; "
+                + "to detect a failure within a second, remove 'interval' from the check in the imported file");
         }
 
         DropOthers(file, checker);

@@ -185,7 +185,7 @@ internal static class KeepalivedVirtualServer
             : target.AddressFamily != listen.AddressFamily ? "it is not in the address family of the virtual_server"
             : method == "NAT" && IPAddress.IsLoopback(target.Address) ? "NAT to a loopback address is not supported"
             : Last(server, "lb_kind", "lvs_method") is { } own && own.Value.ToUpperInvariant() != method
-                ? $"{own.Name} {own.Value} differs from that of the virtual_server"
+                ? $"its forwarding method ({own.Name} {own.Value}) differs from that of the virtual_server, and ha supports only one method per virtual_server"
             : "";
         if (problem.Length > 0)
         {

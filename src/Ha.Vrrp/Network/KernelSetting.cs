@@ -38,14 +38,14 @@ public static class RequiredSysctls
         [
             new(v4 + "arp_ignore", "1", "a virtual MAC device must answer ARP requests only for its own addresses"),
             new(v4 + "arp_announce", "2", "ARP requests must use an address of the sending interface"),
-            new(v4 + "accept_local", "0", "the previously active router must not answer the new one's gratuitous ARPs"),
+            new(v4 + "accept_local", "0", "the previously active router must not answer the gratuitous ARPs of the newly active router"),
             new(v4 + "rp_filter", "0", "reverse path filtering would drop packets whose replies leave through the parent interface"),
             new(v4 + "promote_secondaries", "1", "deleting one address must not delete the others in its subnet"),
         ];
         settings.AddRange(isIpv6
             ?
             [
-                new(v6 + "addr_gen_mode", "1", "all members share the virtual MAC, so no address may be derived from it"),
+                new(v6 + "addr_gen_mode", "1", "all members share the virtual MAC, so the kernel must not generate an IPv6 link-local address from that MAC"),
                 new(v6 + "accept_dad", "0", "duplicate address detection must not reject an address that fails over"),
                 new(v6 + "dad_transmits", "0", "duplicate address detection must not reject an address that fails over"),
                 new(v6 + "accept_ra", "0", "the virtual MAC device must not configure itself from router advertisements"),

@@ -33,7 +33,7 @@ public sealed record RoleChange(
         RoleCause.Stopped => "stopped",
         RoleCause.Silence => "the active router stopped advertising",
         RoleCause.Resign => "the active router gave up its role",
-        RoleCause.Preempt => "preempted a router with a lower priority",
+        RoleCause.Preempt => "this router preempted a router with a lower priority",
         RoleCause.Outranked => "a router with a higher priority is active",
         RoleCause.Granted => "promoted by the cluster",
         RoleCause.GrantEnded => "the promotion by the cluster was revoked or expired",

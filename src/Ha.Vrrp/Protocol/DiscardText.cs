@@ -16,7 +16,7 @@ internal static class DiscardText
         VrrpDiscard.AuthType => "its authentication type differs from this router's",
         VrrpDiscard.Auth => "its password differs from this router's",
         VrrpDiscard.Interval => "its advertisement interval is zero or differs from this router's",
-        VrrpDiscard.Count => "it contains no address",
+        VrrpDiscard.Count => "it lists no virtual IP address",
         VrrpDiscard.FirstAddress => "its first IPv6 address is not link-local",
         VrrpDiscard.Addresses => "its virtual addresses differ from this router's",
         VrrpDiscard.Destination => "one host uses multicast and the other unicast",

@@ -43,7 +43,7 @@ public static partial class ScriptChecks
                     ? Array.FindIndex(File.ReadAllLines(path), line => KeepalivedCommand().IsMatch(line)) : -1;
                 if (number >= 0)
                 {
-                    return $"{path}:{number + 1} controls or tests keepalived, but ha now runs these routers. To cause a failover, make the script exit with status 1 and give its check no weight";
+                    return $"{path}:{number + 1} starts, stops or checks keepalived, but ha has replaced keepalived. To cause a failover, make the script exit with status 1 and set no weight on the check that runs it";
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or RegexMatchTimeoutException)

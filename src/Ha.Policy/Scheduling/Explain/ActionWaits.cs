@@ -366,7 +366,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         };
         var where = (input.Is(Tasks.Start) && input.Node != asked.Node) || isOwn ? $" on {node}" : "";
         return (isOwn ? 5 : 3, input.Id, IsSerialized(asked, input)
-            ? new Why(Cause.Serialized, $"{mustBe}{done}{where}, because the two actions are serialized{relation}", origin)
+            ? new Why(Cause.Serialized, $"{mustBe}{done}{where}, because the two actions must not run at the same time{relation}", origin)
             : new Why(Cause.WaitsFor, $"{mustBe}{done}{where}{relation}", origin));
     }
 

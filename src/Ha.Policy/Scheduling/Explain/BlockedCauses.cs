@@ -31,7 +31,7 @@ internal static class BlockedCauses
             {
                 return new Why(
                     Cause.StopFailedBlocked,
-                    $"{text}; this failure has recurred after two fencings, so the node is not fenced again. Fix the cause and "
+                    $"{text}; this failure has already caused fencing twice in a row, so the node is not fenced again. Fix the cause and "
                         + $"run 'ha cleanup {resource.Source.Id}'",
                     entry.Origin);
             }

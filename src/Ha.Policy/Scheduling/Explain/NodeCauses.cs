@@ -82,7 +82,7 @@ internal static class NodeCauses
         }
 
         return WatchdogPromise.Of(node.State) is { } promise
-            ? $"; its watchdog will reset it, so it counts as fenced {HoconUnits.Show(promise)} after contact was lost"
+            ? $"; its watchdog will reset it, so the cluster treats the node as fenced once it has been unreachable for {HoconUnits.Show(promise)}"
             : $"; it is not known to have a working watchdog and there is no fence device, so verify that it is powered off and then run 'ha node confirm-off {node.Name}'";
     }
 

@@ -72,7 +72,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             Tasks.ReloadAgent => new Why(Cause.ParametersChanged, "its parameters changed", resource.Source.Origin),
             Tasks.Start or Tasks.Stop or Tasks.Promote or Tasks.Demote or Tasks.MigrateTo or Tasks.MigrateFrom =>
                 ExplainChange(resource, action),
-            Tasks.Monitor => new Why(Cause.None, "it has a recurring monitor", action.Origin),
+            Tasks.Monitor => new Why(Cause.None, "a recurring monitor operation is configured for the resource", action.Origin),
             _ => new Why(Cause.None, ""),
         };
 
@@ -416,7 +416,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
             if (!own.IsOptional && own.Node == resource.CurrentNode && own.Task is Tasks.Delete or Tasks.LrmDelete)
             {
-                return new Why(Cause.ParametersChanged, "its agent was changed", resource.Source.Origin);
+                return new Why(Cause.ParametersChanged, "the configuration now names a different resource agent for it", resource.Source.Origin);
             }
         }
 

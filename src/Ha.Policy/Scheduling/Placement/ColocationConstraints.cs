@@ -19,7 +19,7 @@ internal static class ColocationConstraints
 
         if (colocation.Resource is not { } dependentId || colocation.WithResource is not { } primaryId)
         {
-            run.Warnings.Add($"colocation '{colocation.Id}' is ignored: it needs rsc and with-rsc");
+            run.Warnings.Add($"colocation '{colocation.Id}' is ignored: it must name a resource in both 'rsc' and 'with-rsc'");
             return;
         }
 
@@ -29,7 +29,7 @@ internal static class ColocationConstraints
         // Pacemaker ignores this constraint in a CIB. In a cluster file, it colocates every pair.
         if (dependents is not null && primaries is not null && run.Cib.ImportedAttributes.ContainsKey("validate-with"))
         {
-            run.Warnings.Add($"colocation '{colocation.Id}' is ignored: both of its sides are tags or templates");
+            run.Warnings.Add($"colocation '{colocation.Id}' is ignored: 'rsc' and 'with-rsc' both name a tag or template, but at most one of them may");
             return;
         }
 

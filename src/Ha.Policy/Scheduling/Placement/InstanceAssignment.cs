@@ -52,7 +52,7 @@ internal static class InstanceAssignment
             if (assigned >= maximum)
             {
                 Locations.BanEverywhere(
-                    run, instance, Cause.CloneMax, $"the maximum number of instances ({maximum}) is already placed",
+                    run, instance, Cause.CloneMax, $"the clone already has its maximum instance count of {maximum}",
                     SettingOrigins.OfMeta(run, collection, "clone-max"));
 
                 BanUnavailable(run, instance, maximumPerNode);

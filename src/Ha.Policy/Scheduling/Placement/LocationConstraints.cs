@@ -199,8 +199,8 @@ internal static class LocationConstraints
     // Returns a message suffix if the constraint was left in the configuration by Pacemaker's move or ban command;
     // otherwise an empty string.
     private static string LeftoverNote(string id) =>
-        id.StartsWith("cli-ban-", StringComparison.Ordinal) ? " (left by Pacemaker's ban command)"
-        : id.StartsWith("cli-prefer-", StringComparison.Ordinal) ? " (left by Pacemaker's move command)"
+        id.StartsWith("cli-ban-", StringComparison.Ordinal) ? " (created by Pacemaker's ban command and never cleared)"
+        : id.StartsWith("cli-prefer-", StringComparison.Ordinal) ? " (created by Pacemaker's move command and never cleared)"
         : "";
 
     private static int ScoreOf(string? text) => Scores.Parse(text, 0);

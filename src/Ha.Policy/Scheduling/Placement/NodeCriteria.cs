@@ -119,7 +119,7 @@ internal static class NodeCriteria
             {
                 Locations.ApplyNow(
                     run, resource, node, Scores.MinusInfinity, Cause.ShutdownLock,
-                    $"shutdown-lock reserves it for {locked.Name}, which was shut down{until}",
+                    $"shutdown-lock allows the resource to run only on {locked.Name}, which was shut down{until}",
                     SettingOrigins.OfOption(run, "shutdown-lock"));
             }
         }
