@@ -37,7 +37,7 @@ public sealed class ShutdownLockTests : IDisposable
         _scene.Until(() => _scene.Where("cache") == "n2");
         _scene.Stays(() => _scene.Where("vip") == "");
         Assert.Equal(Cause.ShutdownLock, _scene.PlanOf("vip").Code);
-        Assert.Contains("reserves it for n1", _scene.PlanOf("vip").Text, StringComparison.Ordinal);
+        Assert.Contains("to run only on n1", _scene.PlanOf("vip").Text, StringComparison.Ordinal);
 
         _scene.Cluster.Boot("n1");
         _scene.Until(() => _scene.Where("server") == "n1" && !IsStored);

@@ -74,10 +74,10 @@ public sealed class ServerVersionTests
     }
 
     [Theory]
-    [InlineData(12, "it is from PostgreSQL 12, but ha:postgresql supports 13 to 18; upgrade it with pg_upgrade")]
+    [InlineData(12, "the data directory is from PostgreSQL 12, but ha:postgresql supports 13 to 18; upgrade it with pg_upgrade")]
     [InlineData(13, "")]
     [InlineData(18, "")]
-    [InlineData(19, "it is from PostgreSQL 19, but ha:postgresql supports 13 to 18")]
+    [InlineData(19, "the data directory is from PostgreSQL 19, but ha:postgresql supports 13 to 18")]
     public void Other_versions_are_refused_by_name(int major, string refusal) =>
         Assert.Equal(refusal, PostgresVersions.CheckVersion(major));
 }

@@ -48,9 +48,9 @@ public sealed class ApiTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("GET", "/v1/nothing", 404, 105, "There is no /v1/nothing. The valid paths are /v1/status")]
-    [InlineData("GET", "/", 404, 105, "There is no /")]
-    [InlineData("GET", "/v1/why/", 404, 105, "There is no /v1/why/")]
+    [InlineData("GET", "/v1/nothing", 404, 105, "The API has no path /v1/nothing. The valid paths are /v1/status")]
+    [InlineData("GET", "/", 404, 105, "The API has no path /")]
+    [InlineData("GET", "/v1/why/", 404, 105, "The API has no path /v1/why/")]
     [InlineData("GET", "/v1/why/nobody", 404, 105, "There is no resource or node 'nobody'. Known names: a, b, power, n1, n2.")]
     [InlineData("GET", "/v1/why/a?on=n3", 404, 105, "There is no node 'n3'. Did you mean n1?")]
     [InlineData("GET", "/v1/why/a?on=n1&on=n2", 400, 64, "The parameter on is given 2 times.")]

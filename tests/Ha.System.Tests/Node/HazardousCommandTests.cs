@@ -31,7 +31,7 @@ public sealed class HazardousCommandTests
             paused, new CibChange.StartEpoch(4, [new EpochMember("n1", "i1")], ["n1", "n2"], "n1", [], now)).Cib);
 
         Assert.Contains(
-            "ha is not running on n2. It will be fenced when maintenance mode ends.",
+            "ha is not running on n2. The node will be fenced when maintenance mode ends.",
             (await CommandLine.Run(node, "status")).Out, StringComparison.Ordinal);
         Assert.Contains("fence n2", (await CommandLine.Run(node, "resume", "--dry-run")).Out, StringComparison.Ordinal);
         var (code, _, error) = await CommandLine.Run(node, "resume");

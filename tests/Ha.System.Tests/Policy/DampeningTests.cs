@@ -91,7 +91,7 @@ public sealed class DampeningTests
         };
         Assert.Contains(
             PolicyEngine.Plan(cib, Now).Resources.Single().Reasons,
-            reason => reason.Text == "location constraint cli-ban-a-on-n1 (left by Pacemaker's ban command) bans it");
+            reason => reason.Text == "location constraint cli-ban-a-on-n1 (created by Pacemaker's ban command and never cleared) bans it");
     }
 
     private static Cib Running()

@@ -64,7 +64,7 @@ public sealed class ConversionTests
     [InlineData("120s", "2m")]
     [InlineData("10", "a duration needs a unit: write 10s for seconds (Pacemaker's default) or 10ms for milliseconds (HOCON's default)")]
     [InlineData("10x", "'x' is not a time unit (use ms, s, m, h or d)")]
-    [InlineData("P", "it is not a valid ISO 8601 duration, such as PT30S")]
+    [InlineData("P", "the value is not a valid ISO 8601 duration, such as PT30S")]
     [InlineData("-PT1S", "write a number and a unit, such as 10s")]
     [InlineData("", "write a number and a unit, such as 10s")]
     public void H3_our_schema_wants_a_unit_and_knows_other_spellings(string text, string expected)

@@ -109,7 +109,7 @@ public sealed class ClusterFileTests
     [InlineData(
         "groups { g { members = [vip] }, h { members = [vip] } }",
         "1:47 HA2023 'vip' is already in 'g', so it cannot also be in 'h'; remove it from one of them")]
-    [InlineData("groups.g { members = [] }", "1:22 HA2021 group 'g' has no members; write members = [first, second]")]
+    [InlineData("groups.g { members = [] }", "1:22 HA2021 group 'g' has no members; list the ids of the group's resources, as in members = [first, second]")]
     [InlineData("groups.vip { members = [web] }", "1:12 HA2030 the id 'vip' is used twice; rename one of them")]
     [InlineData("clones.c { of = nothing }", "1:17 HA2022 clone 'c': there is no resource or group 'nothing'")]
     [InlineData(
@@ -133,7 +133,7 @@ public sealed class ClusterFileTests
         "1:58 HA2011 constraints.location.l.score has the invalid value 'high': write a whole number, INFINITY or -INFINITY")]
     [InlineData(
         "constraints.order { a { first = vip, then = web }, b { first = web, then = vip } }",
-        "1:54 HA2034 these ordering constraints form a cycle: vip -> web -> vip; remove one of these constraints, or write kind = Optional in one")]
+        "1:54 HA2034 these ordering constraints form a cycle: vip -> web -> vip; remove one of these constraints, or write kind = Optional in one of them")]
     [InlineData(
         "constraints.order.o { first = vip, then = web, kind = Mandatry }",
         "1:55 HA2011 constraints.order.o.kind has the invalid value 'Mandatry'; write one of: Mandatory, Optional, Serialize; did you "
@@ -143,7 +143,7 @@ public sealed class ClusterFileTests
         "1:54 HA2022 constraints.colocation.c.sets[0].members: there is no resource 'wbe'; did you mean web?")]
     [InlineData(
         "constraints.colocation.c { rsc = vip, sets = [{ members = [vip, web] }] }",
-        "1:34 HA2045 constraints.colocation.c has both rsc and sets; remove one of them")]
+        "1:34 HA2045 constraints.colocation.c has both the key 'rsc' and the key 'sets', but only one of them is allowed; remove one of them")]
     [InlineData(
         "nodes.gamma { id = 2, addresses = [10.0.0.3] }",
         "1:13 HA2031 two nodes have the id 2; give each node a unique id")]

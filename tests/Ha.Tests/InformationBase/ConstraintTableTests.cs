@@ -68,7 +68,7 @@ public sealed class ConstraintTableTests
     [InlineData("rsc = web, reach = all", "6:36 constraints.limit.few.reach has the invalid value 'all'; write one of: node, site")]
     [InlineData("rsc = wep", "6:23 constraints.limit.few.rsc: there is no resource 'wep'; did you mean web?")]
     [InlineData("strict = yes", "6:15 constraints.limit.few has no rsc; write the resource that is limited")]
-    [InlineData("rsc = web, sets = [{ members = [web] }]", "6:23 constraints.limit.few has both rsc and sets; remove one of them")]
+    [InlineData("rsc = web, sets = [{ members = [web] }]", "6:23 constraints.limit.few has both the key 'rsc' and the key 'sets', but only one of them is allowed; remove one of them")]
     public void Mistakes_in_a_cluster_file_have_their_place(string body, string expected) =>
         Assert.Equal(expected, Show(FileWith(body).Diagnostics));
 
@@ -79,7 +79,7 @@ public sealed class ConstraintTableTests
     [InlineData("rsc='web' reach='all'", "", "constraint 'few' is not imported: 'all' is not a valid reach")]
     [InlineData("rsc='wep'", "7:5 constraint 'few': there is no resource 'wep', so that reference is ignored; did you mean web?",
         "constraint 'few' is not imported: there is no resource 'wep'")]
-    [InlineData("", "7:5 constraint 'few' names no resource and is ignored", "constraint 'few' is not imported: it names no resource")]
+    [InlineData("", "7:5 constraint 'few' names no resource and is ignored", "constraint 'few' is not imported: the constraint names no resource")]
     public void So_have_those_in_XML(string attributes, string expected, string note)
     {
         var found = new DiagnosticList();

@@ -52,7 +52,7 @@ public sealed class OutageAdviceTests
     public void The_status_names_a_full_disk_before_a_write_fails()
     {
         _world.Apply(new CibChange.SetAttribute("n2", DiskReport.Attribute, "/var/lib/ha", IsPermanent: false, ""));
-        Assert.Contains("! The disk of /var/lib/ha on n2 is full.", StatusText.Of(Status(Active())), StringComparison.Ordinal);
+        Assert.Contains("! The file system that contains /var/lib/ha on n2 is full.", StatusText.Of(Status(Active())), StringComparison.Ordinal);
         Assert.False(DiskReport.IsFull(20 << 20, isReported: false));
         Assert.True(DiskReport.IsFull(20 << 20, isReported: true));
     }

@@ -10,8 +10,8 @@ public sealed class UnitAdviceTests
     [InlineData("web static", "")]
     [InlineData("web generated", "")]
     [InlineData("web generated; by multi-user.target static",
-        "multi-user.target starts web.service at boot, so it could run on several hosts. Remove the [Install] section from the "
-        + "file that generates it (see 'systemctl show -p SourcePath web.service'), then run 'systemctl daemon-reload'")]
+        "multi-user.target starts web.service at boot, so the service could run on several hosts. Remove the [Install] section from the "
+        + "file that generates the unit (see 'systemctl show -p SourcePath web.service'), then run 'systemctl daemon-reload'")]
     [InlineData("web enabled",
         "systemd starts web.service at boot, outside the cluster's control. Run 'systemctl disable --now web.service' on every node. "
         + "Omit --now on a node where the cluster already runs the service, because --now stops it")]
@@ -24,7 +24,7 @@ public sealed class UnitAdviceTests
         + "That does not stop a running service, so also run 'systemctl stop postgresql@15-main.service' where the cluster did not start it")]
     [InlineData("postgresql@15-main enabled-runtime; by postgresql.service disabled", "")]
     [InlineData("mariadb disabled; on mariadb.socket enabled",
-        "mariadb.socket starts mariadb.service at the first connection, outside the cluster's control. "
+        "mariadb.socket starts mariadb.service when a client connects to the socket, outside the cluster's control. "
         + "Run 'systemctl disable --now mariadb.socket' on every node")]
     [InlineData("mariadb disabled; on mariadb.socket disabled", "")]
     [InlineData("backup static; on backup.timer enabled; on backup.path enabled",

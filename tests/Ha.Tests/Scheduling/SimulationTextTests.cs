@@ -60,7 +60,7 @@ public sealed class SimulationTextTests : IDisposable
             "    3  start app on n2               n1 must first be fenced because it left the cluster unexpectedly; "
                 + "web must first be started (constraint web-then-app)",
             "",
-            "Resources that stay as they are, and why",
+            "Resources with no planned action, and the reason for each",
             "  idle      stopped       target-role is Stopped (cib.xml:10:33)",
             "",
             "Resulting placement",

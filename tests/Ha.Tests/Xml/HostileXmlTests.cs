@@ -31,14 +31,14 @@ public sealed class HostileXmlTests
     }
 
     [Theory]
-    [InlineData("<primitive class='ocf' type='x'/>", "HA4013 error 1 <primitive>: it has no attribute 'id'")]
-    [InlineData("<primitive id='a'/>", "HA4013 error 2 <primitive id=\"a\">: it has no attribute 'class'")]
+    [InlineData("<primitive class='ocf' type='x'/>", "HA4013 error 1 <primitive>: the element is missing the required attribute 'id'")]
+    [InlineData("<primitive id='a'/>", "HA4013 error 2 <primitive id=\"a\">: the element is missing the required attribute 'class'")]
     [InlineData("<primitive id='a' class='x' type='y'/><group id='a'/>",
         "HA4020 error 1 <group id=\"a\">: another <primitive> has this id", "HA4030")]
     [InlineData("<primitive id='a' template='t'/>",
         "HA4060 error 1 <primitive id=\"a\">: there is no template 't'")]
-    [InlineData("<clone id='c'/>", "HA4031 error 1 <clone id=\"c\">: it contains no resource to clone")]
-    [InlineData("<bundle id='b'/>", "HA4033 error 1 <bundle id=\"b\">: it has no container")]
+    [InlineData("<clone id='c'/>", "HA4031 error 1 <clone id=\"c\">: the clone contains no resource to clone")]
+    [InlineData("<bundle id='b'/>", "HA4033 error 1 <bundle id=\"b\">: the bundle has no container")]
     [InlineData("<wish id='w'/>",
         "HA4015 warning 1 <wish id=\"w\">: this element is not valid inside <resources> and is ignored")]
     [InlineData("<primitive id='a' class='x' type='y'><operations id-ref='o'/></primitive>",
@@ -133,7 +133,7 @@ public sealed class HostileXmlTests
     }
 
     [Theory]
-    [InlineData("members", "<group id=\"g\">: it has 20000 members, but the limit is 1000", 4)]
+    [InlineData("members", "<group id=\"g\">: the group has 20000 members, but the limit is 1000", 4)]
     [InlineData("places", "<primitive id=\"r12500\">: with this resource, the number of resources times the number of nodes exceeds the limit of 250000", 4)]
     [InlineData("all", "<primitive id=\"r219998\">: with this element, the configuration exceeds the limit of 220000 elements", 4)]
     [InlineData("sets", "constraint 's': the constraints with resource sets expand to more than the limit of 100000 pairs of resources", 6)]

@@ -96,7 +96,7 @@ public sealed class RunningRouterTests
         await service.Reload("vrrp {");
         await service.Log.Shows("was not reloaded");
         await service.Reload(Handwritten.Replace("interface = v0", "interface = typo0", StringComparison.Ordinal));
-        await service.Log.Shows("could not run on its new interface");
+        await service.Log.Shows("keeps its current interface");
         await service.Reload(Handwritten.Replace("10.66.0.101", "10.66.0.102", StringComparison.Ordinal));
         await monitor.Shows("10.66.0.102/24");
         var deleted = monitor.Text.Split('\n').Where(line => line.StartsWith("Deleted", StringComparison.Ordinal));

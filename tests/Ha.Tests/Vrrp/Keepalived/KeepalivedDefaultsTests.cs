@@ -23,7 +23,7 @@ public sealed class KeepalivedDefaultsTests
     }
 
     [Theory]
-    [InlineData("vrrp_script c {\nscript \"killall -0 keepalived\"\n}", "track_script {\nc\n}", "keepalived itself")]
+    [InlineData("vrrp_script c {\nscript \"killall -0 keepalived\"\n}", "track_script {\nc\n}", "the keepalived process or service")]
     [InlineData("static_ipaddress {\n192.0.2.9\n}", "", "static_ipaddress was skipped")]
     [InlineData("", "use_vmac vrrp.51", "was imported without the device name vrrp.51")]
     [InlineData("", "virtual_routes {\n10.2.0.0/16\n}", "a gateway (via) or an interface (dev) is required")]
