@@ -19,10 +19,7 @@ internal static class EventsText
     {
         var text = new StringBuilder();
         var date = today.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-
-        // A node that rejoins receives the events that it has missed after those that it recorded alone.
-        var visible = MembershipText.Visible(events.Events).Where(item => !IsDatabaseRecord(item));
-        foreach (var item in visible.OrderBy(item => item.At, StringComparer.Ordinal))
+        foreach (var item in MembershipText.Visible(events.Events).Where(item => !IsDatabaseRecord(item)))
         {
             var time = item.At.Length < 23 ? item.At
                 : item.At.StartsWith(date, StringComparison.Ordinal) ? item.At.Substring(DateLength + 1, 12)
