@@ -52,6 +52,13 @@ internal static class FenceLoopGuard
         return count >= Limit;
     }
 
+    /// <summary>Returns true if a probe has failed, and the agent has then refused the stop because of the resource's
+    /// parameters. The same happens on every node, so fencing would reset them all and recover nothing.</summary>
+    public static bool IsMisconfigured(PolicyRun run, PolicyResource resource, PolicyNode node) =>
+        run.IsLive && node.State is { } state && state.HistoryOf(resource.HistoryId) is { } history
+        && history.Entries.Any(entry => entry is { Operation: OperationName.Stop, ExitCode: OcfExit.Misconfigured })
+        && state.Attributes.FindFirst($"fail-count-{InstanceId.ResourceOf(resource.HistoryId)}#monitor_0") is not null;
+
     // True if the node restarted or rejoined after this fencing request. A request that no device carried out changed
     // nothing and is retried, so it does not count toward a fencing loop.
     private static bool HasRestartedOrRejoined(FencingRecord record) =>

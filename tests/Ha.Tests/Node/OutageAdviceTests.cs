@@ -49,6 +49,28 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
+    public void A_new_resource_with_invalid_parameters_is_blocked_and_can_be_removed_without_fencing()
+    {
+        foreach (var node in (string[])["n1", "n2", "n3"])
+        {
+            Do($"answer monitor typo on {node} rc 6", $"answer stop typo on {node} rc 6");
+        }
+
+        Assert.Equal("ok", _world.Do("cluster", Base + "resources.typo.agent = \"ocf:lab:other\""));
+        Do("settle");
+        Assert.Contains("rejects the resource's parameters", Why(Active(), "typo").Answer, StringComparison.Ordinal);
+        Assert.Equal("ok", _world.Do("cluster", Base));
+        Do("settle");
+        Assert.Equal((null, null), CleanupTarget.Of(_world.Cib, "typo", null));
+        Assert.NotNull(CleanupTarget.Of(_world.Cib, "never", null).Error);
+        _world.Apply(new CibChange.Cleanup(null, null, ""));
+        Do("settle");
+        Assert.Empty(_world.Cib.Status.Fencing);
+        Assert.Empty(FailCounts.Of(_world.Cib));
+        Assert.Equal("started", Web().State);
+    }
+
+    [Fact]
     public void The_status_names_a_full_disk_before_a_write_fails()
     {
         _world.Apply(new CibChange.SetAttribute("n2", DiskReport.Attribute, "/var/lib/ha", IsPermanent: false, ""));

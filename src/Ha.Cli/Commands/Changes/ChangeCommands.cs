@@ -68,11 +68,11 @@ internal static class ChangeCommands
         {
             var resource = parsed.GetValue(name);
             var on = parsed.GetValue(node);
+            var target = (Resource: resource, Error: (string?)null);
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: resource is null ? [] : [resource],
-                cib => (resource is null ? null : NameLookup.UnknownResource(cib, resource))
-                    ?? (on is null ? null : NameLookup.UnknownNode(cib, on)),
-                (reason, _) => new CibChange.Cleanup(resource, on, reason));
+                cib => (target = CleanupTarget.Of(cib, resource, on)).Error,
+                (reason, _) => new CibChange.Cleanup(target.Resource, on, reason));
         });
         return command;
     }

@@ -27,6 +27,15 @@ internal static class BlockedCauses
                     Cause.StopFailedBlocked, $"{text} and the node cannot be fenced, so the resource may still be running there", entry.Origin);
             }
 
+            if (FenceLoopGuard.IsMisconfigured(run, resource, failure.Node))
+            {
+                return new Why(
+                    Cause.StopFailedBlocked,
+                    $"{text}, because the agent rejects the resource's parameters. Fencing would not help. Correct or remove the resource, and "
+                        + $"run 'ha cleanup {resource.Source.Id}'",
+                    entry.Origin);
+            }
+
             if (FenceLoopGuard.IsLooping(run, resource, failure.Node))
             {
                 return new Why(

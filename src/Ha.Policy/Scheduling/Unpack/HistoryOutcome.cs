@@ -18,7 +18,8 @@ internal static class HistoryOutcome
 
         CheckLostNode(run, resource, node);
         var effective = node.IsUnclean ? FailureResponse.Ignore
-            : response == FailureResponse.Fence && FenceLoopGuard.IsLooping(run, resource, node) ? FailureResponse.Block
+            : response == FailureResponse.Fence && (FenceLoopGuard.IsLooping(run, resource, node)
+                || FenceLoopGuard.IsMisconfigured(run, resource, node)) ? FailureResponse.Block
             : response;
         Respond(reading, resource, node, effective);
         if (resource.HasFailed && resource.RemoteNode is { IsUnclean: true } remote)

@@ -1,0 +1,26 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Api;
+
+/// <summary>Resolves the arguments of <c>ha cleanup</c>. The replicated change accepts only a configured resource, so
+/// a removed one can be cleaned up only as part of all failed resources.</summary>
+internal static class CleanupTarget
+{
+    /// <summary>Returns the resource for the change (null for all failed ones), or an error.</summary>
+    public static (string? Resource, string? Error) Of(Cib cib, string? resource, string? node)
+    {
+        var unknownNode = node is null ? null : NameLookup.UnknownNode(cib, node);
+        if (resource is null || NameLookup.UnknownResource(cib, resource) is not { } unknown)
+        {
+            return (resource, unknownNode);
+        }
+
+        var failed = cib.Status.Nodes.Where(state => unknownNode is not null || node is null || state.Name == node)
+            .SelectMany(state => state.Attributes).SelectMany(set => set.Values)
+            .Where(pair => pair.Name.StartsWith("fail-count-", StringComparison.Ordinal))
+            .Select(pair => pair.Name["fail-count-".Length..].Split('#')[0]).Distinct().ToList();
+        return !failed.Remove(resource) ? (resource, unknown)
+            : failed.Count == 0 ? (null, unknownNode)
+            : (resource, $"{resource} has been removed from the configuration, so its failures can be cleared only together with those of {string.Join(", ", failed)}. To do that, run 'ha cleanup --allow {resource}'.");
+    }
+}
