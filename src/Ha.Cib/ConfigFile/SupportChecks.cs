@@ -17,7 +17,7 @@ internal static class SupportChecks
 
     private static readonly string[] s_options =
     [
-        "fencing-reaction", "enable-startup-probes",
+        "fencing-reaction",
         "load-threshold", "cluster-delay",
         "transition-delay", "shutdown-escalation", "fence-remote-without-quorum",
     ];
@@ -61,7 +61,8 @@ internal static class SupportChecks
                 $"'{location.Id}': resource-discovery = never without a negative score", diagnostics);
         }
 
-        CheckNames(configuration.Properties, s_options, PropertyCatalog.Cluster, "the option ", diagnostics);
+        CheckNames(
+            configuration.Properties, [.. s_options, "enable-startup-probes"], PropertyCatalog.Cluster, "the option ", diagnostics);
         CheckNames(
             configuration.ResourceDefaults, s_metaAttributes, PropertyCatalog.Meta, "the rsc-defaults setting ", diagnostics);
         foreach (var resource in configuration.Resources.SelectMany(ResourceTree.Of))

@@ -69,7 +69,7 @@ internal static class StatusText
     {
         if (status.Resources.Count == 0)
         {
-            text.Append(status.Revision == 0 ? "\nNo resources are configured yet. Run 'ha check FILE', then 'ha apply FILE'.\n" : "");
+            text.Append(status.Revision == 0 ? "\nNo resources are configured yet. Run 'ha init' to create a configuration file, then 'ha apply'.\n" : "");
             return;
         }
 

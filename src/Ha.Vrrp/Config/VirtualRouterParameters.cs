@@ -152,7 +152,7 @@ public static class VirtualRouterParameters
         {
             from.AddError(
                 "addresses", "the first IPv6 address must be link-local (RFC 9568, section 5.2.9)",
-                "put an address such as fe80::10/64 first. Change all hosts at once, including any that run keepalived, or they ignore each other's advertisements");
+                "list a link-local address such as fe80::10/64 as the router's first address. Change all its hosts at once, including any that run keepalived, or they ignore each other's advertisements");
         }
 
         if (router.Password.Length > 0 && router.Version == 3)

@@ -78,7 +78,7 @@ public sealed class MembershipTests : IDisposable
         Commit(Add("n4"));
         Assert.Equal(("n1=1 n2=1 n3=1", 0), (Votes, _engine.Find("n4")!.Votes));
         var status = StatusView.Of(View, PolicyEngine.Plan(_cib, 100), 100);
-        Assert.Contains(status.Nodes, node => node.Name == "n4" && node.Note.StartsWith("has no vote", StringComparison.Ordinal));
+        Assert.Contains(status.Nodes, node => node.Name == "n4" && node.Note.StartsWith("has no quorum vote", StringComparison.Ordinal));
 
         Epoch("n1", "n2", "n4");
         Assert.Equal(("n1=1 n2=1 n3=1 n4=1", 1), (Votes, _engine.Find("n4")!.Votes));
