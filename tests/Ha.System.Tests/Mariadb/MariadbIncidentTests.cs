@@ -134,7 +134,7 @@ public sealed class MariadbIncidentTests
             "does not use GTIDs", MariadbInspection.DescribeData(ValueMap<string>.Of([new("datadir", farm.DataOf("n2"))])),
             StringComparison.Ordinal);
         await farm.Done("n2", "start");
-        await farm.Reports("n2", "may be a restored backup");
+        await farm.Reports("n2", "may hold a restored backup");
     }
 
     [Fact, Requires(Need.Mariadb)]

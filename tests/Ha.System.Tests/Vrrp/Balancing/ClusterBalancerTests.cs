@@ -88,7 +88,7 @@ public sealed class ClusterBalancerTests
 
         await cluster.Ha("stop sites --wait 2m");
         await cluster.Shows("n1=stopped");
-        Assert.Contains("The stop of site waits", host.Log, StringComparison.Ordinal);
+        Assert.Contains("Waiting to stop site", host.Log, StringComparison.Ordinal);
         await cluster.Ha("stop web --wait 2m");
         Assert.Equal("", await host.Run("nft list ruleset"));
     }
