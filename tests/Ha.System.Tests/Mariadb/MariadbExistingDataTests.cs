@@ -1,3 +1,4 @@
+using Ha.Mariadb;
 using Ha.Resources.Database;
 
 namespace Ha.Tests.Mariadb;
