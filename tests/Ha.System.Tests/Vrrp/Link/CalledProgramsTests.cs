@@ -164,7 +164,7 @@ public sealed class CalledProgramsTests
         var script = folder.Write("script", $"#!/bin/sh\n{line}\n", AgentFolder.Executable);
         Assert.Equal(
             isReported,
-            ScriptChecks.Of(PlanOf([script], [])).Any(text => text.Contains($"{script}:2 controls", StringComparison.Ordinal)));
+            ScriptChecks.Of(PlanOf([script], [])).Any(text => text.Contains($"{script}:2 starts, stops or checks keepalived", StringComparison.Ordinal)));
     }
 
     private static RoleChange Change(VirtualRouterRole from, VirtualRouterRole to) =>
