@@ -61,7 +61,7 @@ internal static class ChangeGuard
             .Select(action => (action.Task, action.ResourceId)).Concat(running)
             .FirstOrDefault(step => step.Task is OperationName.MigrateTo or OperationName.MigrateFrom
                 && CountOf(after, step.ResourceId) < CountOf(cib, step.ResourceId)) is { ResourceId: { } id }
-            ? $"{id} is being migrated, and a cleanup now could start it twice. Try again when the migration has finished."
+            ? $"{id} is being migrated, and a cleanup now could leave it running on two nodes. Try again when the migration has finished."
             : null;
     }
 

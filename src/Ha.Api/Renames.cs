@@ -76,7 +76,7 @@ internal static class Renames
 
         foreach (var (old, added) in ChangedPairs(cib, after))
         {
-            yield return $"If {added} is the same service as {old} with other settings, it can stay stopped after maintenance mode ends, until its next monitor. Rename it and change it in separate steps.";
+            yield return $"If {added} is {old} renamed and with new settings, the service may be down from the end of maintenance mode until its next monitor. Apply the rename and the new settings separately.";
         }
 
         foreach (var (old, added) in Pairs(cib.Configuration, after.Configuration))

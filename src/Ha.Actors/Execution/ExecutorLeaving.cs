@@ -29,7 +29,7 @@ public sealed partial class ExecutorActor
                 break;
             case LeaveStep.EnterMaintenance:
                 Propose(new CibChange.SetAttribute(
-                    _self, "maintenance", "true", IsPermanent: false, "ha is stopping on this node, but unmanaged resources and the resources that they depend on keep running"));
+                    _self, "maintenance", "true", IsPermanent: false, "ha is stopping on this node, and leaves its unmanaged resources (and the resources that they depend on) running"));
                 break;
             case LeaveStep.ProbeAgain again:
                 Propose(new CibChange.ForgetHistory(_self, again.ResourceId, OperationKey: null));
@@ -65,7 +65,7 @@ public sealed partial class ExecutorActor
         if (_localCib is null)
         {
             _log.Warning(_stopReason.Length > 0
-                ? "Stopping this node's resources without waiting for the coordinator."
+                ? "Stopping this node's resources without waiting for the coordinator (DC)."
                 : "This node has no quorum. Stopping or demoting its resources as no-quorum-policy requires.");
             _localCib = LocalStopRules.AloneWithoutQuorum(
                 _view.Cib, _self, _stopReason.Length > 0, _results.Values.Select(result => result.Change));

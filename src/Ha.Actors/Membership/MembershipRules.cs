@@ -153,7 +153,7 @@ public static class MembershipRules
 
         if (node is not null)
         {
-            return SetVotes(cib, member.Name, votes, $"changing the votes of node {member.Name} to {votes}");
+            return SetVotes(cib, member.Name, votes, $"changing the number of quorum votes of node {member.Name} to {votes}");
         }
 
         var added =

@@ -65,7 +65,7 @@ public sealed class PartCollector
         if (bytes.Length is < MessageParts.HeaderBytes or > MessageParts.HeaderBytes + MessageParts.MaxPartBytes
             || BinaryPrimitives.ReadUInt16BigEndian(bytes) != MessageParts.Magic)
         {
-            return "a network packet has an invalid size or header";
+            return "a cluster message arrived in a packet with an invalid size or header";
         }
 
         var number = BinaryPrimitives.ReadUInt32BigEndian(bytes[2..]);
@@ -92,7 +92,7 @@ public sealed class PartCollector
             || begun.Parts.Count != index)
         {
             _unfinished.Remove(sender);
-            return "earlier fragments of the message are missing";
+            return "a fragment of a cluster message arrived, but its earlier fragments are missing";
         }
 
         var parts = _unfinished[sender].Parts;

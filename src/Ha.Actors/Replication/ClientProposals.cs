@@ -50,7 +50,7 @@ internal static class ClientProposals
             return false;
         }
 
-        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("the cluster membership changed before the change took effect") { IsLate = true });
+        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("the cluster membership changed before the requested change took effect") { IsLate = true });
         return true;
     }
 

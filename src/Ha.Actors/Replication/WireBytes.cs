@@ -160,7 +160,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         var length = Take(4) is { Length: 4 } bytes ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
         if (length < 0 || length > _left.Length)
         {
-            Fail("a field's declared length exceeds the message size");
+            Fail("the cluster message is truncated or corrupt (a field is longer than the rest of the message)");
             return 0;
         }
 

@@ -46,7 +46,7 @@ internal static class AlertChecks
 
     private static AlertEvent OfReturn(CibChange change, string node) =>
         change is CibChange.StartEpoch start && start.Members.All(member => member.Node != node)
-            ? OfNode(node, "member", $"{node} is reachable again. Check that ha is running there.") : OfNode(node, "member");
+            ? OfNode(node, "member", $"{node} is reachable again, but has not rejoined the cluster yet. Check that ha is running there.") : OfNode(node, "member");
 
     private static IEnumerable<AlertEvent> Of(CibChange change, Status after) => change switch
     {

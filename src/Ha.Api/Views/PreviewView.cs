@@ -25,7 +25,7 @@ internal sealed record Preview(PlanReply Reply, string Refusal, IReadOnlyList<st
 /// the cluster uses.</summary>
 internal static class PreviewView
 {
-    private const string ProbeWarning = " This preview assumes that no resource changed its state during maintenance. The cluster probes the resources first, and may act on what it finds.";
+    private const string ProbeWarning = " This preview assumes that no resource changed its state during maintenance. When maintenance mode ends, the cluster probes the resources, and may then take other actions.";
 
     public static Preview Of(Cib cib, CibChange change, long now)
     {

@@ -179,7 +179,7 @@ internal static class StatusView
                 : node.IsMaintenance && cib.Status.Find(node.Name) is { IsProcessUp: not true } state
                 ? new AttentionReply(
                     $"{(state.IsMember == true ? $"ha is not running on {node.Name}" : $"{node.Name} is offline")}."
-                        + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " The node's resources are unmanaged until ha is started on that node."
+                        + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " The node's resources are unmanaged until ha is started on it again."
                             : state.Expected == "member" ? " The node will be fenced when maintenance mode ends." : ""),
                     state.IsMember == true ? $"Run 'systemctl start ha' on {node.Name}."
                         : $"Power on {node.Name} or repair its network, and check that ha is running there.")
@@ -229,7 +229,7 @@ internal static class StatusView
         foreach (var (resource, node) in HealthRules.IgnoredFailures(cib, plan))
         {
             yield return new AttentionReply(
-                $"The monitor of {resource} fails on {node}, and the cluster is configured to ignore that.", $"ha restart {resource}");
+                $"The monitor of {resource} fails on {node}, but the cluster is configured to ignore the failure.", $"ha restart {resource}");
         }
 
         foreach (var (resource, nodes) in HealthRules.WithoutSpareNode(cib, plan))

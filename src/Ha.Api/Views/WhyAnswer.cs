@@ -146,7 +146,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         Cause.Running => DescribePending(view, resource),
         Cause.Location => ByRule(view, resource),
         Cause.AntiColocation when WhyNext.OnlyDrained(view, resource).ToList() is [_, ..] drained =>
-            $"; {CauseText.Join(drained)}, where it could run, {(drained.Count == 1 ? "is" : "are")} drained",
+            $"; {CauseText.Join(drained)}, where the resource could otherwise run, {(drained.Count == 1 ? "is" : "are")} drained",
         _ => "",
     };
 

@@ -107,7 +107,7 @@ internal static class WhyView
             {
                 Resource = collective.Id,
                 Answer = $"{collective.Id} is a {collective.GetType().Name.ToLowerInvariant()} that contains no primitive resource, so there is nothing to explain.",
-                Causes = [new CauseReply(Cause.NotSupported, "", "only primitive resources can be explained", collective.Origin.ToString())],
+                Causes = [new CauseReply(Cause.NotSupported, "", "'ha why' needs at least one primitive resource to explain", collective.Origin.ToString())],
                 Scores = [],
                 History = [],
                 Next = [],

@@ -60,7 +60,7 @@ internal static class ConfigurationApply
         if (!set.IsPermanent)
         {
             return cib.Status.Find(set.Node) is not { } state
-                ? CibChanges.Refuse(cib, $"the cluster has no status for node {set.Node}")
+                ? CibChanges.Refuse(cib, $"the cluster has no status for node {set.Node}, which may not have joined yet")
                 : CibChanges.Done(cib, cib.Status.With(state with
                 {
                     Attributes = CibChanges.Put(state.Attributes, $"status-{state.Id}", set.Name, set.Value),

@@ -37,7 +37,7 @@ internal static class ConfigurationChecks
         foreach (var twice in ids.GroupBy(item => item.Id, StringComparer.Ordinal).Where(group => group.Count() > 1))
         {
             diagnostics.Error(
-                "HA2030", PlaceOf(twice.Last().Origin), $"the id '{twice.Key}' is used twice", "rename one of them",
+                "HA2030", PlaceOf(twice.Last().Origin), $"the id '{twice.Key}' is used twice", "give one of the two definitions a different id",
                 new RelatedPlace(PlaceOf(twice.First().Origin), "first used here"));
         }
     }

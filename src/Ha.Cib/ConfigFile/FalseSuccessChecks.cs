@@ -17,13 +17,13 @@ internal static class FalseSuccessChecks
         {
             Warn(
                 device.Origin, $"{agent} only disables a switch port, so the node keeps running and can still use any IP addresses and disks that do not depend on that port",
-                "put a power fence device in the same fencing level, unless all resources depend on that port");
+                "put a power fence device in the same fencing level, unless disabling the switch port cuts the node off from all shared disks and networks");
         }
 
         if (agent == "fence_rcd_serial")
         {
             Warn(
-                device.Origin, $"{agent} cannot verify the reset, and reports success even if its cable is unplugged",
+                device.Origin, $"{agent} cannot verify that the node was reset, and reports success even if its serial cable is unplugged",
                 "use a device that reports the power state");
         }
 

@@ -60,7 +60,7 @@ public static class SchemaCatalog
         Object("attributes", "Node attributes that rules can test, such as site = east"),
         Object("attributes-sets", "Named sets of node attributes. Each set applies only while its rule matches"),
         Object("utilization", "The node's capacity, such as cpu = 8. See placement-strategy"),
-        Object("utilization-sets", "Named sets of the node's capacities, each of which applies while its rule matches"),
+        Object("utilization-sets", "Named sets of utilization values (the node's capacity). Each set applies only while its rule matches"),
     ]);
 
     /// <summary>The schema of a primitive resource.</summary>
@@ -110,7 +110,7 @@ public static class SchemaCatalog
 
     /// <summary>The schema of an attribute set with a rule or a score.</summary>
     public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID",
-        "A named set of settings that apply only while a rule matches. In this heading, PLACE-sets is a placeholder for params-sets, meta-sets, properties-sets and similar keys",
+        "A named set of settings that apply only while a rule matches. PLACE-sets means any key that ends in -sets, such as params-sets, meta-sets or properties-sets",
     [
         Object("rule", "The rule that must match for this set of settings to apply (default: the set always applies)"),
         new("score", ValueKind.Score, "0", "The priority of this set of settings. If several sets define the same setting, the value from the set with the highest score is used"),

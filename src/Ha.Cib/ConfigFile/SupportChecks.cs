@@ -58,7 +58,7 @@ internal static class SupportChecks
         {
             Warn(
                 location is { ResourceDiscovery: "never", Score: { } score } && !score.StartsWith('-'), location.Origin,
-                $"'{location.Id}': resource-discovery = never without a negative score", diagnostics);
+                $"'{location.Id}': resource-discovery = never in a location constraint without a negative score", diagnostics);
         }
 
         CheckNames(

@@ -87,7 +87,7 @@ public static class AgentMetadataChecks
         if (parameter.Type == "boolean")
         {
             // Only a warning, because some agents accept a third value for a boolean, such as force_unmount = safe.
-            diagnostics.Warning("HA2124", at, $"{wrong}, unless the agent accepts this value in addition to true and false", length: pair.Name.Length);
+            diagnostics.Warning("HA2124", at, $"{wrong}, unless you know that the agent also accepts the value that you set", length: pair.Name.Length);
         }
         else
         {

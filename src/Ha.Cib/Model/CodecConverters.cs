@@ -88,7 +88,7 @@ public sealed class ValueCollectionConverters : JsonConverterFactory
         {
             if (reader.TokenType != JsonTokenType.StartObject)
             {
-                throw new JsonException("a set of names and values must be a JSON object");
+                throw new JsonException("expected a JSON object of names and values");
             }
 
             var entries = new List<KeyValuePair<string, T>>();

@@ -34,7 +34,7 @@ internal static class CibSizeChecks
     /// element, without reading the rest.</summary>
     public static void ReportTooManyElements(CibElement element, DiagnosticList diagnostics) => Refuse(
         diagnostics, element.Origin, element.ToString()!,
-        $"with this element, the configuration exceeds the limit of {MaxElements} elements",
+        $"the configuration is too large: this element exceeds the limit of {MaxElements} elements",
         "remove unused entries, or divide the resources among several clusters");
 
     private static bool AreResourcesWithin(
@@ -83,7 +83,7 @@ internal static class CibSizeChecks
             if (pairs > MaxPairs || matches > MaxMatches)
             {
                 return Refuse(diagnostics, constraint.Origin, $"constraint '{constraint.Id}'", pairs > MaxPairs
-                    ? $"the constraints with resource sets expand to more than the limit of {MaxPairs} pairs of resources"
+                    ? $"the resource sets are too large: their constraints relate more than {MaxPairs} pairs of resources, which is the limit"
                     : $"the number of rsc-pattern constraints times the number of resources exceeds the limit of {MaxMatches}",
                     "use groups instead of large resource sets, or put a set with a single resource (such as a Dummy) between two large sets");
             }

@@ -104,7 +104,7 @@ internal sealed class ConstraintKind<T>(
             else if (IsNamed(one, target) && HasSets(one))
             {
                 body.Diagnostics.Error(
-                    "HA2045", body.PlaceOf(name), $"{body.Path} has both the key '{name}' and the key 'sets', but only one of them is allowed", "remove one of them");
+                    "HA2045", body.PlaceOf(name), $"{body.Path} has both the key '{name}' and the key 'sets', but only one of them is allowed", "remove one of the two keys");
             }
         }
 

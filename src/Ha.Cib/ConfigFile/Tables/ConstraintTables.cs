@@ -26,7 +26,7 @@ internal static class ConstraintTables
                 one => one.Sequential, (one, flag) => one with { Sequential = flag }, "true")
             .Key("require-all", s_flag, "Whether all members must be active before the next set starts. If false, one is enough",
                 one => one.RequireAll, (one, flag) => one with { RequireAll = flag }, "true")
-            .Key("role", s_role, "Apply the constraint only to this role of the set's members", one => one.Role, (one, role) => one with { Role = role })
+            .Key("role", s_role, "Apply the constraint to the set's members only while they have this role, such as Promoted", one => one.Role, (one, role) => one with { Role = role })
             .Key("action", new WordForm(s_actions, "action"), "In an ordering constraint, which action of the set's members is ordered, such as start or promote",
                 one => one.Action, (one, action) => one with { Action = action }, before: "role")
             .Key("score", s_score, "In a colocation constraint, the score for keeping the members of the set on the same node", one => one.Score, (one, score) => one with { Score = score })
@@ -50,7 +50,7 @@ internal static class ConstraintTables
             .Key("node", new NodeForm(), "The name of the node", one => one.Node, (one, node) => one with { Node = node })
             .Key("score", s_score, "Preference for the node. Positive scores attract the resource, negative ones repel it, and -INFINITY bans it",
                 one => one.Score, (one, score) => one with { Score = score }, "0")
-            .Key("role", s_role, "Apply only to this role of the resource",
+            .Key("role", s_role, "Apply the constraint only to this role of the resource, such as Promoted",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
                 "Whether to probe the resource on the node. 'never' applies only with a negative score. 'exclusive' restricts the resource, and its probes, to the nodes marked 'exclusive' in its location constraints",
@@ -141,7 +141,7 @@ internal static class ConstraintTables
                 one => one.Ticket, (one, name) => one with { Ticket = name ?? "" })
             .Key("rsc", new TargetForm("set rsc to the resource that needs the ticket"), "The resource that depends on the ticket",
                 one => one.Resource, (one, name) => one with { Resource = name }, before: "ticket")
-            .Key("rsc-role", s_role, "Apply only to this role of the resource",
+            .Key("rsc-role", s_role, "Apply the constraint only to this role of the resource, such as Promoted",
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started", before: "ticket")
             .Key("loss-policy", new WordForm(["stop", "demote", "fence", "freeze"], "loss-policy"),
                 "What happens to the resource when the ticket is revoked",
@@ -163,7 +163,7 @@ internal static class ConstraintTables
         else if (one.Node is not null && !one.Rules.IsEmpty)
         {
             body.Diagnostics.Error(
-                "HA2044", body.Place, $"{body.Path} has both a node and a rule", "remove one of them");
+                "HA2044", body.Place, $"{body.Path} has both a node and a rule", "remove either the node or the rule");
         }
 
         return one.Node is null ? one : one with { Score = one.Score ?? "0" };

@@ -18,7 +18,7 @@ internal static class RuleTables
                 one => one.Score, (one, score) => one with { Score = score })
             .Key("score-attribute", s_text, "The name of a node attribute whose value is used as each node's score; an alternative to the key 'score'",
                 one => one.ScoreAttribute, (one, name) => one with { ScoreAttribute = name })
-            .Key("role", new RoleForm(), "Apply only to this role of the resource", one => one.Role, (one, role) => one with { Role = role })
+            .Key("role", new RoleForm(), "Apply the rule only to this role of the resource, such as Promoted", one => one.Role, (one, role) => one with { Role = role })
             .SchemaOnly("expressions", "The rule's conditions: tests of a node attribute, the time, the agent or the operation, or nested rules; required",
                 ValueKind.List);
 

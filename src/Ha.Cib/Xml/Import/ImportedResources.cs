@@ -30,7 +30,7 @@ internal static class ImportedResources
         var isAsBefore = ordered.Where(one => one is not Primitive { IsFencingDevice: true })
             .Select(one => one.Id).SequenceEqual(resources.Select(one => one.Id));
         notes.AddIf(!isAsBefore, "HA4110", resources.Count > 0 ? resources[0].Origin : Origin.None,
-            "the resources were reordered (single resources, then groups, then clones), which can change the placement of resources with equal priority");
+            "the resources were reordered in the imported file (primitives, then groups, then clones), which can change the placement of resources with equal priority");
         var used = ordered.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(primitive => primitive.TemplateId)
             .ToHashSet(StringComparer.Ordinal);
         return new ResourcesAndTemplates(

@@ -17,7 +17,7 @@ internal sealed class ChangeFlags
 
     public Option<string[]> Allow { get; } = new("--allow")
     {
-        Description = "Allow these other resources to stop or move as a side effect",
+        Description = "Allow the command to also stop or move these other resources as a side effect",
         AllowMultipleArgumentsPerToken = true,
     };
 

@@ -64,7 +64,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var obstacle = Held is { } held ? $"patching is in progress or has failed on {held.Node}" : WhyNotReady(reboots);
         return Done(
             (obstacle is null ? "" : $"Patching cannot begin now, because {obstacle}. ")
-                + $"Would drain {Self}, run the command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
+                + $"Would drain {Self}, run the given command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
             isChanged: false);
     }
 
@@ -152,7 +152,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             {
                 if (waitingFor != Held!.Node)
                 {
-                    call.Note($"Waiting until {waitingFor = Held.Node} has been patched.");
+                    call.Note($"Waiting until {waitingFor = Held.Node} has been patched. Only one node is patched at a time.");
                 }
 
                 freeSince = Now;
@@ -247,7 +247,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"the reboot could not be prepared ({e.Message})";
+            return $"the host was not rebooted, because the file that marks a pending reboot could not be written ({e.Message})";
         }
 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;

@@ -44,7 +44,7 @@ internal static class ShowCommand
         var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
         if (cib.SourceText.Length == 0)
         {
-            call.Note("This text was generated from the cluster's configuration, because the original file is not stored or only admins may read it. Secrets are shown only to admins.");
+            call.Note("This is not the file that was applied, which is either not stored or readable only by admins. It was generated from the cluster's configuration. Secrets are shown only to admins.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {
@@ -62,7 +62,7 @@ internal static class ShowCommand
             var dropIns = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(output))!, "conf.d");
             if (Directory.Exists(dropIns) && Directory.EnumerateFiles(dropIns, "*.conf", new EnumerationOptions()).Any())
             {
-                call.Note($"Warning: The files in {dropIns} were not updated. Run 'ha diff' to check that they agree with the cluster.");
+                call.Note($"Warning: The files in {dropIns} were not updated, but 'ha apply' also reads them. Run 'ha diff' to check that they agree with the cluster.");
             }
             else
             {

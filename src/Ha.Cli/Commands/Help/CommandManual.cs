@@ -39,7 +39,7 @@ internal static class CommandManual
         ("105", "The resource, node or other object does not exist"),
         ("106", "This node has no quorum"),
         ("107", "The command was refused, because it is unsafe or was not confirmed"),
-        ("108", "The object already exists"),
+        ("108", "The object to be created already exists in the CIB"),
         ("113", "The scheduler predicts that the requested state cannot be reached, so the change was not submitted"),
         ("114", "The cluster has quorum, but no coordinator (DC) yet"),
         ("124", "The wait timed out. The change may still take effect"),
@@ -77,7 +77,7 @@ internal static class CommandManual
             ("List the configuration templates (recipes)", "ha init"),
             ("Run nginx with a virtual IP, fenced through IPMI",
                 "ha init service --unit nginx --address 10.0.0.100 --fence-param username=admin --fence-param n1:ip=10.9.0.11 --fence-param n2:ip=10.9.0.12"),
-            ("Preview a PostgreSQL cluster on libvirt guests", "ha init postgresql --address 10.0.0.200 --fence fence_virsh --dry-run")),
+            ("Preview the configuration for a PostgreSQL cluster on libvirt guests", "ha init postgresql --address 10.0.0.200 --fence fence_virsh --dry-run")),
         new("agent", Setup, """
             Shows the agents on this host: built-in agents (ha:NAME), OCF resource agents (ocf:PROVIDER:NAME), systemd
             units (systemd:UNIT) and fence agents (fence_NAME). An agent must be installed on every node that may use
@@ -97,7 +97,7 @@ internal static class CommandManual
             Shows whether the cluster is HEALTHY, DEGRADED or DOWN, followed by its nodes, its resources and any
             problems. It also works on a node without quorum, where the information may be out of date.
             """,
-            ("Show the whole cluster", "ha status"),
+            ("Show the status of the whole cluster", "ha status"),
             ("Watch one resource", "ha status web --watch"),
             ("Check the cluster from a monitoring system such as Nagios", "ha status --check")),
         new("why", Inspect, """
@@ -188,7 +188,7 @@ internal static class CommandManual
             Operates a database that uses the agent ha:postgresql, ha:mariadb or ha:redis. For a switchover, use 'ha
             move'.
             """,
-            ("Restart all servers, one at a time", "ha db restart db"),
+            ("Restart all servers of the database db, one at a time", "ha db restart db"),
             ("Rebuild the replica on n2 from the primary", "ha db reclone db n2")),
         new("balancer", Resources, """
             Drains a server of a load balancer on all nodes, for example before you update it. 'ha status' lists the
@@ -208,7 +208,7 @@ internal static class CommandManual
             Lists the settings that applying the file would add (+), change (~) or remove (-). The exit status is 0 if
             there are none, and 10 otherwise.
             """,
-            ("Compare /etc/ha/cluster.conf with the cluster", "ha diff")),
+            ("Compare /etc/ha/cluster.conf with the cluster's active configuration", "ha diff")),
         new("apply", Configure, """
             Checks the file and the drop-ins in conf.d beside it, prints the differences and the planned actions, and
             makes it the configuration of all nodes. Resources that are not in the file are stopped and deleted. Runtime
@@ -219,7 +219,7 @@ internal static class CommandManual
             recent revision that was not applied from it. Without a terminal it does not ask. Use --expect-rev to
             protect a script against concurrent changes.
             """,
-            ("Preview the effects of /etc/ha/cluster.conf", "ha apply --dry-run"),
+            ("Preview the effects of applying /etc/ha/cluster.conf", "ha apply --dry-run"),
             ("Apply /etc/ha/cluster.conf", "ha apply"),
             ("Apply a file from a script, only if revision 7 is still current", "ha apply cluster.conf --expect-rev 7 --wait --json")),
         new("config", Configure, """
@@ -264,7 +264,7 @@ internal static class CommandManual
             command failed.
             """,
             ("Measure the outage of a web service when n1 is fenced", "ha test failover http://10.0.0.100/ --run 'ha node fence n1 --yes'"),
-            ("Watch any TCP service for two minutes", "ha test failover 10.0.0.100 --kind tcp --port 25 --for 2m"),
+            ("Measure the outages of a TCP service for two minutes", "ha test failover 10.0.0.100 --kind tcp --port 25 --for 2m"),
             ("Verify that PostgreSQL loses no writes", "ha test failover 10.0.0.200 --user app --run 'ha node fence n1 --yes'")),
         new("fence", Verify, """
             Shows which devices fence each node, checks that they respond, and lists past fencing. To fence a node, use
@@ -290,12 +290,12 @@ internal static class CommandManual
             defaults.
             """,
             ("Simulate failures of the cluster that /etc/ha/cluster.conf describes", "ha rehearse"),
-            ("Write a report with charts", "ha rehearse cluster.conf --runs 200 --html report.html")),
+            ("Simulate 200 failure scenarios and write an HTML report with charts", "ha rehearse cluster.conf --runs 200 --html report.html")),
         new("token", Other, """
             Manages the tokens with which users sign in to this host's web UI. Each token has a role: viewer, operator
             or admin.
             """,
-            ("Create a token that is valid for 90 days", "ha token add ana --role operator --for 90d"),
+            ("Create a web UI sign-in token that is valid for 90 days", "ha token add ana --role operator --for 90d"),
             ("Revoke the token named ana", "ha token remove ana")),
         new("vrrp", Other, """
             Runs and inspects virtual routers (VRRP), which can replace keepalived. They work with or without a cluster.

@@ -8,7 +8,7 @@ internal static class ManualPage
 {
     private static readonly (string Term, string Meaning)[] s_files =
     [
-        ("/etc/ha/cluster.conf", "The resources, constraints and fence devices. It takes effect only through 'ha apply'"),
+        ("/etc/ha/cluster.conf", "The resources, constraints and fence devices. Changes to this file take effect only when you run 'ha apply'"),
         ("/etc/ha/node.conf", "The settings of this node"),
         ("/etc/ha/nodes.conf", "The names and addresses of the nodes, unless the cluster uses corosync"),
         ("/etc/ha/cluster.key", "The key with which the nodes authenticate each other, unless the cluster uses corosync"),

@@ -137,7 +137,7 @@ internal static class QueryCommands
     private static Command Events()
     {
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new events, until Ctrl-C" };
-        var since = Arguments.DurationOption("--since", "Show only events this recent, such as 30m", Arguments.MaxDays);
+        var since = Arguments.DurationOption("--since", "Show only events that are at most this old, such as 30m", Arguments.MaxDays);
         var node = Arguments.NameOption("--node", "Show only events about this node");
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
         var kind = new Option<string>("--kind") { Description = "Show only events of this kind: config, plan (scheduled operations), op (operation results), fence, member (membership), history (event log storage)" };

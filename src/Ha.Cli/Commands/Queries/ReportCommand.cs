@@ -68,7 +68,7 @@ internal static partial class ReportCommand
             var times = given.Select(text => text is null ? null : PastTimeParser.Parse(text, now)).ToArray();
             if (given.Where((text, index) => text is not null && times[index] is null).Any() || times[0] > times[1])
             {
-                return call.Fail(ExitCode.Usage, "--from and --to must be past times in that order, such as 2h, 03:12 or 2026-02-28T03:12 (UTC).");
+                return call.Fail(ExitCode.Usage, "--from and --to must be times in the past, and --from must not be later than --to. Use a form such as 2h, 03:12 or 2026-02-28T03:12 (UTC).");
             }
 
             // A time without a fraction means the end of its second, but a range includes the whole first second.

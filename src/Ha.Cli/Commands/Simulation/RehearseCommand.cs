@@ -201,7 +201,7 @@ internal static class RehearseCommand
         if (kinds.IsEmpty)
         {
             return call.Fail(
-                ExitCode.Usage, $"The selected failures ({string.Join(", ", wanted)}) do not apply to this configuration.");
+                ExitCode.Usage, $"The selected failures ({string.Join(", ", wanted)}) cannot be simulated with this configuration.");
         }
 
         var began = TimeProvider.System.GetTimestamp();
