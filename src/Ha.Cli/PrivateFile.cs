@@ -75,7 +75,7 @@ internal static class PrivateFile
                 File.Copy(path, old);
             }
 
-            return path.Length == 0 ? "the path is empty" : Write(path, text);
+            return path.Length == 0 ? "the name of the output file is empty" : Write(path, text);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

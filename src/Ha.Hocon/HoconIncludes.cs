@@ -39,7 +39,7 @@ internal sealed class HoconIncludes(
         {
             diagnostics.Error(
                 "HA1201", at, $"'{name}' is not a path inside the configuration directory",
-                "copy the file into that directory and include it by a relative path");
+                "copy the file into the configuration directory and include it by a relative path");
             return [];
         }
 

@@ -25,7 +25,7 @@ internal static class HoconStrings
             {
                 diagnostics.Error(
                     "HA1024", at, text.IsEnd ? "this quote is never closed" : "this quote is not closed on its line",
-                    "close it with \", or use \"\"\" for several lines");
+                    "close the string with \", or use \"\"\" for several lines");
                 return null;
             }
 
@@ -47,7 +47,7 @@ internal static class HoconStrings
         {
             diagnostics.Warning(
                 "HA1103", at, "${...} in quotes is plain text, and is not substituted",
-                "to substitute it, put it outside the quotes: \"a\"${b}\"c\"");
+                "to substitute a value, put ${...} outside the quotes: \"a\"${b}\"c\"");
         }
 
         return result;
@@ -129,7 +129,7 @@ internal static class HoconStrings
         var whole = before + rest;
         diagnostics.Error(
             "HA1019", at, $"unquoted text may not contain '{HoconText.Show(letter)}'",
-            whole == "+INFINITY" ? "write INFINITY" : $"put it in quotes: {QuotedForm(whole)}");
+            whole == "+INFINITY" ? "write INFINITY" : $"put the text in quotes: {QuotedForm(whole)}");
     }
 
     /// <summary>Returns the string quoted and escaped.</summary>

@@ -49,7 +49,7 @@ internal static class IncludeStatement
         {
             diagnostics.Error(
                 "HA1011", nameAt, $"include {kind}() is not allowed, because only files in the configuration directory can be included",
-                "copy the file into that directory and include it by name");
+                "copy the file into the configuration directory and include it by name");
             return true;
         }
 

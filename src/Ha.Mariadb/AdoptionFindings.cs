@@ -65,7 +65,7 @@ internal static class AdoptionFindings
             if (!account.Impersonate(() => IsReadable(whole)))
             {
                 yield return new HostFinding(
-                    BadTls, $"{name} is {SafeText.Of(whole)}, which {account.Name} cannot read", "install the file on this host, or correct its owner and permissions");
+                    BadTls, $"{name} is set to {SafeText.Of(whole)}, which the user {account.Name} cannot read", "install the file on this host, or correct its owner and permissions");
             }
         }
 

@@ -178,7 +178,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
         var end = await server.Account.Run(
             Backup, ["--prepare", $"--target-dir={fresh}"], s_noEnvironment, s_prepareTimeout, cancel);
         return end.ExitCode == 0 ? "" : SafeText.Of(
-            $"mariadb-backup could not prepare the copy: {end.Errors.Trim().Split('\n')[^1]}");
+            $"mariadb-backup could not prepare the copy of the primary's data: {end.Errors.Trim().Split('\n')[^1]}");
     }
 
     // The position is empty if nothing was ever written to the binlog.

@@ -96,7 +96,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
         // An existing connection survives a change of the password, which would otherwise go unnoticed.
         return status.Source is not { } source ? [] :
         [
-            source.Filters.Length == 0 ? "" : $"the replica skips transactions because of {source.Filters}. Remove the filter",
+            source.Filters.Length == 0 ? "" : $"the replica skips transactions because of {source.Filters}. Remove that replication filter",
 
             // Removing the delay can discard the relay log, so only a primary is sure to have those transactions.
             source.Delay == TimeSpan.Zero ? ""

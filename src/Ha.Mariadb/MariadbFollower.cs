@@ -168,7 +168,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         var error = await server.StopApplying(cancel);
         if (error.Length > 0 || await server.QueryStatus(cancel) is not { } status || !Errant.IsHarmless(status))
         {
-            return error.Length > 0 ? error : "the replica's binlog changed after it was checked, so its errant transactions were not removed";
+            return error.Length > 0 ? error : "the replica's errant transactions were not removed, because the resource agent could no longer verify that they change no data";
         }
 
         // The next errant transaction can get the same GTID, so the result of the examination must not outlive these.

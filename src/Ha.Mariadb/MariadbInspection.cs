@@ -137,7 +137,7 @@ public static class MariadbInspection
     internal static string OtherDataDirectory(MariadbSettings settings, IReadOnlyList<string> configured) =>
         MariadbPrograms.ValueOf(configured, "datadir") is ['/', ..] other && Directory.Exists(Path.Combine(other, "mysql"))
         && FileStatus.Of(other) is { } found && FileStatus.Of(settings.Data)?.IsSameAs(found) != true
-            ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the resource's 'datadir' parameter to the directory that holds the data"
+            ? $"the server's configuration sets datadir to {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the resource's 'datadir' parameter to the directory that holds the data"
             : "";
 
     /// <summary>Returns a warning if some changes are not written to the binlog, otherwise empty.</summary>
@@ -245,8 +245,8 @@ public static class MariadbInspection
             return
             [
                 new HostFinding(
-                    NoLogin, $"the server rejects the agent's login ({SafeText.Of(e.Message)})",
-                    $"the agent creates {settings.User}@localhost if it is missing. If that user exists, make it use socket authentication"),
+                    NoLogin, $"the database server rejects the resource agent's login ({SafeText.Of(e.Message)})",
+                    $"if the database user {settings.User}@localhost exists, make it use socket authentication. If it is missing, the resource agent creates it"),
             ];
         }
         catch (Exception e) when (MariadbServer.IsExpected(e))

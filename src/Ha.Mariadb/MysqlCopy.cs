@@ -170,7 +170,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log($"killing the server, so that clients do not see a commit succeed that no replica has received. Ending the commits that wait for a replica failed: {error}");
+            server.Log($"killing the server, because the commits that wait for a replica could not be ended ({error}). Clients might otherwise see an unreplicated commit succeed");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 

@@ -125,7 +125,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
                 $"set global slave_parallel_threads = 0; change master to master_use_gtid = no, relay_log_file = {MariadbSession.Quoted(file)}, relay_log_pos = {offset}; ")
                 + server.StartSql(sql, "sql_thread"),
             cancel);
-        server.Log(error.Length == 0 ? "applying the relay log from before the restart" : $"cannot apply the relay log from before the restart: {error}");
+        server.Log(error.Length == 0 ? "applying the relay log that the replica received before it restarted" : $"cannot apply the relay log that the replica received before it restarted: {error}");
     }
 
     // Stopping rolls back a transaction that was only partly received, and so was never acknowledged.

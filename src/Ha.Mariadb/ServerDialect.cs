@@ -111,7 +111,7 @@ internal abstract partial class ServerDialect
     public virtual string CheckCopySupport(MariadbSettings settings, IReadOnlyList<string> configured) =>
         Array.Find(s_directoryOptions, name => MariadbPrograms.ValueOf(configured, name) is { } directory
             && Path.GetFullPath(Path.Combine(settings.Data, directory)).TrimEnd('/') != settings.Data) is { } option
-            ? $"the server's configuration sets {option}. Move the files from the directory that this option names into {settings.Data}, and remove the option"
+            ? $"the server's configuration sets {option} to a separate directory. Move the files from there into {settings.Data}, and remove the option"
             : MariadbPrograms.ValueOf(configured, "innodb-data-file-path")?.Split(';').Any(Path.IsPathRooted) == true
                 ? $"the server's configuration has a directory in innodb-data-file-path. Move the InnoDB data files into {settings.Data}, and remove the directory from the option"
                 : "";

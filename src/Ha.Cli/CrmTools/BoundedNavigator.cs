@@ -122,7 +122,7 @@ internal sealed class BoundedNavigator(XPathNavigator inner, BoundedNavigator.Bu
             _left -= steps;
             if (_left < 0)
             {
-                throw new XPathException("the XPath expression takes too many steps to evaluate; use an explicit element path instead of //*");
+                throw new XPathException("the XPath expression visits too many XML nodes; use an explicit element path instead of //*");
             }
         }
     }

@@ -32,7 +32,7 @@ internal static class CibEdit
                     if (reader.Depth > MaxDepth)
                     {
                         element = null;
-                        error = string.Create(CultureInfo.InvariantCulture, $"elements are nested more than {MaxDepth} levels deep");
+                        error = string.Create(CultureInfo.InvariantCulture, $"the XML elements are nested more than {MaxDepth} levels deep");
                         return false;
                     }
                 }

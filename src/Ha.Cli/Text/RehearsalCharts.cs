@@ -23,7 +23,7 @@ internal static class RehearsalCharts
         var maxSeconds = Math.Max(1, rows.IsEmpty ? 1 : rows.Max(row => row.Worst.TotalSeconds));
         var (step, scale) = (StepOf(maxSeconds), (Width - Left - Right) / maxSeconds);
         var height = (rows.Count * Row) + 34;
-        var svg = Begin(height, "Outage by fault: median and worst, in seconds");
+        var svg = Begin(height, "Median and longest outage for each kind of simulated failure, in seconds");
         for (var at = 0.0; at <= maxSeconds; at += step)
         {
             Grid(svg, Left + (at * scale), height, $"{at:0.#} s");

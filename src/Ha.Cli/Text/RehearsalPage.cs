@@ -46,7 +46,7 @@ internal static class RehearsalPage
         html.AppendLine($"<title>Failure simulation of {Encode(name)}</title><style>{Style}</style></head><body>");
         html.AppendLine($"<h1>Failure simulation of {Encode(name)}</h1>");
         var safety = report.Problems.IsEmpty
-            ? "No resource ever ran on more nodes than allowed." : "<span class=\"bad\">A safety check failed. This is a bug in HaCluster; please report it.</span>";
+            ? "No resource ever ran on more nodes than allowed." : "<span class=\"bad\">The simulated cluster behaved unsafely. This is a bug in HaCluster; please report it.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
             $"<p class=\"lead\">{Encode(path)}: {report.Subject.Hosts.Count} nodes, {report.Subject.Resources.Count} resources, "
             + $"{report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours. {safety}</p>"));

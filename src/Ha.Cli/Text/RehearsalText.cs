@@ -21,7 +21,7 @@ internal static class RehearsalText
             $"{path}: {subject.Hosts.Count} nodes, {subject.Resources.Count} resources; {report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours, in {took.TotalSeconds:0.0} s");
         text.AppendLine(CultureInfo.InvariantCulture,
             $"Assumptions: a node failure is detected after {FormatDuration(subject.DetectionTime)}, and a normal start or stop takes up to {FormatDuration(subject.OperationTime)}.");
-        text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on more nodes than allowed." : "A SAFETY CHECK FAILED. This is a bug in HaCluster; please report it.");
+        text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on more nodes than allowed." : "THE SIMULATED CLUSTER BEHAVED UNSAFELY. This is a bug in HaCluster; please report it.");
         foreach (var problem in report.Problems)
         {
             text.AppendLine(CultureInfo.InvariantCulture, $"  --seed {problem.Schedule.Seed}: {problem.Problem}");
@@ -33,7 +33,7 @@ internal static class RehearsalText
         }
 
         Table(text, "outage by fault", report.ByFault);
-        Table(text, "outage by resource (runs in which it was down)", report.ByResource);
+        Table(text, "outage by resource (only runs with an outage)", report.ByResource);
         AppendSecondFailures(text, report.SecondFailures);
         Advice(text, report.Advice);
         return text.ToString();
@@ -53,7 +53,7 @@ internal static class RehearsalText
 
         if (outcome.Problem.Length > 0)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"A safety check failed ({outcome.Problem}). This is a bug in HaCluster; please report it.");
+            text.AppendLine(CultureInfo.InvariantCulture, $"The simulated cluster behaved unsafely ({outcome.Problem}). This is a bug in HaCluster; please report it.");
         }
 
         return text.ToString();

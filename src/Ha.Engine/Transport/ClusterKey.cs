@@ -100,7 +100,7 @@ public sealed class ClusterKey : IDisposable
         error = secrets.Count switch
         {
             0 => "the cluster key file contains no key; copy the file from another node",
-            > MaxKeys => $"the file contains {secrets.Count} keys, but at most {MaxKeys} are allowed (more than one is needed only during key rotation)",
+            > MaxKeys => $"the cluster key file contains {secrets.Count} keys, but at most {MaxKeys} are allowed (more than one is needed only during key rotation)",
             _ => "",
         };
         if (error.Length > 0)

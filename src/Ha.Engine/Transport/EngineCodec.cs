@@ -93,7 +93,7 @@ public static class EngineCodec
             _ => null,
         };
         reader.End();
-        error = message is null ? "the message type is unknown" : reader.Error;
+        error = message is null ? "this version of ha does not know the type of the received message" : reader.Error;
         message = error.Length == 0 ? message : null;
         return message is not null;
     }

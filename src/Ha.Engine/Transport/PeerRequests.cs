@@ -147,7 +147,7 @@ public static class PeerRequests
         var length = BinaryPrimitives.ReadInt32BigEndian(header);
         var bytes = length is >= 0 and <= MaxBytes
             ? new byte[length]
-            : throw new InvalidDataException($"a request has {length} bytes, and the limit is {MaxBytes}");
+            : throw new InvalidDataException($"a request or reply from another node has {length} bytes, and the limit is {MaxBytes}");
         await stream.ReadExactlyAsync(bytes, cancel);
         return bytes;
     }

@@ -184,7 +184,7 @@ internal sealed class ApiRoutes
         }
         else
         {
-            await ApiServer.Refuse(context, StatusCodes.Status408RequestTimeout, ExitCode.TimedOut, "The cluster is still carrying out the change.");
+            await ApiServer.Refuse(context, StatusCodes.Status408RequestTimeout, ExitCode.TimedOut, "Timed out waiting for the change to take effect. The cluster is still carrying out the change.");
         }
     }
 

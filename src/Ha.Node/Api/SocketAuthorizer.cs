@@ -100,7 +100,7 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
     private async Task Refuse(
         ConnectionContext connection, PeerCredentials? peer, int status, string word, int code, string text)
     {
-        log?.LogDenial($"{peer?.UserId}", $"Refused process {peer?.ProcessId} of user {peer?.UserId}: {text}");
+        log?.LogDenial($"{peer?.UserId}", $"Refused an API connection from process {peer?.ProcessId} of user {peer?.UserId}: {text}");
         var body = JsonSerializer.SerializeToUtf8Bytes(
             new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply);
         var head = $"HTTP/1.1 {status} {word}\r\nContent-Type: application/json\r\nConnection: close\r\n"

@@ -147,7 +147,7 @@ internal static class AgentInspection
                     "HA2155", new Position(alert.Origin.File ?? "", alert.Origin.Line, alert.Origin.Column),
                     isSilent ? $"alert '{alert.Id}': {alert.Path} on {self} {StatWithTimeout.NoAnswer}"
                         : $"alert '{alert.Id}': the program {alert.Path} does not exist on {self}, so this node could not send the alert",
-                    "install it on every node, or use path = \"ha:mail\" to send email");
+                    "install the alert program on every node, or use path = \"ha:mail\" to send email");
             }
         }
 

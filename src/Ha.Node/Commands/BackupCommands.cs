@@ -180,7 +180,7 @@ internal static class BackupCommands
             return backup;
         }
 
-        call.Note("This node has quorum, so cluster.key, nodes.conf, the cluster-wide secrets and the web UI's tokens are not restored. To restore them too, stop ha first.");
+        call.Note("This node is in a running cluster with quorum, so cluster.key, nodes.conf, the cluster-wide secrets and the web UI's tokens are not restored. To restore them too, stop ha first.");
         return backup with { Files = kept };
     }
 

@@ -50,7 +50,7 @@ internal static class FileCommands
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var allow = AllowEnvironment();
         var noAgents = NoAgents();
-        var node = new Option<bool>("--node") { Description = $"Check a node.conf file instead (default: {NodeFile.DefaultPath})" };
+        var node = new Option<bool>("--node") { Description = $"Check a node.conf file instead of a cluster configuration (default: {NodeFile.DefaultPath})" };
         var command = new Command("check", "Validate a configuration file, with or without a running cluster")
         {
             file, strict, allow, noAgents, node,

@@ -102,7 +102,7 @@ internal static class SecretCommands
             {
                 return own.State == HostAnswer.Failed ? call.Fail(ExitCode.Failed, own.Text) : call.Fail(
                     ExitCode.NoSuchObject,
-                    own.State == HostAnswer.Ok ? $"There is no secret {request.Name}." : $"This node has no value of its own for the secret {request.Name}.");
+                    own.State == HostAnswer.Ok ? $"There is no secret {request.Name}." : $"This node has no node-local value (set with --local) for the secret {request.Name}.");
             }
 
             call.Print(
@@ -127,7 +127,7 @@ internal static class SecretCommands
                 call.Print(reply, ReplyJson.Default.SecretsReply, _ => string.Concat(reply.Names.Select(name => name + "\n")));
                 if (!call.Json && reply.Names.Except(reply.Shared ?? []).ToList() is { Count: > 0 } local)
                 {
-                    call.Note($"Set on this node only: {string.Join(", ", local)}.");
+                    call.Note($"Secrets that are set on this node only: {string.Join(", ", local)}.");
                 }
 
                 return ExitCode.Ok;

@@ -83,7 +83,7 @@ internal static class StopCommands
             return session.Call.Fail(ExitCode.Refused, "No cluster stop is in progress. Run 'ha why NAME' to see why a resource is stopped.");
         }
 
-        const string reason = "the cluster stop was canceled";
+        const string reason = "'ha cluster stop' was canceled";
         var code = session.IsDryRun ? ExitCode.Ok : await Mark(session, session.Present, null, reason);
         code = session.IsDryRun || code != ExitCode.Ok ? code
             : await session.Commit(() => new MemberDecision(new CibChange.SetProperty(StopAll, null, reason), ""));

@@ -91,7 +91,7 @@ internal static class HistoryProcess
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            return new HistoryWriteResult("the ha daemon is exiting, and the process that saves the event history continues in the background", "");
+            return new HistoryWriteResult("the ha daemon is exiting and no longer waits for the background process that saves the event history", "");
         }
         catch (OperationCanceledException)
         {

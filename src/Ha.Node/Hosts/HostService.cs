@@ -157,7 +157,7 @@ internal sealed class HostService : IDisposable
             return Ok();
         }
 
-        var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, "'ha cluster leave' was run on that node");
+        var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, "'ha cluster leave' was run on the removed node");
         return decision.Change is not { } change ? Failed(decision.Refusal)
             : await _node.Propose(change, name, ApiLimits.ChangeDeadline, cancel) is ChangeOutcome.Ok ? Ok()
             : Failed("The cluster did not confirm the removal of the node. Check 'ha status'.");

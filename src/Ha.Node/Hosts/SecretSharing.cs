@@ -116,7 +116,7 @@ internal sealed class SecretSharing(
         var isChanged = before?.Value != request.Value || isReplacing;
         if (before is null && _file.All().Length >= SharedSecretFile.MaxSecrets)
         {
-            return [new HostAnswer(settings.Name, HostAnswer.Failed, $"The limit of {SharedSecretFile.MaxSecrets} cluster-wide secrets is reached. Reuse a name, or add --local.")];
+            return [new HostAnswer(settings.Name, HostAnswer.Failed, $"The limit of {SharedSecretFile.MaxSecrets} cluster-wide secrets is reached. Reuse a secret's name, or add --local to store it on this node only.")];
         }
 
         if (!isChanged || request.IsDryRun)

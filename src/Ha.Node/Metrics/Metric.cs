@@ -16,7 +16,7 @@ internal static class ClusterMetrics
     public const string MeterName = "ha";
 
     public static readonly Metric State = new(
-        "ha.state", "Cluster state: 0 healthy, 1 degraded, 2 down (an enabled resource is not running), 3 unknown to this node");
+        "ha.state", "Cluster state: 0 healthy, 1 degraded, 2 down (an enabled resource is not running), 3 unknown (this node cannot determine the state)");
 
     public static readonly Metric SpareNodes = new(
         "ha.spare_nodes", "Number of other nodes that a resource could fail over to");
@@ -65,7 +65,7 @@ internal static class ClusterMetrics
     public static readonly Metric Fencing = new("ha.fencing", "Number of completed fencing operations, by target and result", IsCounter: true);
 
     public static readonly Metric FencingFailing = new(
-        "ha.fencing.failing", "1 for a node whose last fencing failed and that has not returned");
+        "ha.fencing.failing", "1 if the last attempt to fence the node failed and the node has not rejoined the cluster");
 
     public static readonly Metric PeerProblem = new(
         "ha.peer.problem", "1 for each problem between this node and a peer, such as a broken redundant link");

@@ -17,12 +17,12 @@ internal static partial class AkkaSection
         ("stdout-loglevel", "to log more, write 'log-level = debug' outside the akka section"),
         ("scheduler", "the ha daemon works only with its built-in value for this setting"),
         ("actor.provider", "the ha daemon works only with its built-in value for this setting"),
-        ("actor.guardian-supervisor-strategy", "the daemon must exit when one of its internal components fails"),
+        ("actor.guardian-supervisor-strategy", "remove this setting; its built-in value makes the ha daemon exit when an internal component fails"),
         ("actor.default-mailbox.mailbox-type", "the ha daemon works only with its built-in value for this setting"),
-        ("coordinated-shutdown.exit-clr", "the daemon controls its own shutdown"),
-        ("coordinated-shutdown.run-by-clr-shutdown-hook", "the daemon controls its own shutdown"),
-        ("coordinated-shutdown.run-by-actor-system-terminate", "the daemon controls its own shutdown"),
-        ("coordinated-shutdown.terminate-actor-system", "the daemon controls its own shutdown"),
+        ("coordinated-shutdown.exit-clr", "remove this setting; the ha daemon does not let Akka control its shutdown"),
+        ("coordinated-shutdown.run-by-clr-shutdown-hook", "remove this setting; the ha daemon does not let Akka control its shutdown"),
+        ("coordinated-shutdown.run-by-actor-system-terminate", "remove this setting; the ha daemon does not let Akka control its shutdown"),
+        ("coordinated-shutdown.terminate-actor-system", "remove this setting; the ha daemon does not let Akka control its shutdown"),
     ];
 
     private static readonly string[] s_switches = ["on", "off", "true", "false", "yes", "no"];

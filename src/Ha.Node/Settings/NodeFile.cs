@@ -193,7 +193,7 @@ internal static class NodeFile
             }
 
             diagnostics.Error(
-                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}", "write it as a section, with keys and values in braces");
+                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}", "write this setting as a section, with keys and values in braces");
             return settings;
         }
 
@@ -218,7 +218,7 @@ internal static class NodeFile
         {
             diagnostics.Error(
                 "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}",
-                known.Kind == Kind.Section ? "write it as a section, with keys and values in braces" : $"write a value such as {known.Default}");
+                known.Kind == Kind.Section ? "write this setting as a section, with keys and values in braces" : $"write a value such as {known.Default}");
             return settings;
         }
 

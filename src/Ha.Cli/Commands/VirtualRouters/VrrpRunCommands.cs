@@ -78,7 +78,7 @@ internal static class VrrpRunCommands
             {
                 var text = await System.IO.File.ReadAllTextAsync(path, CancellationToken.None);
                 var member = JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpMemberFile)
-                    ?? throw new JsonException("the file contains no parameters");
+                    ?? throw new JsonException("the parameter file of the VRRP resource contains no parameters");
                 var (plan, error) = RouterChild.ResolveConfig(
                     member.Resource, member.Node, ValueMap<string>.Of(member.Parameters));
                 var socket = parsed.GetValue(control)!;

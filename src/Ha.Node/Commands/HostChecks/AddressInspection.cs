@@ -24,7 +24,7 @@ internal static class AddressInspection
     /// <summary>Warns about an address for which <c>ha:vip</c> would find no interface.</summary>
     public static IEnumerable<HostFinding> OfSubnet(IPAddress address, IEnumerable<IPNetwork> subnets) =>
         subnets.Any(one => one.Contains(address)) ? []
-            : [new HostFinding("HA2198", $"no interface is in the subnet of {address}, so the virtual IP cannot start on this host", "correct the address, or set the parameter nic")];
+            : [new HostFinding("HA2198", $"no interface is in the subnet of {address}, so the virtual IP cannot start on this host", "correct the address, or name the network interface in the parameter nic")];
 
     public static IEnumerable<HostFinding> OfRouted(
         IPAddress address, bool isCloned, BgpState state, IEnumerable<IPNetwork> subnets)

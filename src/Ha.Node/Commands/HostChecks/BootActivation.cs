@@ -28,7 +28,7 @@ internal static class BootActivation
                 && (!options.Contains("noauto") || options.Contains("x-systemd.automount")))
             {
                 yield return new HostFinding(
-                    Code, $"line {index + 1} of /etc/fstab mounts {what} on {where} outside the cluster's control", "remove that line on every node");
+                    Code, $"line {index + 1} of /etc/fstab mounts {what} on {where} outside the cluster's control", "remove that line from /etc/fstab on every node");
             }
         }
 

@@ -75,6 +75,6 @@ internal static class BlockedCauses
             }
         }
 
-        return new Why(Cause.OnFailBlock, "its group, clone or container is blocked");
+        return new Why(Cause.OnFailBlock, "the group, clone or container that the resource belongs to is blocked");
     }
 }

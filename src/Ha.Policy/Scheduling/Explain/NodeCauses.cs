@@ -102,8 +102,8 @@ internal static class NodeCauses
         PacemakerReasons.FencingRequested => "fencing was requested for it",
         PacemakerReasons.PeerRejected => "it is not allowed to join the cluster",
         PacemakerReasons.JoinTimeout => "it did not join within node-pending-timeout",
-        PacemakerReasons.PeerUnknown => "the cluster cannot determine whether it has joined or left",
-        PacemakerReasons.StopUnrunnable => "a resource on it cannot be stopped",
+        PacemakerReasons.PeerUnknown => "the cluster cannot determine whether the node has joined or left",
+        PacemakerReasons.StopUnrunnable => "a resource on the node cannot be stopped",
         PacemakerReasons.TicketLost => "a ticket with loss-policy=fence was revoked",
         PacemakerReasons.ConnectionLost => "its remote connection was lost and cannot be recovered",
         var reason when reason.EndsWith(FenceLoopGuard.FailureMarker, StringComparison.Ordinal)
