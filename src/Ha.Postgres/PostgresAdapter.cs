@@ -170,7 +170,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             OwnLog = server.OwnLog,
             MissingData = MissingData,
             Failure = !isLeading ? "" : IsForeign(status) ? ForeignServerError
-                : hasRegressed ? "the primary was restarted outside the cluster with older data"
+                : hasRegressed ? "the primary was restarted outside the cluster's control, and now has older data than before"
                 : hasStalled && ReadinessRules.FailoverRisk(server.Facts.View(null)).Length == 0 ? stall : "",
             SkipsReplicas = isLeading && server.Facts.Record is { } record
                 && !(CommitChecks.WaitsForStandbys(status.Commit) && SyncList.Parse(status.SyncNames).Keeps(record)),

@@ -362,7 +362,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
-        server.Log($"rewinding the data to the timeline of {primary}");
+        server.Log($"rewinding this node's data with pg_rewind, so that it can follow the timeline of {primary}");
         _damaged = new Divergence("pg_rewind did not complete");
         var hadCrashed = server.DataDirectory.State() == DataState.PrimaryCrashed;
         if (hadCrashed)
@@ -416,7 +416,7 @@ internal sealed class PostgresFollower(PostgresServer server)
             && await RestoreBackup(command, record, keptName, cancel);
         if (!_wasRestored)
         {
-            server.Log($"copying the data of {record.Primary}");
+            server.Log($"copying the data of {record.Primary} to this node");
             await using var reserved = await ReplicationProbe.ReserveWal(
                 settings, address, server.Facts.Cluster.Self, cancel);
             if (await server.Programs.Clone(
@@ -459,6 +459,6 @@ internal sealed class PostgresFollower(PostgresServer server)
         var answer = await ReplicationProbe.Run(
             server.Settings, server.Facts.Cluster.AddressOf(primary), from: null, cancel);
         return ErrorOf(primary, answer) is { Length: > 0 } error ? error
-            : await server.Terminate(s_stopTimeout) == StopOutcome.Stuck ? "a process of the server survived SIGKILL" : "";
+            : await server.Terminate(s_stopTimeout) == StopOutcome.Stuck ? "a PostgreSQL process is still running after SIGKILL" : "";
     }
 }

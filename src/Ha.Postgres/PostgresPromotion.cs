@@ -93,7 +93,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
             {
                 if (server.Time.GetElapsedTime(began) > s_fetchTimeout)
                 {
-                    return "the server has not finished replaying its own WAL";
+                    return "the server cannot be promoted yet, because it has not finished replaying its own WAL";
                 }
 
                 await Task.Delay(s_pollInterval, server.Time, cancel);
@@ -207,7 +207,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
                 var waited = server.Time.GetElapsedTime(began);
                 if (waited > limit)
                 {
-                    return $"the server is still in recovery after {limit.TotalSeconds:0} s" + (await session.QueryBool(ReadsArchiveSql, cancel)
+                    return $"the promotion timed out: the server is still in recovery after {limit.TotalSeconds:0} s" + (await session.QueryBool(ReadsArchiveSql, cancel)
                         ? ", because its restore_command does not return. Make the WAL archive reachable, or remove that setting" : "");
                 }
 

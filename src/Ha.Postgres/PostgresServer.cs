@@ -365,7 +365,7 @@ internal sealed class PostgresServer : DatabaseServer
                 var progress = Process.TitlesOf("walsender");
                 if (progress.Length > 0 && progress == drain?.Progress)
                 {
-                    Log("a standby is not receiving the remaining WAL, so its WAL sender is being terminated");
+                    Log("the shutdown is waiting for a standby that is not receiving the remaining WAL, so its WAL sender is being terminated");
                     Process.SignalChildren(NativeProcess.Terminate, "walsender");
                 }
 

@@ -138,7 +138,7 @@ public static class SyncListMachine
         {
             return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
                 ? Write(view, wanted.Standbys, wanted.Needed)
-                : new SyncStep.Idle(connected < wanted.Needed ? Shortage(view, wanted, connected) : "waiting for standbys to catch up");
+                : new SyncStep.Idle(connected < wanted.Needed ? Shortage(view, wanted, connected) : "waiting for standbys to catch up before the change to the list of synchronous standbys is complete");
         }
 
         return new SyncStep.Idle(

@@ -254,7 +254,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
 
         if (await _demotion.Stop(s_stopTimeout) is StopOutcome.TimedOut or StopOutcome.Stuck)
         {
-            return new RepairResult("the server could not save its data before the re-clone");
+            return new RepairResult("the re-clone did not start, because the Redis server did not finish saving its data and shutting down in time");
         }
 
         server.Files.MoveAside(server.Config, keptName);

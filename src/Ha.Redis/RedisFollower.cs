@@ -93,7 +93,7 @@ internal sealed class RedisFollower(RedisServer server)
         var hasJoined = isListed && (record.Needed > 0 || server.IsComplete(status));
         await facts.Publish(JoinRequest, hasJoined ? null : status.RunId, cancel);
         server.MayHaveLostWrites = server.MayHaveLostWrites && (isListed || record.Primary == self);
-        Error = isListed ? "" : $"waiting for {record.Primary} to allow this replica to connect";
+        Error = isListed ? "" : $"waiting for the primary {record.Primary} to allow this replica to connect";
         if (isListed && HasPrimary && facts.Record == record && !MustKeepData(status))
         {
             await Follow(status, record, cancel);
@@ -116,7 +116,7 @@ internal sealed class RedisFollower(RedisServer server)
             return;
         }
 
-        Error = status.IsSyncing ? $"copying the data of {record.Primary}" : $"connecting to {record.Primary}";
+        Error = status.IsSyncing ? $"copying the data of {record.Primary} to this node" : $"connecting to {record.Primary}";
         if (status.IsSyncing || (isPointed && server.Time.GetElapsedTime(_pointedAt) < _backoff))
         {
             return;

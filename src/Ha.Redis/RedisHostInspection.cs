@@ -33,7 +33,7 @@ public static class RedisHostInspection
     public const string OtherDirectory = "HA2177";
 
     private const string RewrittenText =
-        "CONFIG REWRITE has saved the agent's settings in the Redis configuration file, so replicas could log in to a server that is started by hand, and have their data overwritten";
+        "CONFIG REWRITE has saved the agent's settings in the Redis configuration file. If this server is started by hand, replicas could log in to it and have their data overwritten";
 
     private const string RewrittenLines = "the lines that begin with 'user ha-', 'replicaof', 'masteruser' and 'min-replicas-to-write'";
 
@@ -140,7 +140,7 @@ public static class RedisHostInspection
 
         if (!hasUsers && password != (settings.Password ?? ""))
         {
-            yield return Wrong("requirepass differs from the resource parameter 'password'", "set both to the same value");
+            yield return Wrong("requirepass differs from the resource parameter 'password'", "set requirepass and the resource parameter 'password' to the same value");
         }
 
         if (config.Value("cluster-enabled", "no") == "yes")

@@ -70,7 +70,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             ? found is null || !((string[])["on", server.PasswordHash, "+psync"]).All(found.Contains)
             : found is not null && found.Contains("on")).ToList();
         return wrong.Count == 0 ? [] :
-            [new SettingDrift(AclDrift, $"the ACL users with which the replicas on {PromotionChecks.Names(wrong)} log in to the primary were missing or changed", CanRestore: true)];
+            [new SettingDrift(AclDrift, $"the primary's ACL users for the replicas on {PromotionChecks.Names(wrong)} were missing or changed", CanRestore: true)];
     }
 
     /// <summary>Rebuilds the replicas' ACL users from the record. Returns an error message, or empty on

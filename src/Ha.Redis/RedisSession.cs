@@ -173,7 +173,7 @@ internal sealed class RedisSession : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            throw new IOException("the connection is closed");
+            throw new IOException("the connection to the Redis server is closed");
         }
     }
 }

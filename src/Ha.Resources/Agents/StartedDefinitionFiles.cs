@@ -32,7 +32,7 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
         {
             if (Parse(KernelFile.Read(path)) is not var (resource, definition))
             {
-                warn($"Ignoring {path}, which cannot be read.");
+                warn($"Ignoring {path}, which cannot be read. The file records the parameters that a resource was started with.");
             }
             else if (started.MayRun(resource))
             {
@@ -84,7 +84,7 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
         {
             // An outdated definition would be worse than none.
             File.Delete(path);
-            throw new IOException($"{path}.new cannot be written");
+            throw new IOException($"the temporary file {path}.new cannot be written");
         }
     }
 

@@ -87,6 +87,6 @@ internal sealed partial class DatabaseInstance
             directories.ToList().ForEach(directory => KeptData.Remove(directory, names));
             return true;
         });
-        await Announce($"deleted old data that a re-clone had moved aside for a new copy of the primary's data: {string.Join(", ", names)}", _serverLock.Stopping);
+        await Announce($"deleted old data that an earlier re-clone had kept as a backup: {string.Join(", ", names)}", _serverLock.Stopping);
     }
 }

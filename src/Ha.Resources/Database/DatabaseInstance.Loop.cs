@@ -61,7 +61,7 @@ internal sealed partial class DatabaseInstance
         }
         catch (Exception e) when (Adapter.IsExpected(e))
         {
-            _server.Log(SafeText.Of($"the first check of the started server failed, and will be repeated: {e.Message}"));
+            _server.Log(SafeText.Of($"the first health check after the start of the database server failed, and will be repeated: {e.Message}"));
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed partial class DatabaseInstance
         {
             _isRoleAssumed = found != ServerRole.Primary;
             observed = !_isRoleAssumed ? observed
-                : observed with { Failure = "this node was the last primary, but its server was restarted as a replica, and has not been promoted again" };
+                : observed with { Failure = "this node was the last primary, but its database server was restarted as a replica, and has not been promoted again" };
         }
 
         if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
@@ -254,7 +254,7 @@ internal sealed partial class DatabaseInstance
         var error = _facts.AcceptedLoss is null ? "" : await MarkUnchecked(own, _facts.Cluster.Nodes, cancel);
         if (error.Length == 0 && (await _facts.CommitRecord(null, record, cancel)).Length == 0)
         {
-            await Announce("the cluster took over the running server as the primary without a restart", cancel);
+            await Announce("the cluster now manages the database server that was already running as the primary; the server was not restarted", cancel);
         }
     }
 
@@ -320,7 +320,7 @@ internal sealed partial class DatabaseInstance
         {
             var warning = decision.PinsOldData && !_state.IsRecloning
                 ? ". The previous data may have writes that the primary lacks, so it is kept until you run 'ha db purge'" : "";
-            await Announce($"re-cloned; the previous data is in {kept}{warning}", cancel);
+            await Announce($"this node's data was re-cloned; the previous data is in {kept}{warning}", cancel);
             await RemoveKept(RepairRules.Expired(NamesOf(earlier), needsRoom: false), cancel);
         }
 
@@ -355,7 +355,7 @@ internal sealed partial class DatabaseInstance
         }
 
         var restart = server.Phase != ServerPhase.Up ? "" : server.RestartReason.Length > 0 ? server.RestartReason
-            : _server.Process.IsOutdated ? "the server's package was upgraded" : "";
+            : _server.Process.IsOutdated ? "the database server's package was upgraded after the server started" : "";
         var note = NoteOf(decision, warning);
         _warning = note.Length == 0 ? null : new Warning(note, _warning?.Since ?? Now);
         await Task.WhenAll(

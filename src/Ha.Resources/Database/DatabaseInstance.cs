@@ -92,7 +92,7 @@ internal sealed partial class DatabaseInstance : IDisposable
                 + "The running server is a primary, has another database's data, or was started outside the cluster");
             if (await Adapter.Stop(limit / 2) == StopOutcome.Stuck)
             {
-                return (Failed, "a server is already running, and it survived SIGKILL");
+                return (Failed, "a database server is already running on this node, and even SIGKILL did not stop it");
             }
         }
 

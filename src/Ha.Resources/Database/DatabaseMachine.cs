@@ -193,7 +193,7 @@ public static class DatabaseMachine
         {
             return Hold(
                 server.IsUnmarked ? "this node's data directory was not set up by the cluster, and may hold a restored backup or a different database"
-                    : "the data belongs to a different database than the cluster's",
+                    : "the data belongs to a different database than the one that the cluster manages",
                 cluster);
         }
 

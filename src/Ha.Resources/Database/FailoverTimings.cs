@@ -35,7 +35,7 @@ internal sealed class FailoverTimings(
 
     private async Task PublishAfterFirstCommit(long promoted)
     {
-        var text = $"promoted: comparing the nodes' data took {Ms(_began, _chosen)}, CIB update {Ms(_chosen, _committed)}, server promotion {Ms(_committed, promoted)}";
+        var text = $"promoted: comparing the nodes' data took {Ms(_began, _chosen)}, the CIB update took {Ms(_chosen, _committed)}, the server promotion took {Ms(_committed, promoted)}";
         var before = await completed();
         var now = before;
         while (now is not null && now == before && time.GetElapsedTime(promoted) < s_commitTimeout)

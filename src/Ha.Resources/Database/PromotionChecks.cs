@@ -253,7 +253,7 @@ public static class PromotionChecks
             var missing = record.SyncStandbys.Append(record.Primary).Distinct(StringComparer.Ordinal)
                 .Where(node => !voters.Exists(report => report.Node == node)).ToList();
             var advice = missing.TrueForAll(cluster.Members.Contains)
-                ? "Make sure that the server on one of these nodes runs, has its data and is not in maintenance mode"
+                ? $"On at least one of the nodes {Names(missing)}, make sure that the database server runs, has its data and is not in maintenance mode"
                 : $"Start at least one of the nodes {Names(missing)}";
             return new PromotionAnswer.No(
                 $"an acknowledged transaction may exist only on {Names(missing)}", $"{advice}. {orAccept}");
@@ -283,7 +283,7 @@ public static class PromotionChecks
             : own.Lsn >= record.Reached.Lsn ? 0 : record.Reached.Lsn - own.Lsn;
         return behind <= bound
             ? new PromotionAnswer.Yes(
-                $"commits did not wait for a standby. The changes that {record.Primary} wrote after position "
+                $"commits did not wait for a standby. The changes that the last primary {record.Primary} wrote after position "
                 + $"{(own > record.Reached ? own : record.Reached)} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
                 $"{view.Own.Node} lacks at least {behind} bytes that {record.Primary} had, which exceeds max_loss ({bound})",
@@ -355,7 +355,7 @@ public static class PromotionChecks
         }
 
         return Best(filled.Where(report => !report.HasOwnLog)) is not { } best || best.Position <= own.Position
-            ? new PromotionAnswer.Yes("this is the first promotion, and no other node has newer data")
+            ? new PromotionAnswer.Yes("this is the first promotion of this database in the cluster, and no other node has newer data")
             : own.HasOwnLog ? new PromotionAnswer.No($"{best.Node} has newer data than the former primary {own.Node}", choose)
             : new PromotionAnswer.AfterCatchUp(best.Node, best.Position);
     }

@@ -116,7 +116,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
         var asking = _server.Facts.SetPoll(pollId, cancel);
         var isFree = await adapter.Detach(isCandidate: true, cancel);
         var refused = await asking;
-        return isFree ? refused : "the server did not disconnect from the old primary";
+        return isFree ? refused : "this node cannot be promoted, because its server did not disconnect from the old primary";
     }
 
     // True if the primary's server has exited, which its Unfit score shows. Demoting the failed primary can clear that

@@ -89,7 +89,7 @@ public static class RepairRules
                 + $"old data of earlier re-clones with 'ha db purge {cluster.Resource} {cluster.Self}'");
         }
 
-        var clone = new DatabaseDecision(DatabaseAction.Clone, $"copying the data of {cluster.Record!.Primary}")
+        var clone = new DatabaseDecision(DatabaseAction.Clone, $"copying the data of {cluster.Record!.Primary} to this node")
         {
             PinsOldData = state.IsRecloning || server.Divergence is { HasOwnWrites: true }
                 || cluster.PredatesLoss(server.Position),

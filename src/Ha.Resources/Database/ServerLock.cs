@@ -62,7 +62,7 @@ internal sealed class ServerLock : IDisposable
                 if (e is not OperationCanceledException && e.Message != logged)
                 {
                     logged = e.Message;
-                    log(SafeText.Of(isExpected(e) ? e.Message : $"a check of the server failed unexpectedly, and will be repeated: {e}"));
+                    log(SafeText.Of(isExpected(e) ? e.Message : $"a health check of the database server failed unexpectedly, and will be repeated: {e}"));
                 }
 
                 await Task.Delay(s_errorDelay, time, Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

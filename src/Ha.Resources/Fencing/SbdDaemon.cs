@@ -51,7 +51,7 @@ internal sealed record SbdDaemon(string ProcessId, ValueMap<string> Slots)
 
         var disks = DisksOf(device);
         var missed = disks.Where(disk => !daemon.Slots.ContainsKey(host.Resolve(disk))).ToList();
-        return missed.Count * 2 <= disks.Length ? "" : $"the sbd daemon does not check {string.Join(", ", missed)} for fencing messages";
+        return missed.Count * 2 <= disks.Length ? "" : $"the sbd daemon does not watch the disk {string.Join(", ", missed)} for fencing requests";
     }
 
     /// <summary>True if this daemon has not exited.</summary>

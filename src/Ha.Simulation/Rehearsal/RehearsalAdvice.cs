@@ -66,7 +66,7 @@ public static class RehearsalAdvice
                 && attempts.All(attempt => attempt.Any(device => UsesAddressOf(subject, device, host))))
             {
                 yield return new Advice(
-                    "fencing-on-target", host, $"{own[0].Id} connects to {host}'s own address, so it is unreachable when {host} fails",
+                    "fencing-on-target", host, $"The fence device {own[0].Id} connects to {host}'s own address, so the device is unreachable when {host} fails",
                     "Use a fence device that does not run on the node itself");
             }
             else if (attempts[0].FirstOrDefault(device => attempts.All(attempt =>
@@ -260,7 +260,7 @@ public static class RehearsalAdvice
             var (schedule, outage) = lost.First();
             yield return new Advice(
                 "not-recovered", lost.Key, $"{lost.Key} stayed down after a single fault ({schedule.Describe()}): {outage.Why}",
-                $"Replay the run with 'ha rehearse FILE --seed {schedule.Seed}'");
+                $"Replay the simulation with 'ha rehearse FILE --seed {schedule.Seed}'");
         }
     }
 }

@@ -81,7 +81,7 @@ internal static class BalancerReader
         {
             diagnostics.Error(
                 "HA2181", PlaceOf(same.Last().Origin), $"the balancers '{same.First().Id}' and '{same.Last().Id}' both listen on {same.Key}",
-                "merge them, or change the address or port of one");
+                "merge the two balancers, or change the listen address or port of one of them");
         }
 
         static bool IsBare(ServerCheck? check, int? port) =>
@@ -141,7 +141,7 @@ internal static class BalancerReader
 
         if (balancer is { Forward: Forwarding.Direct, Listen.Port: > 0 } && balancer.Port != balancer.Listen.Port)
         {
-            Refuse(scope, "port", $"{scope.Path} uses direct routing, which cannot change the port", "remove port, or set forward to nat or full-nat");
+            Refuse(scope, "port", $"{scope.Path} uses direct routing, which cannot change the port", "remove the setting 'port', or set forward to nat or full-nat");
         }
     }
 
@@ -173,12 +173,12 @@ internal static class BalancerReader
         var (problem, fix) = balancer.Listen.Port == 0 ? ("", "")
             : target.AddressFamily != balancer.Listen.AddressFamily
                 ? ("is not of the same IP version as the balancer's listen address", "use a separate balancer for IPv4 and for IPv6")
-            : target.Equals(balancer.Listen) ? ("is the balancer's own listen address and port", "use the server's own address")
+            : target.Equals(balancer.Listen) ? ("is the balancer's own listen address and port", "use the backend server's own address")
             : balancer.Forward == Forwarding.Direct && target.Port != balancer.Listen.Port
                 && target.Port != balancer.Port
                 ? ("has a port that differs from the balancer's listen port, but direct routing cannot change the port", "remove the port, or set forward to nat or full-nat")
             : balancer.Forward != Forwarding.Direct && IPAddress.IsLoopback(target.Address)
-                ? ("is a loopback address, to which the kernel does not forward clients", "use an address of a network interface")
+                ? ("is a loopback address, to which the kernel does not forward client connections", "use an address of a network interface")
             : !targets.Add(target) ? ("is listed twice", "list the server only once; to send it more connections, raise its weight")
             : ("", "");
         if (problem.Length > 0)
@@ -212,7 +212,7 @@ internal static class BalancerReader
 
         if (!command.IsEmpty && check.Http is not null)
         {
-            Refuse(scope, "command", $"{scope.Path} has both http and command", "remove one of them");
+            Refuse(scope, "command", $"{scope.Path} has both http and command", "remove either 'http' or 'command' from the check");
         }
         else if (!command.IsEmpty && (!command[0].StartsWith('/') || command.Any(word => word.Contains('\0'))))
         {

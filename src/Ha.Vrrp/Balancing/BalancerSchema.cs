@@ -7,38 +7,38 @@ internal static class BalancerSchema
 {
     public const string Key = "balancers";
 
-    public static SchemaSection Balancer { get; } = new("balancers.ID", "A load balancer. In a cluster, it runs as a resource named ID, in a clone named ID-clone",
+    public static SchemaSection Balancer { get; } = new("balancers.ID", "A load balancer. In a cluster, it runs as a cloned resource: the resource has the balancer's ID, and the clone is named ID-clone",
     [
         Of("listen", ValueKind.Text, "", "Address, port and protocol of the service, such as \"192.0.2.100:80/tcp\" or \"[2001:db8::100]:53/udp\"; required"),
         new("forward", ValueKind.Word, "full-nat", "How packets are forwarded to the backend servers. direct: direct routing; nat: destination NAT; full-nat: destination and source NAT", ["direct", "nat", "full-nat"]),
         Of("servers", ValueKind.Object, "", "The backend servers, by name; at most 64"),
-        Of("servers-of", ValueKind.Text, "", "Use the cluster nodes that run this resource, usually a clone, as the backend servers, instead of listing them in 'servers'"),
+        Of("servers-of", ValueKind.Text, "", "ID of a resource, usually a clone; the cluster nodes that run it become the backend servers. Use this instead of 'servers'"),
         Of("port", ValueKind.Integer, "", "Port of the backend servers, if it differs from the port in 'listen'"),
         Of("check", ValueKind.Object, "", "Health check of the servers; by default a TCP connection for a TCP service, and none for a UDP service"),
         Of("persistence", ValueKind.Duration, "0", "Keep sending a client to the same backend server for this long after its last new connection, up to 1d; 0 disables persistence"),
         Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every load balancer host selects the same one"),
         Of("fallback", ValueKind.Text, "", "Backend server to use while no other one is available, as ADDRESS or ADDRESS:PORT; it has no health check"),
-        Of("stop-delay", ValueKind.Duration, "2s", "How long to delay stopping the servers-of resource after its node stops getting new connections, so that open requests can finish; up to 30s"),
+        Of("stop-delay", ValueKind.Duration, "2s", "How long the cluster waits for open requests to finish, after a node is taken out of rotation and before it stops the 'servers-of' resource on that node; up to 30s"),
     ]);
 
     public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A server of a load balancer",
     [
         Of("address", ValueKind.Text, "", "The server's address, as ADDRESS or ADDRESS:PORT; required"),
         Of("weight", ValueKind.Integer, "1", "The server's share of new connections, 0 to 65535; with 0 it gets none"),
-        Of("check", ValueKind.Object, "", "Health check of this server, which replaces the balancer's; it has the same keys"),
+        Of("check", ValueKind.Object, "", "Health check of this backend server; it overrides the balancer's 'check' and accepts the same settings"),
     ]);
 
     public static SchemaSection Check { get; } = new("balancers.ID.check", "A server's health check. Without http or command, it opens a TCP connection",
     [
         Of("enabled", ValueKind.Boolean, "true", "Whether to run the health check; with false, the backend server is assumed to be healthy"),
         Of("http", ValueKind.Text, "", "Path to request with HTTP GET, such as \"/healthz\""),
-        Of("tls", ValueKind.Boolean, "false", "With http, use HTTPS; the certificate is not verified"),
-        Of("host", ValueKind.Text, "", "With http, the Host header and TLS server name; by default the server's address"),
-        Of("status", ValueKind.List, "", "With http, the status codes that mean success, such as [200, 300-399]; by default 200-299"),
+        Of("tls", ValueKind.Boolean, "false", "Use HTTPS for an HTTP health check; the certificate is not verified"),
+        Of("host", ValueKind.Text, "", "Host header and TLS server name of an HTTP health check; by default the server's address"),
+        Of("status", ValueKind.List, "", "Status codes that mean success in an HTTP health check, such as [200, 300-399]; by default 200-299"),
         Of("command", ValueKind.List, "", "Script and its arguments, run without a shell; it gets HA_BALANCER, HA_SERVER, HA_SERVER_ADDRESS and HA_SERVER_PORT, and exit status 0 means success"),
         Of("user", ValueKind.Text, "", "Account that runs the script, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
-        Of("address", ValueKind.Text, "", "Address to check, if it differs from the server's"),
-        Of("port", ValueKind.Integer, "", "Port to check, if it differs from the server's"),
+        Of("address", ValueKind.Text, "", "Address that the health check connects to, if it differs from the backend server's address"),
+        Of("port", ValueKind.Integer, "", "Port that the health check connects to, if it differs from the backend server's port"),
         Of("interval", ValueKind.Duration, "300ms", "Pause between runs of the check, at least 100ms; for a script the default is 1s"),
         Of("timeout", ValueKind.Duration, "1s", "Timeout of one run of the health check"),
         Of("rise", ValueKind.Integer, "2", "Number of consecutive successes after which a failed backend server gets new connections again"),

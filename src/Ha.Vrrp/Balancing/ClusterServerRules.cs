@@ -86,7 +86,7 @@ internal static class ClusterServerRules
     {
         if (node is not { IsMember: true } or { Expected: "down", IsProcessUp: not true })
         {
-            return (ServerState.Offline, "its node is offline");
+            return (ServerState.Offline, "the backend server's node is offline");
         }
 
         var (isKnown, isStopping) = (true, false);

@@ -84,8 +84,8 @@ internal static class ServerRules
     /// <summary>Takes out a server that has weight 0 or that an administrator has drained.</summary>
     public static ServerStatus WithDrain(ServerStatus status, bool isDrained) =>
         status.State is ServerState.Offline ? status
-        : isDrained ? status.Out(ServerState.Drained, "an administrator drained it")
-        : status.Server.Weight == 0 ? status.Out(ServerState.Drained, "its weight is 0")
+        : isDrained ? status.Out(ServerState.Drained, "an administrator drained this backend server")
+        : status.Server.Weight == 0 ? status.Out(ServerState.Drained, "the backend server's weight is 0")
         : status;
 
     /// <summary>Applies the health checks and routes to the servers that are otherwise in, and appends the fallback
@@ -139,7 +139,7 @@ internal static class ServerRules
 
         return status.Server.Check is not { } check ? status : healthOf(status.Server) switch
         {
-            null => status.Out(ServerState.Checking, "its first health check is running"),
+            null => status.Out(ServerState.Checking, "the backend server's first health check is running"),
             { IsGood: true } => status,
             var health => status.Out(
                 health.Silent >= SilentRuns(check) ? ServerState.Unreachable : ServerState.Failing, health.Failure),

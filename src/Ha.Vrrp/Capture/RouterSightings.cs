@@ -31,7 +31,7 @@ public sealed class RouterSightings
 
         var sender = parts.IpHeader.Source.ToString();
         var why = !VrrpCodec.TryDecode(payload, parts.IpHeader, out var advert, out var error) ? Describe(error)
-            : advert.Checksum == VrrpChecksumForms.None ? "the checksum is wrong"
+            : advert.Checksum == VrrpChecksumForms.None ? "the VRRP checksum is wrong"
             : parts.IpHeader.Destination.IsMulticast && parts.IpHeader.Ttl != FullTtl
                 ? $"the TTL is {parts.IpHeader.Ttl} instead of 255, so the packet may come from another network" : "";
         if (why.Length > 0)

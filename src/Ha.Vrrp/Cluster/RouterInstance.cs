@@ -103,7 +103,7 @@ internal sealed class RouterInstance : IDisposable
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "with class = fenced only the cluster may promote the router, and the CIB has no record of this promotion");
+                return (OcfExit.Failed, "with class = fenced only the cluster may promote the router, and the CIB has no record that the cluster ordered this promotion");
             }
         }
 

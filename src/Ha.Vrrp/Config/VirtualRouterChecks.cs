@@ -82,7 +82,7 @@ public static class VirtualRouterChecks
         {
             diagnostics.Error(
                 "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced requires fencing, because the addresses of an "
-                + "unreachable node can fail over only after that node has been fenced", "configure fence devices for all nodes, or use another class");
+                + "unreachable node can fail over only after that node has been fenced", "configure fence devices for all nodes, or set the router's class to free or bound");
         }
 
         if (router.Class == "fenced" && configuration.Property("no-quorum-policy") is "ignore" or "freeze")

@@ -43,7 +43,7 @@ public static class VirtualRouterParameters
             Select("foreign", "Whether routers outside the cluster, such as keepalived, share this VRID", "false", "true", "false"),
             new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "With foreign = true, take over from an active router that has a lower priority" },
             new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "With foreign = true, the VRRP priority, 1 to 254" },
-            Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto does as the peers do", "auto", "auto", "rfc9568", "rfc5798"),
+            Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto matches the peer routers", "auto", "auto", "rfc9568", "rfc5798"),
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
             Select("without_quorum", "With class = free, whether the active node keeps the virtual IPs (keep) or releases them (yield) when it loses quorum", "keep", "keep", "yield"),
@@ -82,8 +82,8 @@ public static class VirtualRouterParameters
         string id, ValueMap<string> parameters)
     {
         var from = new ParameterParser(parameters);
-        from.Require("vrid", "use a number from 1 to 255");
-        from.Require("interface", "set it to an interface name, such as eth0");
+        from.Require("vrid", "set vrid to a number from 1 to 255");
+        from.Require("interface", "set 'interface' to an interface name, such as eth0");
         from.Require("addresses", "write addresses = \"192.0.2.1/24\"");
         var isForeign = from.Flag("foreign", fallback: false);
         var unicast = from.Items("unicast");
@@ -161,13 +161,13 @@ public static class VirtualRouterParameters
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > VrrpReader.MaxPassword)
         {
-            from.AddError("password", $"the maximum length is {VrrpReader.MaxPassword} bytes", "shorten it");
+            from.AddError("password", $"the password may have at most {VrrpReader.MaxPassword} bytes", "shorten the password");
         }
 
         if (router.Key.Length > 0 && !SecretChecks.IsReference(router.Key)
             && Encoding.UTF8.GetByteCount(router.Key) < VrrpReader.MinKey)
         {
-            from.AddError("secret", $"the minimum length is {VrrpReader.MinKey} bytes", "use a long random string");
+            from.AddError("secret", $"the secret must have at least {VrrpReader.MinKey} bytes", "use a long random string as the secret");
         }
     }
 
@@ -188,7 +188,7 @@ public static class VirtualRouterParameters
         {
             from.AddError(
                 "foreign", $"routers outside the cluster are supported only with class = free, but the class is {router.Class}",
-                "remove foreign, or set class = free");
+                "remove the parameter 'foreign', or set class = free");
         }
 
         if (router.Router.Preempt && !router.HasForeignPeers)
@@ -205,7 +205,7 @@ public static class VirtualRouterParameters
 
         if (router.Unicast.Count == 1)
         {
-            from.AddError("unicast", "at least two addresses are required", "list the addresses of all routers, including this host");
+            from.AddError("unicast", "at least two addresses are required for unicast advertisements", "list the addresses of all routers, including this host");
         }
     }
 
@@ -257,7 +257,7 @@ public static class VirtualRouterParameters
 
         if (texts.Count > MaxAddresses)
         {
-            from.AddError(name, $"at most {MaxAddresses} addresses are allowed", "move the others to more_addresses");
+            from.AddError(name, $"at most {MaxAddresses} addresses are allowed", "move the extra addresses to the parameter more_addresses");
         }
 
         foreach (var twice in texts.GroupBy(text => text.Split(' ', '/')[0], StringComparer.Ordinal)

@@ -179,8 +179,8 @@ public static class VrrpReader
 
     private static VrrpRouter RouterOf(string id, FileScope scope, IReadOnlyList<string> checks, string user)
     {
-        Require(scope, "vrid", "use a number from 1 to 255");
-        Require(scope, "interface", "set it to an interface name, such as eth0");
+        Require(scope, "vrid", "set vrid to a number from 1 to 255");
+        Require(scope, "interface", "set 'interface' to an interface name, such as eth0");
         Require(scope, "addresses", "add addresses = [\"192.0.2.1/24\"]");
         Require(scope, "members", "add members { NODE { priority = 100 } }");
         var track = scope.Object("track");
@@ -258,12 +258,12 @@ public static class VrrpReader
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > MaxPassword)
         {
-            ReportError(scope, "password", $"{scope.Join("password")} is longer than {MaxPassword} bytes", "shorten it on all members");
+            ReportError(scope, "password", $"{scope.Join("password")} is longer than {MaxPassword} bytes", "shorten the password on all members of the virtual router");
         }
 
         if (router.Key.Length > 0 && Encoding.UTF8.GetByteCount(router.Key) < MinKey)
         {
-            ReportError(scope, "key", $"{scope.Join("key")} is shorter than {MinKey} bytes", "use a long random string");
+            ReportError(scope, "key", $"{scope.Join("key")} is shorter than {MinKey} bytes", "use a long random string as the key");
         }
 
         if (!router.IsUnicast && !router.Peers.IsEmpty)

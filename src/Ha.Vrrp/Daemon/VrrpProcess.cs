@@ -396,7 +396,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
         VirtualRouterNote.ActiveBesideGrant => "another router is active although the cluster promoted this node",
         VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; check quorum, the bound_to resource and, with class = fenced, which node is promoted",
-        VirtualRouterNote.OldGrant => "ignored an outdated request from the cluster to promote this router; that promotion has already ended, or a newer one has replaced it",
+        VirtualRouterNote.OldGrant => "ignored an outdated request from the cluster to promote this router; the cluster has since revoked that promotion or sent a newer one, or the promotion has expired",
         VirtualRouterNote.PriorityChanged => "this router's priority changed, because the result of a tracked check changed",
         VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",
         _ => "",

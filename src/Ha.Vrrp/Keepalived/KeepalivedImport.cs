@@ -207,7 +207,7 @@ public static class KeepalivedImport
                     break;
                 case "notify_fifo" or "vrrp_notify_fifo":
                     file.Fifo = statement.Value;
-                    file.Lose(statement, "receives lines in a different format from ha than from keepalived; change the program that reads the FIFO to expect: router \"NAME\" FROM TO PRIORITY \"CAUSE\"");
+                    file.Lose(statement, "was imported, but ha writes lines in a different format than keepalived; change the program that reads the FIFO to expect: router \"NAME\" FROM TO PRIORITY \"CAUSE\"");
                     break;
                 case "vrrp_startup_delay":
                     file.StartupDelay = file.Seconds(statement, statement.Value);

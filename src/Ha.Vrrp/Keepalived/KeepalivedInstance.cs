@@ -113,7 +113,7 @@ internal sealed class KeepalivedInstance
                     _member.Insert(0, ("priority", isHighest ? HoconWriter.Text("254") : priority));
                     if (isHighest)
                     {
-                        _file.Note(statement, "was changed to 254, because 255 is reserved for a host that has the virtual IP as a permanent address; the other hosts need 253 or less");
+                        _file.Note(statement, "was changed to 254, because 255 is reserved for a host that has the virtual IP as a permanent address; give the other hosts a priority of 253 or less");
                     }
                 }
 

@@ -181,8 +181,8 @@ internal static class KeepalivedVirtualServer
         KeepalivedFile file, KeepalivedStatement server, IPEndPoint listen, string method)
     {
         var target = EndpointOf(server.Words.Skip(1), listen.Port);
-        var problem = target is null ? "it is not an IP address with a port"
-            : target.AddressFamily != listen.AddressFamily ? "it is not in the address family of the virtual_server"
+        var problem = target is null ? "the server is not given as an IP address with a port"
+            : target.AddressFamily != listen.AddressFamily ? "the server's IP version differs from that of the virtual_server"
             : method == "NAT" && IPAddress.IsLoopback(target.Address) ? "NAT to a loopback address is not supported"
             : Last(server, "lb_kind", "lvs_method") is { } own && own.Value.ToUpperInvariant() != method
                 ? $"its forwarding method ({own.Name} {own.Value}) differs from that of the virtual_server, and ha supports only one method per virtual_server"

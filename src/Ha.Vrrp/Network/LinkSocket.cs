@@ -113,7 +113,7 @@ internal sealed unsafe class LinkSocket : IDisposable
             Device = device,
         };
         _ = Check(
-            Libc.bind(Descriptor, &address, (uint)sizeof(LinkNative.PacketAddress)), "bind to the interface");
+            Libc.bind(Descriptor, &address, (uint)sizeof(LinkNative.PacketAddress)), "bind the VRRP socket to the interface");
     }
 
     public void Dispose()

@@ -44,7 +44,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
     {
         foreach (var recipient in _recipients.Where(recipient => !recipient.Waiting.Writer.TryWrite(change)))
         {
-            _log($"Dropped a {recipient.Name} alert, because {MaxQueued} are already queued: {change}");
+            _log($"Dropped a {recipient.Name} alert, because {MaxQueued} alerts are already queued: {change}");
         }
     }
 

@@ -20,7 +20,7 @@ internal static class PromotionCauses
     public static Why OfDemotion(PolicyRun run, PolicyResource resource) =>
         resource.NextRoleReason.StartsWith("no-quorum-policy=", StringComparison.Ordinal) ? ActionWaits.QuorumWhy(run)
         : Of(run, resource) is { Code.Length: > 0 } why ? why
-        : new Why(Cause.PromotedMax, "another instance is promoted instead");
+        : new Why(Cause.PromotedMax, "another instance of the clone is promoted instead");
 
     /// <summary>Returns why an instance is not promoted. The cause code is empty if it is promoted, or if promoted-max
     /// other instances are.</summary>

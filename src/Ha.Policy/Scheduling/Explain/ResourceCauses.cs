@@ -63,12 +63,12 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         : action.Task switch
         {
             Tasks.Monitor when action.IntervalMs == 0 => new Why(
-                Cause.WaitsForProbe, "its state on the node is not known yet"),
+                Cause.WaitsForProbe, "the resource has not been probed on the node yet"),
             Tasks.Cancel => new Why(Cause.None, "this recurring monitor is no longer needed on the node"),
             Tasks.ClearFailCount => ClearWhy(action),
             Tasks.Delete or Tasks.LrmDelete => resource.IsRemoved
                 ? new Why(Cause.Removed, "it was removed from the configuration")
-                : new Why(Cause.None, "its operation history on the node is out of date"),
+                : new Why(Cause.None, "the resource's operation history on the node is out of date"),
             Tasks.ReloadAgent => new Why(Cause.ParametersChanged, "its parameters changed", resource.Source.Origin),
             Tasks.Start or Tasks.Stop or Tasks.Promote or Tasks.Demote or Tasks.MigrateTo or Tasks.MigrateFrom =>
                 ExplainChange(resource, action),
@@ -190,7 +190,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     {
         if (resource.NextRoleReason is PacemakerReasons.RemoteShutdown or PacemakerReasons.RemoteReset)
         {
-            return new Why(Cause.NodeOffline, $"its remote node is being {(resource.NextRoleReason == PacemakerReasons.RemoteReset ? "reset" : "shut down")}");
+            return new Why(Cause.NodeOffline, $"the resource's remote node is being {(resource.NextRoleReason == PacemakerReasons.RemoteReset ? "reset" : "shut down")}");
         }
 
         // Lost quorum only blocks starts, so first check for a ban from all nodes.
@@ -222,8 +222,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             : worst is not null ? new Why(
                 worst.Code, $"its score on {worst.Node} is negative because {worst.Text} ({worst.Score})", worst.Origin)
             : run.Nodes.Exists(node => node.IsAvailable)
-                ? new Why(Cause.Location, "its score is negative on every node")
-                : new Why(Cause.NodeOffline, "no node is available");
+                ? new Why(Cause.Location, "the resource has a negative score on every node")
+                : new Why(Cause.NodeOffline, "no node is available to run resources");
     }
 
     // Drops the bans for nodes where the configuration never allows the resource, because the user needs to see what
@@ -360,7 +360,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     {
         if (resource.AssignedTo is null && action.Task is Tasks.Stop or Tasks.Demote)
         {
-            return new Why(Cause.TargetStopped, "it is disabled or cannot run on any node");
+            return new Why(Cause.TargetStopped, "the resource is disabled or cannot run on any node");
         }
 
         if (resource.ActiveOn.Count > 1 && resource.DanglingMigrations.Count == 0)
@@ -371,7 +371,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         var current = resource.CurrentNode;
         if (current is null)
         {
-            return action.Is(Tasks.Promote) ? PromotionCauses.OfPromotion(resource) : new Why(Cause.None, "it is configured to run");
+            return action.Is(Tasks.Promote) ? PromotionCauses.OfPromotion(resource) : new Why(Cause.None, "the resource is configured to run");
         }
 
         if (current.IsToBeFenced || (current.IsUnclean && action.Is(Tasks.Start)))
@@ -393,7 +393,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             var failure = FailureTexts.Last(run, resource, resource.CurrentNode);
             return failure is null
-                ? new Why(Cause.MonitorFailed, "a resource that it depends on failed")
+                ? new Why(Cause.MonitorFailed, "the resource depends on another resource that failed")
                 : new Why(Cause.MonitorFailed, FailureTexts.Describe(failure), failure.Origin);
         }
 
@@ -416,7 +416,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
             if (!own.IsOptional && own.Node == resource.CurrentNode && own.Task is Tasks.Delete or Tasks.LrmDelete)
             {
-                return new Why(Cause.ParametersChanged, "the configuration now names a different resource agent for it", resource.Source.Origin);
+                return new Why(Cause.ParametersChanged, "the configuration now names a different agent for the resource", resource.Source.Origin);
             }
         }
 
@@ -475,15 +475,15 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
                 return expired.Reason switch
                 {
                     PacemakerReasons.Expired => new Why(
-                        Cause.FailureExpired, "its failures are older than failure-timeout",
+                        Cause.FailureExpired, "the resource's failures are older than failure-timeout",
                         SettingOrigins.OfMeta(run, expired.Resource, "failure-timeout")),
                     PacemakerReasons.ParametersChanged => new Why(
-                        Cause.ParametersChanged, "its parameters changed since it failed"),
+                        Cause.ParametersChanged, "the resource's parameters changed after its failure"),
                     var reason => new Why(Cause.FailureExpired, reason),
                 };
             }
         }
 
-        return new Why(Cause.FailureExpired, "its earlier failures have expired or no longer apply");
+        return new Why(Cause.FailureExpired, "the resource's earlier failures have expired or no longer apply");
     }
 }

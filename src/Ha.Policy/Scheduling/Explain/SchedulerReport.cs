@@ -199,7 +199,7 @@ internal sealed class SchedulerReport
                 : new Reason(
                     resource.Id, node.Name,
                     score < 0 ? Cause.PromotionScoreNegative : Cause.PromotionScore, Score.Of(score.Value),
-                    score < 0 ? "the agent set a negative promotion score" : "the agent set this promotion score", Origin.None));
+                    score < 0 ? "the agent set a negative promotion score" : "the resource agent set the promotion score", Origin.None));
         }
 
         return reasons;

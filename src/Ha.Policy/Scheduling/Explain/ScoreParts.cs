@@ -102,11 +102,11 @@ internal static class ScoreParts
 
         if (NodeAttributes.IsBundled(resource) || resource.Launcher is not null)
         {
-            Add(Cause.InContainer, score, "the container that it runs in is on another node or is unavailable", resource.Source.Origin);
+            Add(Cause.InContainer, score, "the resource's container is on another node or is unavailable", resource.Source.Origin);
         }
         else if (node.RemoteResource is not null)
         {
-            Add(Cause.NotOnRemote, score, "it is not allowed on this remote or guest node", Origin.None);
+            Add(Cause.NotOnRemote, score, "the resource is not allowed on this remote or guest node", Origin.None);
         }
         else if (!run.Options.IsSymmetric && !isAllowed)
         {

@@ -107,7 +107,7 @@ internal static class Capacities
             if (amount > left)
             {
                 var who = resource.Utilization?.GetValueOrDefault(name) == amount
-                    ? "it needs" : "it and the resources colocated with it need";
+                    ? "it needs" : "this resource and those colocated with it need";
                 return $"{who} {name}={amount} and the node has only {left} free";
             }
         }

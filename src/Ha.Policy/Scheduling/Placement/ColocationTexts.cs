@@ -62,8 +62,8 @@ internal static class ColocationTexts
         var where = (isNowhere, score) switch
         {
             (true, _) => isPromoted ? ", but no instance is promoted" : ", which is disabled or cannot run anywhere",
-            (_, null) => isPromoted ? ", which is not promoted there" : ", which does not run there",
-            _ => isPromoted ? ", which is promoted there" : ", which runs there",
+            (_, null) => isPromoted ? ", which is not promoted on that node" : ", which does not run on that node",
+            _ => isPromoted ? ", which is promoted on that node" : ", which runs on that node",
         };
         run.Explain(
             dependent, node, CodeOf(dependent, colocation), score ?? Scores.MinusInfinity,

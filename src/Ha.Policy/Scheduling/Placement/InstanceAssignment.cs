@@ -266,7 +266,7 @@ internal static class InstanceAssignment
             {
                 run.Explain(
                     instance, node, Cause.BelowZero, Scores.MinusInfinity,
-                    $"{collection.Id} has a negative score there ({Scores.Text(top[node.Index])})", default);
+                    $"{collection.Id} has a negative score on that node ({Scores.Text(top[node.Index])})", default);
             }
 
             return;

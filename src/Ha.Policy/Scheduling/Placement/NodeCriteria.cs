@@ -153,7 +153,7 @@ internal static class NodeCriteria
         if (run.Options.IsSymmetric || resource.Allowed.Has(node.Index))
         {
             Locations.ApplyNow(
-                run, resource, node, resource.Stickiness, Cause.Stickiness, "resource-stickiness applies to its current node",
+                run, resource, node, resource.Stickiness, Cause.Stickiness, "resource-stickiness favors the resource's current node",
                 SettingOrigins.OfMeta(run, resource, "resource-stickiness"));
         }
     }
@@ -210,7 +210,7 @@ internal static class NodeCriteria
             table.Set(node.Index, Scores.MinusInfinity);
             run.Explain(
                 resource, node, Cause.DiscoveryExclusive, Scores.MinusInfinity,
-                "a constraint with resource-discovery=exclusive limits it to other nodes",
+                "a constraint with resource-discovery=exclusive limits the resource to other nodes",
                 SettingOrigins.OfExclusive(run, resource));
         }
     }

@@ -31,7 +31,7 @@ internal static class ActiveNodes
         {
             // An unmanaged resource stays on its current node.
             Bans.AddScore(run, resource, node, Scores.Infinity);
-            run.Explain(resource, node, Cause.Unmanaged, Scores.Infinity, "it is unmanaged and stays on its current node", default);
+            run.Explain(resource, node, Cause.Unmanaged, Scores.Infinity, "the resource is unmanaged and stays on its current node", default);
             var counts = node.IsOnline || node.IsUnclean;
             for (var parent = resource.Parent; parent is not null && counts; parent = parent.Parent)
             {

@@ -131,7 +131,7 @@ internal static class HistoryOutcome
                 break;
             case FailureResponse.Ban:
                 Bans.Add(
-                    run, resource, node, Cause.OnFailBan, "an operation with on-fail=ban failed there",
+                    run, resource, node, Cause.OnFailBan, "an operation with on-fail=ban failed on that node",
                     resource.Source.Origin);
                 break;
             case FailureResponse.Stop:

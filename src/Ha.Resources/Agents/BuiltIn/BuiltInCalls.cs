@@ -56,7 +56,7 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
         if (!await CompletesWithin(work, request.Timeout + Grace))
         {
             _hanging[request.ResourceId] = work;
-            return TimedOut(request, "the agent is hung");
+            return TimedOut(request, "the resource agent is hung");
         }
 
         return await work;

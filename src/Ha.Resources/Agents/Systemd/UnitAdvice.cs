@@ -26,7 +26,7 @@ internal static class UnitAdvice
             advice.Add($"{unit.Name} runs no process of its own, so it stays active even if its services fail. "
                 + (parts.Count > 0
                     ? $"Use the unit that runs the service instead: systemd:{string.Join(", systemd:", parts.Select(Short))}"
-                    : "Use the unit that runs the service instead"));
+                    : "Configure the resource with the systemd unit that runs the service instead"));
         }
 
         foreach (var trigger in around.Triggers.Where(one => one.Active == "active" || IsEnabled(one)))

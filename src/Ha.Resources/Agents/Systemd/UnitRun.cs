@@ -114,7 +114,7 @@ internal sealed class UnitRun(
             if (method == "StopUnit" ? isUp : !isUp && state.FileState == "enabled")
             {
                 _ = await bus.Submit(connection, method, trigger, "ignore-dependencies", limit);
-                _note = method == "StopUnit" ? $"also stopped {trigger}, because it would start {_unit} again" : _note;
+                _note = method == "StopUnit" ? $"the cluster also stopped {trigger}, because that unit would start {_unit} again" : _note;
             }
         }
     }
@@ -155,7 +155,7 @@ internal sealed class UnitRun(
                 case UnitStep.Answer answer:
                     return answer;
                 case UnitStep.Submit when ++_jobs > maxJobs:
-                    return new UnitStep.Answer(1, $"{Situation}; gave up after {maxJobs} systemd jobs to {action} the unit");
+                    return new UnitStep.Answer(1, $"{Situation}; gave up after asking systemd {maxJobs} times to {action} the unit");
                 case UnitStep.Submit submit:
                     var (asked, answerNow) = await Submit(connection, submit.Method, path);
                     if (asked is null)
