@@ -84,7 +84,7 @@ public sealed class PostgresSnapshotTests
         await ServerFarm.As($"{ServerFarm.Programs}/pg_ctl", "stop", "-D", farm.DataOf("n1"));
         Restore(farm);
         await StartByHand(farm, "");
-        await farm.Reports("n1", "restarted outside the cluster with older data");
+        await farm.Reports("n1", "restarted outside the cluster's control, and now has older data");
     }
 
     [Fact, Requires(Need.Postgres)]

@@ -50,7 +50,7 @@ public sealed class MariadbCheckTests
         using var farm = await MariadbFarm.Make("n1", "n2");
         File.AppendAllText(farm.DataOf("n2") + ".cnf", $"datadir = {farm.DataOf("n1")}\n");
         Assert.Contains(MariadbInspection.OtherDirectory, await Check(farm, "n2"), StringComparison.Ordinal);
-        Assert.Contains("has its data in", (await farm.Order("n2", "start")).Reason, StringComparison.Ordinal);
+        Assert.Contains("configuration sets datadir to", (await farm.Order("n2", "start")).Reason, StringComparison.Ordinal);
     }
 
     [Fact, Requires(Need.Mariadb)]
@@ -76,7 +76,7 @@ public sealed class MariadbCheckTests
         farm.Parameters["tls_ca"] = certificate;
         Assert.Matches("(?s)HA2159 tls_ca is .*HA2159 .*has no ssl_cert", await Check(farm, "n1"));
         farm.Configure($"ssl_key = {key}", $"ssl_cert = {certificate}");
-        Assert.Contains($"HA2159 ssl_key is {key}, which mysql cannot read", await Check(farm, "n1"), StringComparison.Ordinal);
+        Assert.Contains($"HA2159 ssl_key is set to {key}, which the user mysql cannot read", await Check(farm, "n1"), StringComparison.Ordinal);
 
         await farm.Shell(
             $"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -addext subjectAltName=IP:127.0.77.1 -keyout {key} -out {certificate} 2> log");

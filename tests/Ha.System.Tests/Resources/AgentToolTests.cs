@@ -484,7 +484,7 @@ public sealed class AgentToolTests
     {
         var text = $"<cib>{string.Concat(Enumerable.Repeat("<a><b x=\"1\">text</b></a>", 2_000))}</cib>";
         var fail = Assert.IsType<ToolOutcome.Fail>(CibQuery.Find(text, path, 5_000_000));
-        Assert.Contains("the XPath expression takes too many steps", fail.Text, StringComparison.Ordinal);
+        Assert.Contains("the XPath expression visits too many XML nodes", fail.Text, StringComparison.Ordinal);
         Assert.IsType<ToolOutcome.Print>(CibQuery.Find(text, "//b[@x='1'][1]", 5_000_000));
     }
 }

@@ -22,7 +22,7 @@ public sealed class BuiltInCallsTests : IDisposable
             Grace = TimeSpan.FromMilliseconds(100),
         };
         Assert.Equal(
-            "Timeout monitor timed out after 0.1 s: the agent is hung; check for an unresponsive disk or mount", await Run("a", "monitor"));
+            "Timeout monitor timed out after 0.1 s: the resource agent is hung; check for an unresponsive disk or mount", await Run("a", "monitor"));
         Assert.Equal(
             "Timeout stop timed out after 0.1 s: an earlier operation of this resource is still hung; check for an unresponsive disk or mount",
             await Run("a", "stop"));

@@ -93,10 +93,10 @@ public sealed class ClusterMessageCodecTests
     [InlineData("0C", "too short")]                                   // an echo without its number
     [InlineData("10 0000000000000001", "unknown message type")]
     [InlineData("0C 0000000000000001 00", "unexpected trailing bytes")]
-    [InlineData("0A 7FFFFFFF", "a field's declared length exceeds the message size")]            // a view of two billion letters
-    [InlineData("0A FFFFFFFF", "a field's declared length exceeds the message size")]
+    [InlineData("0A 7FFFFFFF", "the cluster message is truncated or corrupt (a field is longer than the rest of the message)")]            // a view of two billion letters
+    [InlineData("0A FFFFFFFF", "the cluster message is truncated or corrupt (a field is longer than the rest of the message)")]
     [InlineData("0A 00000002 C328", "invalid UTF-8")]
-    [InlineData("05 00000001 76 0000000000000001 7FFFFFFF", "a field's declared length exceeds the message size")] // as many promises
+    [InlineData("05 00000001 76 0000000000000001 7FFFFFFF", "the cluster message is truncated or corrupt (a field is longer than the rest of the message)")] // as many promises
     [InlineData("05 00000001 76 0000000000000001 00000001 FF", "too short")]
     [InlineData("03 00000001 76 0000000000000001 0000000100000000", "invalid node ID")]
     public void A_body_that_says_too_little_or_too_much_is_refused(string body, string expected)

@@ -9,23 +9,23 @@ public sealed class DiagnosticTests
     [InlineData(
         "agent = ocf:heartbeat:IPaddr2",
         "1:12 unquoted text may not contain ':'",
-        "put it in quotes: \"ocf:heartbeat:IPaddr2\"")]
-    [InlineData("a = fe80::1", "1:9 unquoted text may not contain ':'", "put it in quotes: \"fe80::1\"")]
+        "put the text in quotes: \"ocf:heartbeat:IPaddr2\"")]
+    [InlineData("a = fe80::1", "1:9 unquoted text may not contain ':'", "put the text in quotes: \"fe80::1\"")]
     [InlineData(
         "a = 00:00:5e:00:01:33",
         "1:7 unquoted text may not contain ':'",
-        "put it in quotes: \"00:00:5e:00:01:33\"")]
-    [InlineData("a = 02:30", "1:7 unquoted text may not contain ':'", "put it in quotes: \"02:30\"")]
-    [InlineData("a = admin@x", "1:10 unquoted text may not contain '@'", "put it in quotes: \"admin@x\"")]
-    [InlineData("a = *", "1:5 unquoted text may not contain '*'", "put it in quotes: \"*\"")]
-    [InlineData("a = n1:1;n2:2", "1:7 unquoted text may not contain ':'", "put it in quotes: \"n1:1;n2:2\"")]
-    [InlineData("a = http://x/y", "1:9 unquoted text may not contain ':'", "put it in quotes: \"http://x/y\"")]
+        "put the text in quotes: \"00:00:5e:00:01:33\"")]
+    [InlineData("a = 02:30", "1:7 unquoted text may not contain ':'", "put the text in quotes: \"02:30\"")]
+    [InlineData("a = admin@x", "1:10 unquoted text may not contain '@'", "put the text in quotes: \"admin@x\"")]
+    [InlineData("a = *", "1:5 unquoted text may not contain '*'", "put the text in quotes: \"*\"")]
+    [InlineData("a = n1:1;n2:2", "1:7 unquoted text may not contain ':'", "put the text in quotes: \"n1:1;n2:2\"")]
+    [InlineData("a = http://x/y", "1:9 unquoted text may not contain ':'", "put the text in quotes: \"http://x/y\"")]
     [InlineData("a = +INFINITY", "1:5 unquoted text may not contain '+'", "write INFINITY")]
     [InlineData(
         "opts = rw,noatime\nx = 1",
         "1:11 'noatime' has no value: expected '=' or '{' after the key",
-        "put a value that contains a comma in quotes")]
-    [InlineData("é😀 = a:b", "1:7 unquoted text may not contain ':'", "put it in quotes: \"a:b\"")]
+        "if the preceding comma is part of a value, put that whole value in quotes")]
+    [InlineData("é😀 = a:b", "1:7 unquoted text may not contain ':'", "put the text in quotes: \"a:b\"")]
     [InlineData(
         "a = 1\n\tb = ${x.y}",
         "2:6 ${x.y} is not defined",
@@ -93,7 +93,7 @@ public sealed class DiagnosticTests
         Assert.Equal(
             "error cluster.conf:2:15: unquoted text may not contain ':'\n"
             + "   2 | \tvip { é = ocf:heartbeat:IPaddr2 }\n"
-            + "     | \t             ^ put it in quotes: \"ocf:heartbeat:IPaddr2\"",
+            + "     | \t             ^ put the text in quotes: \"ocf:heartbeat:IPaddr2\"",
             error.Render(Text));
     }
 

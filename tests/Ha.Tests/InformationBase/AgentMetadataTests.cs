@@ -41,7 +41,7 @@ public sealed class AgentMetadataTests
     [InlineData("params { ip = 10.0.0.1, cidr_netmask = 5s }", "")]
     [InlineData(
         "params { ip = 10.0.0.1, arp_bg = maybe }",
-        "warning 2:41 'vip': arp_bg is 'maybe'; write true or false, unless the agent accepts this value in addition to true and false")]
+        "warning 2:41 'vip': arp_bg is 'maybe'; write true or false, unless you know that the agent also accepts the value that you set")]
     [InlineData("params { ip = 10.0.0.1, mode = fats }",
         "error 2:41 'vip': mode is 'fats'; write one of: fast, slow; did you mean fast?")]
     [InlineData(

@@ -108,9 +108,9 @@ public sealed class ClusterFileTests
         "1:22 HA2022 group 'g': there is no resource 'wbe'; did you mean web?")]
     [InlineData(
         "groups { g { members = [vip] }, h { members = [vip] } }",
-        "1:47 HA2023 'vip' is already in 'g', so it cannot also be in 'h'; remove it from one of them")]
+        "1:47 HA2023 'vip' is already in 'g', so it cannot also be in 'h'; keep the resource in only one group or clone")]
     [InlineData("groups.g { members = [] }", "1:22 HA2021 group 'g' has no members; list the ids of the group's resources, as in members = [first, second]")]
-    [InlineData("groups.vip { members = [web] }", "1:12 HA2030 the id 'vip' is used twice; rename one of them")]
+    [InlineData("groups.vip { members = [web] }", "1:12 HA2030 the id 'vip' is used twice; give one of the two definitions a different id")]
     [InlineData("clones.c { of = nothing }", "1:17 HA2022 clone 'c': there is no resource or group 'nothing'")]
     [InlineData(
         "fencing.g { agent = fence_x, targets = [alhpa] }",
@@ -143,7 +143,7 @@ public sealed class ClusterFileTests
         "1:54 HA2022 constraints.colocation.c.sets[0].members: there is no resource 'wbe'; did you mean web?")]
     [InlineData(
         "constraints.colocation.c { rsc = vip, sets = [{ members = [vip, web] }] }",
-        "1:34 HA2045 constraints.colocation.c has both the key 'rsc' and the key 'sets', but only one of them is allowed; remove one of them")]
+        "1:34 HA2045 constraints.colocation.c has both the key 'rsc' and the key 'sets', but only one of them is allowed; remove one of the two keys")]
     [InlineData(
         "nodes.gamma { id = 2, addresses = [10.0.0.3] }",
         "1:13 HA2031 two nodes have the id 2; give each node a unique id")]

@@ -68,7 +68,7 @@ public sealed class ConstraintTableTests
     [InlineData("rsc = web, reach = all", "6:36 constraints.limit.few.reach has the invalid value 'all'; write one of: node, site")]
     [InlineData("rsc = wep", "6:23 constraints.limit.few.rsc: there is no resource 'wep'; did you mean web?")]
     [InlineData("strict = yes", "6:15 constraints.limit.few has no rsc; write the resource that is limited")]
-    [InlineData("rsc = web, sets = [{ members = [web] }]", "6:23 constraints.limit.few has both the key 'rsc' and the key 'sets', but only one of them is allowed; remove one of them")]
+    [InlineData("rsc = web, sets = [{ members = [web] }]", "6:23 constraints.limit.few has both the key 'rsc' and the key 'sets', but only one of them is allowed; remove one of the two keys")]
     public void Mistakes_in_a_cluster_file_have_their_place(string body, string expected) =>
         Assert.Equal(expected, Show(FileWith(body).Diagnostics));
 

@@ -229,7 +229,7 @@ public sealed class OutageAdviceTests
     {
         Do("property maintenance-mode true", "settle");
         var preview = PreviewView.Of(_world.Cib, new CibChange.SetProperty("maintenance-mode", value, ""), _world.Now);
-        Assert.Equal(isMentioned, preview.Reply.Summary.Contains("probes the resources first", StringComparison.Ordinal));
+        Assert.Equal(isMentioned, preview.Reply.Summary.Contains("the cluster probes the resources", StringComparison.Ordinal));
     }
 
     [Theory]

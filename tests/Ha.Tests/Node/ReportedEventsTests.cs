@@ -36,7 +36,7 @@ public sealed class ReportedEventsTests
         Assert.Equal("", Epoch(["n2"], ["n1", "n2"]));
         Assert.Equal("n1 is lost", Epoch(["n2"], ["n2"]));
         Assert.Equal("n1 was lost", _events.After(0)[^1].Text);
-        Assert.Equal("n1 is reachable again. Check that ha is running there.", Epoch(["n2"], ["n1", "n2"]));
+        Assert.Equal("n1 is reachable again, but has not rejoined the cluster yet. Check that ha is running there.", Epoch(["n2"], ["n1", "n2"]));
         Assert.True(IsDown());
     }
 

@@ -27,7 +27,7 @@ public sealed class SbdTests
 
     [Theory]
     [InlineData("/proc/10/comm", "HA2179 the sbd daemon is not running")]
-    [InlineData("/proc/11/comm", $"HA2179 the sbd daemon does not check {Disk} for fencing messages")]
+    [InlineData("/proc/11/comm", $"HA2179 the sbd daemon does not watch the disk {Disk} for fencing requests")]
     [InlineData("/proc/10/fd/3", "HA2179 the sbd daemon uses no watchdog")]
     [InlineData($"sbd -d {Disk} dump", $"HA2190 the SBD header of {Disk} cannot be read")]
     public async Task A_missing_part_is_reported(string part, string expected)

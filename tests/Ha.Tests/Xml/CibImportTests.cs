@@ -145,7 +145,7 @@ public sealed class CibImportTests
             "warning cib.xml:19:9: these targets of fence device 'f' are not cluster nodes and were removed: gamma",
             "warning cib.xml:19:9: fence device 'f' was moved out of 'fencing' into the fencing section",
             "warning cib.xml:35:7: bundle 'web' is not imported because bundles are not supported",
-            "warning cib.xml:24:7: the resources were reordered (single resources, then groups, then clones), which can change the placement of resources with equal priority",
+            "warning cib.xml:24:7: the resources were reordered in the imported file (primitives, then groups, then clones), which can change the placement of resources with equal priority",
             "warning cib.xml:40:7: constraint 'l' is not imported: there is no resource 'web'",
             "warning cib.xml:41:7: constraint 'n' is not imported: there is no node 'gamma'",
         ],

@@ -176,7 +176,7 @@ public sealed class KeepalivedBehaviorTests
     [InlineData("unicast_peer {\n10.0.0.2 max_ttl 254\n}", "5: 10.0.0.2 was imported without max_ttl, which is not supported")]
     [InlineData("unicast_peer {\n10.0.0.2 min_ttl 254\n10.0.0.3 min_ttl 255\n}", "6: 10.0.0.3 now uses min_ttl 254, because ha applies the lowest min_ttl to all peers of a router")]
     [InlineData("down_timer_adverts 1", "4: down_timer_adverts was changed to 2")]
-    [InlineData("virtual_ipaddress {\nfe80::9/64\n}\nunicast_peer {\nfe80::2\n}", "5: fe80::9/64 was imported as deprecated (preferred_lft 0)")]
+    [InlineData("virtual_ipaddress {\nfe80::9/64\n}\nunicast_peer {\nfe80::2\n}", "5: fe80::9/64 was imported as a deprecated IPv6 address (preferred_lft 0)")]
     public void A_change_of_behavior_is_a_problem(string lines, string expected) =>
         Assert.StartsWith(expected, Assert.Single(Import(Instance(lines)).Problems), StringComparison.Ordinal);
 

@@ -21,9 +21,9 @@ public sealed class VrrpFileTests
         "vrrp.routers.web.advertise-interval is '15ms', but VRRP version 3 supports only multiples of 10ms, up to 40950ms")]
     [InlineData(
         "version = 2, password = longer-than-8",
-        "vrrp.routers.web.password is longer than 8 bytes; shorten it on all members")]
+        "vrrp.routers.web.password is longer than 8 bytes; shorten the password on all members of the virtual router")]
     [InlineData("password = x", "vrrp.routers.web has a password, which VRRP version 3 does not support; set version = 2, or replace 'password' with the setting 'key'")]
-    [InlineData("key = short", "vrrp.routers.web.key is shorter than 16 bytes; use a long random string")]
+    [InlineData("key = short", "vrrp.routers.web.key is shorter than 16 bytes; use a long random string as the key")]
     [InlineData("peers = [10.0.0.9]", "vrrp.routers.web has peers, but its transport is multicast; set transport = unicast")]
     [InlineData("notify = [tell]", "vrrp.routers.web.notify starts with 'tell', which is not an absolute path; use the program's absolute path")]
     [InlineData("members.a.priority = 300", "vrrp.routers.web.members.a.priority is '300', which is out of range; use a number from 1 to 255")]
