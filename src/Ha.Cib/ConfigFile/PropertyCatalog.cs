@@ -160,7 +160,7 @@ public static class PropertyCatalog
         new("migration-threshold", ValueKind.Score, "INFINITY", "Number of failures on a node after which the resource is banned from that node"),
         new("failure-timeout", ValueKind.Duration, "0", "Time after the last failure at which the fail count is reset; 0 for never"),
         new("flapping-window", ValueKind.Duration, "30s",
-            "If the resource repeatedly fails within this time after starting, the cluster delays its next start and moves it to another node; 0 disables flapping detection"),
+            "If the resource repeatedly fails within this time after starting, the cluster delays its next start and, if no migration-threshold is set, moves it to another node; 0 disables flapping detection"),
         new("multiple-active", ValueKind.Word, "stop_start",
             "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected)",
             ["stop_start", "block", "stop_only", "stop_unexpected"]),

@@ -6,11 +6,12 @@ namespace Ha.Policy.Live;
 
 /// <summary>Moves a resource off a node where it keeps failing, if it has no migration-threshold. Also keeps a
 /// running resource from moving to a node where its start would be delayed.</summary>
-/// <remarks>Unlike a migration-threshold, this never leaves a resource stopped. A ban is dropped if it would, and the
-/// oldest bans go first, so a resource that fails everywhere tries its nodes in turn.</remarks>
+/// <remarks>Unlike a migration-threshold, this never leaves a resource stopped. A ban is dropped if it would.
+/// A resource that fails everywhere tries its nodes in turn, but only if no healthy resource must move with it.
+/// Otherwise it stays on its last node.</remarks>
 internal static class FlappingMoves
 {
-    // Each ban that is tried on its own costs one scheduler run.
+    // Each trial of some of the bans costs one scheduler run.
     private const int MaxTrials = 8;
 
     /// <summary>Runs the scheduler with as many bans as are harmless.</summary>
@@ -41,13 +42,30 @@ internal static class FlappingMoves
         }
 
         var kept = new List<LocationConstraint>();
-        foreach (var ban in bans.Count == 1 ? [] : bans.Take(MaxTrials))
+        var trials = 0;
+        bool TryKeep(List<LocationConstraint> more, bool mayDisturb)
         {
-            if (schedule(With(input, [.. kept, ban])) is var trial && CountPlaced(trial) >= needed)
+            if (more.Count == bans.Count || ++trials > MaxTrials)
             {
-                kept.Add(ban);
-                best = trial;
+                return false;
             }
+
+            var trial = schedule(With(input, [.. kept, .. more]));
+            if (CountPlaced(trial) < needed || (!mayDisturb && CountDisturbed(trial) > CountDisturbed(best)))
+            {
+                return false;
+            }
+
+            kept.AddRange(more);
+            best = trial;
+            return true;
+        }
+
+        var failingEverywhere = bans.GroupBy(ban => ban.Resource)
+            .Where(ofResource => !TryKeep([.. ofResource], mayDisturb: true) && ofResource.Count() > 1).ToList();
+        foreach (var ban in failingEverywhere.SelectMany(ofResource => ofResource))
+        {
+            TryKeep([ban], mayDisturb: false);
         }
 
         return best;
@@ -86,4 +104,9 @@ internal static class FlappingMoves
 
     private static int CountPlaced(PolicyRun run) => run.All().Where(resource => resource.IsPrimitive)
         .Sum(resource => resource.AssignedTo is null ? 0 : resource.NextRole == Role.Promoted ? 2 : 1);
+
+    // Counts the healthy resources that would be stopped, moved or demoted.
+    private static int CountDisturbed(PolicyRun run) => run.All().Count(resource =>
+        resource is { IsPrimitive: true, HasFailed: false, ActiveOn: [var node] }
+        && (resource.AssignedTo != node || (resource.Role == Role.Promoted && resource.NextRole != Role.Promoted)));
 }
