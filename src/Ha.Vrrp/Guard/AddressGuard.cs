@@ -157,7 +157,9 @@ internal sealed class AddressGuard : IDisposable
             : null;
         return new LinkRouter(
             settings, new AdvertSender(settings, parent, port.Socket, peers),
-            HeldAddress.AllOf(settings, parent, device, isRouter, DeviceOf), port, 0, router.Members);
+            HeldAddress.AllOf(
+                settings, parent, device, isRouter, name => LinkDevice.Find(name) ?? LinkDevice.Absent(name)),
+            port, 0, router.Members);
     }
 
     private static LinkDevice DeviceOf(string name) =>

@@ -384,6 +384,8 @@ internal sealed class AddressThread : IDisposable
 
             if (!_isOwner[router])
             {
+                // Another program may have set the virtual MAC device down.
+                Switch(router, isUp: true);
                 foreach (var address in _addresses[router])
                 {
                     _ = _netlink.Request(address.Add);

@@ -34,6 +34,10 @@ public sealed record LinkDevice(string Name, int Index, byte[] Hardware, bool Is
         }
     }
 
+    /// <summary>Stands for the missing device of an address. Its index is unused, so that only the operations on that
+    /// address fail.</summary>
+    public static LinkDevice Absent(string name) => new(name, int.MaxValue, new byte[6], IsUp: false);
+
     /// <summary>Returns true if the named interface is up and has carrier.</summary>
     public static bool IsRunning(string name)
     {

@@ -302,10 +302,15 @@ public sealed class VrrpLink : IDisposable
         var problems = new List<string>();
         foreach (var name in _config.InterfaceNames)
         {
-            var device = LinkDevice.Find(name)
-                ?? throw new LinkException($"Interface {name} does not exist on this host, or has no MAC address.");
             var routers = _config.Routers.Index().Where(item => item.Item.Settings.Interface == name)
                 .Select(item => item.Index).ToArray();
+            if (routers.Length == 0 && Netlink.IndexOf(name) == 0)
+            {
+                continue;
+            }
+
+            var device = LinkDevice.Find(name)
+                ?? throw new LinkException($"Interface {name} does not exist on this host, or has no MAC address.");
             var watched = _config.Routers.SelectMany(router => router.Settings.Addresses)
                 .Where(address => !address.Address.IsIpv6)
                 .Select(address => (uint)address.Address.Bits)
@@ -337,7 +342,8 @@ public sealed class VrrpLink : IDisposable
         return false;
     }
 
-    private LinkDevice DeviceOf(string name) => _ports.First(port => port.Device.Name == name).Device;
+    private LinkDevice DeviceOf(string name) =>
+        _ports.Find(port => port.Device.Name == name)?.Device ?? LinkDevice.Absent(name);
 
     private AdvertSender SenderOf(VirtualRouterSettings settings, LinkDevice parent)
     {

@@ -4,7 +4,6 @@ using Ha.Api;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux;
-using Ha.Resources.Linux.Rtnetlink;
 using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Daemon;
@@ -78,7 +77,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         using var terminate = OnSignal(PosixSignal.SIGTERM, End);
         using var interrupt = OnSignal(PosixSignal.SIGINT, End);
         using var hangUp = OnSignal(PosixSignal.SIGHUP, RequestReload);
-        if (Read(out var code) is not { } file)
+        if (Read(InterfaceAddresses.Of, out var code) is not { } file)
         {
             return code;
         }
@@ -207,14 +206,14 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
     // service is stopping.
     private RouterFile NextChange(RouterFile file)
     {
-        var running = file.Runnable;
-        var indexes = running.InterfaceNames.ToDictionary(name => name, Netlink.IndexOf);
+        var watch = new InterfaceWatch(file.Runnable);
         while (!_isEnding)
         {
             _ = _signaled.Wait(s_pollInterval);
             if (Interlocked.Exchange(ref _isReloadRequested, false))
             {
-                if (Read(out _) is { } reloaded && KeepsRunning(file, reloaded) && ReloadBalancers(reloaded))
+                if (Read(watch.AddressesOf, out _) is { } reloaded
+                    && KeepsRunning(file, reloaded) && ReloadBalancers(reloaded))
                 {
                     log.Write(LogLevel.InfoLevel, "guard", $"Reloading {path}");
                     return reloaded;
@@ -224,26 +223,24 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             }
 
             // The sockets still refer to the old interface. A reload reopens them, and moves no other router's address.
-            if (indexes.Any(known => Netlink.IndexOf(known.Key) != known.Value)
-                && indexes.Keys.All(name => LinkDevice.Find(name) is not null)
-                && VrrpConfigResolver.Fits(running, InterfaceAddresses.Of))
-            {
-                log.Write(LogLevel.WarningLevel, "guard", "A network interface was re-created. Reloading the virtual routers so that they use the new interface.");
-                return file;
-            }
-
-            if (file.Waiting.IsEmpty)
+            var outdated = watch.OutdatedRouters();
+            if (outdated.Count == 0 && file.Waiting.IsEmpty)
             {
                 continue;
             }
 
-            // A running router stays, even if its interface is gone: the protocol handles that.
+            // A running router that has lost its interface is in the fault state. It starts to wait at the next reload.
             var errors = new List<string>();
-            var waiting = VrrpConfigResolver.Waiting(file.All, host, InterfaceAddresses.Of, errors);
-            if (file.Waiting.Keys.Except(waiting.Keys).Any() && errors.Count == 0)
+            var waiting = VrrpConfigResolver.Waiting(file.All, host, watch.AddressesOf, errors);
+            var repaired = outdated.Find(id => !waiting.ContainsKey(id));
+            if (errors.Count == 0 && (repaired is not null || file.Waiting.Keys.Except(waiting.Keys).Any()))
             {
-                return file with { Waiting = ValueMap<string>.Of(
-                    waiting.Where(one => file.Waiting.ContainsKey(one.Key))) };
+                if (repaired is not null)
+                {
+                    log.Write(LogLevel.WarningLevel, "guard", $"A network device of router '{repaired}' was deleted or re-created. Reloading the virtual routers so that they use the new device.");
+                }
+
+                return file with { Waiting = waiting };
             }
 
             ReportOnce(errors);
@@ -252,15 +249,20 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         return file;
     }
 
-    // A mistyped interface would otherwise make a running router wait, and release its addresses.
+    // A running router that had to wait would release its addresses. That is harmless only if it, or a router of its
+    // sync group, has already lost its own interface.
     private bool KeepsRunning(RouterFile file, RouterFile reloaded)
     {
-        var lost = file.Runnable.Routers.Select(router => router.Source)
-            .Where(router => reloaded.Waiting.ContainsKey(router.Id) && reloaded.All.Routers.Any(
-                next => next.Source.Id == router.Id && next.Source.Interface != router.Interface)).ToList();
-        lost.ForEach(router => log.Write(
-            LogLevel.ErrorLevel, "guard", $"Router '{router.Id}' keeps its current interface, because it cannot run on the interface that the changed configuration file names. {reloaded.Waiting[router.Id]}"));
+        var running = file.Runnable;
+        var lost = running.Groups.Select(group => running.Routers.Skip(group.First).Take(group.Count).ToList())
+            .Where(routers => routers.TrueForAll(HasInterface)).SelectMany(routers => routers)
+            .Select(router => router.Source.Id).Where(reloaded.Waiting.ContainsKey).Distinct().ToList();
+        lost.ForEach(id => log.Write(
+            LogLevel.ErrorLevel, "guard", $"Router '{id}' keeps its current configuration, because a reload would stop it. {reloaded.Waiting[id]}"));
         return lost.Count == 0;
+
+        static bool HasInterface(ResolvedRouter router) => InterfaceAddresses.Of(router.Settings.Interface)
+            ?.Any(one => one.Address.IsIpv6 == router.Settings.IsIpv6) is true;
     }
 
     // Returns false if nothing was changed. Rules that nft rejects are logged and retried by their balancer.
@@ -286,7 +288,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         }
     }
 
-    private RouterFile? Read(out int code)
+    private RouterFile? Read(Func<string, IReadOnlyList<InterfaceAddress>?> addressesOf, out int code)
     {
         (code, var config, var bytes) = VrrpRunCommands.Load(call, path, host, addressesOf: null);
         if (config is null)
@@ -295,7 +297,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         }
 
         List<string> errors = config.Balancers.Count > 0 && Nftables.Program is null ? [$"{path}: {Nftables.Missing}"] : [];
-        var waiting = VrrpConfigResolver.Waiting(config, host, InterfaceAddresses.Of, errors);
+        var waiting = VrrpConfigResolver.Waiting(config, host, addressesOf, errors);
         if (errors.Count > 0)
         {
             code = call.Fail(ExitCode.BadConfiguration, string.Join("\nha: ", errors));

@@ -56,6 +56,7 @@ public sealed class RunningRouterTests
     [InlineData(nameof(Inside_an_imported_router_behaves_as_under_keepalived))]
     [InlineData(nameof(Inside_SIGHUP_reloads_the_file_and_moves_nothing))]
     [InlineData(nameof(Inside_a_sync_group_stays_active_through_a_reload_and_another_interface_being_recreated))]
+    [InlineData(nameof(Inside_deleted_devices_affect_only_their_own_addresses))]
     public Task The_service_runs(string test) => OwnNamespace.Run($"{typeof(RunningRouterTests).FullName}.{test}");
 
     [Fact, Trait("Tier", "inner")]
@@ -96,7 +97,9 @@ public sealed class RunningRouterTests
         await service.Reload("vrrp {");
         await service.Log.Shows("was not reloaded");
         await service.Reload(Handwritten.Replace("interface = v0", "interface = typo0", StringComparison.Ordinal));
-        await service.Log.Shows("keeps its current interface");
+        await service.Log.Shows("because a reload would stop it");
+        await service.Reload(Handwritten.Replace("101/24", "101/24 dev gone0", StringComparison.Ordinal));
+        await service.Log.Shows("interface gone0 does not exist");
         await service.Reload(Handwritten.Replace("10.66.0.101", "10.66.0.102", StringComparison.Ordinal));
         await monitor.Shows("10.66.0.102/24");
         var deleted = monitor.Text.Split('\n').Where(line => line.StartsWith("Deleted", StringComparison.Ordinal));
@@ -137,6 +140,49 @@ public sealed class RunningRouterTests
         await Ip("link del late0");
         await CreateInterface();
         await Shows("addr", "10.67.0.100/24");
+        Assert.Equal(["backup", "active", "backup", "stopped"], await service.Stop());
+    }
+
+    [Fact, Trait("Tier", "inner")]
+    public async Task Inside_deleted_devices_affect_only_their_own_addresses()
+    {
+        if (!OwnNamespace.IsHere())
+        {
+            return;
+        }
+
+        static async Task Create(string name)
+        {
+            await Ip($"link add {name}0 up type veth peer name {name}1");
+            await Ip($"link set {name}1 up");
+        }
+
+        var config = Handwritten + """
+
+            vrrp.routers.web.more-addresses = ["10.68.0.100/24 dev gone0", "10.69.0.100/24 dev back0"]
+            vrrp.routers.late { vrid = 53, interface = late0, members.a { }, addresses = ["10.67.0.100/24"] }
+            vrrp.routers.mac { vrid = 54, interface = v0, members.a { }, addresses = ["10.66.0.120/24"], virtual-mac = true }
+            """;
+        await Task.WhenAll(Create("gone"), Create("back"), Create("late"));
+        await Ip("addr add 10.67.0.1/24 dev late0");
+        using var service = new Service(config);
+        await Shows("addr", "10.69.0.100/24");
+        await Shows("addr", "10.66.0.120/");
+
+        await Ip("link del gone0");
+        await Ip("link del late0");
+        await Ip("link del back0");
+        await Create("back");
+        await Shows("addr", "10.69.0.100/24");
+
+        await service.Reload(config.Replace("10.66.0.101", "10.66.0.102", StringComparison.Ordinal));
+        await Shows("addr", "10.66.0.102/24");
+
+        await Ip($"link del vr4.54.{(await Ip("-o link show v0")).Split(':')[0]}");
+        await Shows("addr", "10.66.0.120/");
+
+        await Create("gone");
+        await Shows("addr", "10.68.0.100/24");
         Assert.Equal(["backup", "active", "backup", "stopped"], await service.Stop());
     }
 
