@@ -10,6 +10,9 @@ namespace Ha.Resources.Agents;
 /// others.</summary>
 internal static partial class AgentPaths
 {
+    /// <summary>The PATH of agents. /usr/local comes last, so it does not override the system's programs.</summary>
+    public const string SearchPath = "/sbin:/bin:/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin";
+
     private const int NotFound = 2;
     private const int NoFormat = 8;
     private const int NotPermitted = 13;

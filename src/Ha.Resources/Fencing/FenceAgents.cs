@@ -77,7 +77,7 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
         request = request with { Parameters = parameters };
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["PATH"] = "/sbin:/bin:/usr/sbin:/usr/bin",
+            ["PATH"] = AgentPaths.SearchPath,
             ["LC_ALL"] = "C",
         };
         var end = await ChildProcess.Run(path, [path], environment, InputOf(request, known), request.Timeout, cancel);

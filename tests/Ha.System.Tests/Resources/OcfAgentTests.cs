@@ -129,7 +129,7 @@ public sealed class OcfAgentTests : IDisposable
             "OCF_RESKEY_CRM_meta_interval=10000\n", "OCF_RESKEY_CRM_meta_timeout=20000\n",
             "OCF_RESKEY_CRM_meta_notify_type=pre\n", "OCF_RESKEY_CRM_meta_clone_max=3\n",
             "OCF_RESKEY_CRM_meta_on_node=n1\n", "OCF_RESKEY_crm_feature_set=3.16.1\n", "HA_SBIN_DIR=/tools\n",
-            "HA_RSCTMP=/run/resource-agents\n", "PATH=/tools:/sbin:/bin:/usr/sbin:/usr/bin\n",
+            "HA_RSCTMP=/run/resource-agents\n", "PATH=/tools:/sbin:/bin:/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin\n",
             "action=monitor count=1 folder=/\n",
         ])
         {

@@ -44,7 +44,7 @@ public sealed class LsbAgents(
 
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["PATH"] = "/sbin:/bin:/usr/sbin:/usr/bin",
+            ["PATH"] = AgentPaths.SearchPath,
             ["LC_ALL"] = "C",
             ["HOME"] = "/root",
             // Without this variable, some scripts delegate to systemctl instead of managing the service themselves.

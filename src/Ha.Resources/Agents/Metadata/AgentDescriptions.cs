@@ -17,7 +17,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, str
 
     private static readonly Dictionary<string, string> s_environment = new(StringComparer.Ordinal)
     {
-        ["PATH"] = "/sbin:/bin:/usr/sbin:/usr/bin",
+        ["PATH"] = AgentPaths.SearchPath,
         ["LC_ALL"] = "C",
     };
 

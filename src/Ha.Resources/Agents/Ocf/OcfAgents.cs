@@ -26,8 +26,6 @@ public sealed partial class OcfAgents(
     /// <summary>OCF_ROOT on most systems.</summary>
     public const string DefaultRoot = "/usr/lib/ocf";
 
-    private const string SystemPath = "/sbin:/bin:/usr/sbin:/usr/bin";
-
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
@@ -62,7 +60,7 @@ public sealed partial class OcfAgents(
     {
         environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["PATH"] = $"{toolDirectory}:{SystemPath}",
+            ["PATH"] = $"{toolDirectory}:{AgentPaths.SearchPath}",
             ["HA_SBIN_DIR"] = toolDirectory,
             ["LC_ALL"] = "C",
             ["HOME"] = "/root",
