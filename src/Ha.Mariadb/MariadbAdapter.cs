@@ -9,7 +9,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 {
     private const string ForeignServerError =
         "the running server was not started by the cluster and must be restarted. To keep systemd from starting it, run 'systemctl disable "
-        + "mariadb.socket mariadb' (for MySQL, 'systemctl disable mysql')";
+        + "--now mariadb.socket mariadb' (for MySQL, 'systemctl disable --now mysql')";
 
     private const string AccessDenied = "28000";
 

@@ -191,6 +191,13 @@ public static class MariadbInspection
                 OtherStarter, $"systemd starts {string.Join(" and ", enabled)} outside the cluster's control, and a server started that way would accept writes even on a replica",
                 $"run 'systemctl disable --now {string.Join(' ', enabled)}', which also stops a server that systemd started");
         }
+        else if (File.ReadLines("/proc/net/unix").Any(line => line.EndsWith(" @mariadb", StringComparison.Ordinal)))
+        {
+            // Only the socket unit creates this abstract socket.
+            yield return new HostFinding(
+                OtherStarter, "mariadb.socket is disabled but still listening, so systemd starts a server outside the cluster's control at the next connection",
+                "run 'systemctl stop mariadb.socket mariadb'");
+        }
     }
 
     private static async Task<IEnumerable<HostFinding>> Events(

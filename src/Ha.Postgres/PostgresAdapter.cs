@@ -32,6 +32,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private readonly PostgresPromotion _promotion = new(server);
     private readonly StandbyData _data = new(server);
     private readonly HighestPosition _highest = new(server);
+    private readonly StandbyLogins _logins = new(server);
     private readonly CommitStalls _stalls = new(server.Time);
 
     private readonly PeriodicCheck<(string Overrides, string Pending, string Problem)> _settings =
@@ -119,6 +120,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         _follower.Reset();
         _primaryLoop.Reset(isPromoted ? _promotion.List : null);
         _settings.Reset();
+        _logins.Reset();
         _highest.Reset(isPromoted);
     }
 
@@ -157,6 +159,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             && (!_follower.NeedsRepoint || server.Facts.IsPaused);
         var timeline = server.DataDirectory.LatestTimeline();
         var (stall, hasStalled) = _stalls.Add(status, server.Settings.SilenceTimeout);
+        var rejections = isLeading ? _logins.Poll(status) : [];
         return new ServerView(ServerPhase.Up)
         {
             IsComplete = RequiredPosition.IsReached(server, new WalPosition(timeline, status.Lsn)),
@@ -175,13 +178,14 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             SkipsReplicas = isLeading && server.Facts.Record is { } record
                 && !(CommitChecks.WaitsForStandbys(status.Commit) && SyncList.Parse(status.SyncNames).Keeps(record)),
             IsAcknowledging = true,
-            Progress = status.IsPrimary ? default : status.Progress,
+            Progress = status.IsPrimary ? default : ProgressOf(status),
             Divergence = IsFollowing(status) ? null : _follower.Divergence,
             Problem = status.IsStreaming ? "" : _follower.Error,
             DiskWarning = disk,
             Drifts = DriftsOf(role, status, overrides, isReplicating)
-                .Concat(((string[])[stall, problem]).Where(text => text.Length > 0)
+                .Concat(rejections.Select(one => one.Problem).Concat([stall, problem]).Where(text => text.Length > 0)
                     .Select(text => new SettingDrift("", text, CanRestore: false))).ToValueList(),
+            RejectedBy = rejections.Select(one => one.Node).ToValueList(),
             RestartReason = pending.Length > 0 ? $"changed settings: {pending}" : "",
         };
     }
@@ -400,4 +404,11 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
                 ? $"the configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file"
             : await session.QueryBool(IsReadOnlySql, CancellationToken.None)
                 ? "default_transaction_read_only is on, so this server rejects writes when it is the primary. Turn it off" : "");
+
+    // A WAL receiver that hangs still counts as streaming, and does not update the primary's position. Assume that
+    // the primary has more WAL, so that the lag grows for as long as the receiver makes no progress.
+    private static (ulong Received, ulong Applied) ProgressOf(PostgresStatus status) =>
+        status.ReceiverId > 0 && ServerProcess.IsBlocked(status.ReceiverId)
+            ? (Math.Max(status.Progress.Received, status.Progress.Applied + 1), status.Progress.Applied)
+            : status.Progress;
 }

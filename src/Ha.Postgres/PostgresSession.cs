@@ -26,6 +26,9 @@ internal sealed record PostgresStatus(
     /// <summary>The host that the WAL receiver is connected to; empty if there is none.</summary>
     public string Sender { get; init; } = "";
 
+    /// <summary>The process ID of the WAL receiver; 0 if there is none.</summary>
+    public int ReceiverId { get; init; }
+
     /// <summary>True if <c>recovery_min_apply_delay</c> is set.</summary>
     public bool IsDelayed { get; init; }
 
@@ -43,7 +46,9 @@ internal sealed class PostgresSession : IDisposable
         "select not pg_is_in_recovery(), (case when pg_is_in_recovery() then coalesce(greatest("
         + "pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), '0/0') else pg_current_wal_flush_lsn() end)::text, "
         + "(select system_identifier::text from pg_control_system()), current_setting('synchronous_standby_names'), "
-        + "coalesce((select status = 'streaming' from pg_stat_wal_receiver), false), "
+        // A WAL receiver is "streaming" from its start, even if the primary rejects its request a moment later.
+        + "coalesce((select status = 'streaming' and (last_msg_send_time <> last_msg_receipt_time "
+        + "or last_msg_receipt_time < clock_timestamp() - interval '1 second') from pg_stat_wal_receiver), false), "
         + "coalesce((select string_agg(application_name || '=' || state || '=' || coalesce(flush_lsn, '0/0')::text, ' ') "
         + "from pg_stat_replication where application_name !~ '[= ]'), ''), current_setting('synchronous_commit'), "
         + "coalesce(greatest(pg_last_wal_receive_lsn(), (select latest_end_lsn from pg_stat_wal_receiver)), '0/0')::text, "
@@ -53,7 +58,8 @@ internal sealed class PostgresSession : IDisposable
         + "and last_msg_send_time <> last_msg_receipt_time), 0)::bigint, "
         + "coalesce((select sender_host from pg_stat_wal_receiver), ''), current_setting('recovery_min_apply_delay') <> '0', "
         + "exists (select from pg_stat_get_activity(null) where lower(wait_event) in ('walwrite', 'walsync')), "
-        + "exists (select from pg_stat_get_activity(null) where wait_event = 'SyncRep')";
+        + "exists (select from pg_stat_get_activity(null) where wait_event = 'SyncRep'), "
+        + "coalesce((select pid from pg_stat_wal_receiver), 0)";
 
     /// <summary>The options that keep an application's defaults from affecting the agent. A standby refuses
     /// serializable transactions, for example.</summary>
@@ -133,6 +139,7 @@ internal sealed class PostgresSession : IDisposable
             IsDelayed = reader.GetBoolean(11),
             WaitsForDisk = reader.GetBoolean(12),
             WaitsForStandby = reader.GetBoolean(13),
+            ReceiverId = reader.GetInt32(14),
         };
     }
 

@@ -165,6 +165,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
 
         TrackLatestFile(status);
         var config = _config.Poll(() => Task.FromResult<RedisConfig?>(server.ReadConfig())) ?? server.Config;
+        var isCutOff = isReplicating && status.HasMissedPing(
+            server.Config.Value("repl-ping-replica-period", server.Config.Value("repl-ping-slave-period", "10")));
         return new ServerView(ServerPhase.Up)
         {
             // During a promotion, a replica is briefly a primary that rejects writes; see RedisPromotion.Fetch.
@@ -172,13 +174,14 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             Identity = own.SystemId,
             Position = own.Position,
             IsComplete = own.Trust == DataTrust.Complete,
-            IsReplicating = isReplicating,
+            IsReplicating = isReplicating && !isCutOff,
             IsAcknowledging = true,
             Failure = role == ServerRole.Primary && files.Marker is not null && !server.IsComplete(status)
                 ? "the primary was restarted outside the cluster, and may have lost writes"
                 : HasDiskFailed(role, status, disk) ? "the primary cannot write its append-only file, although its disk has space" : "",
             Divergence = role == ServerRole.Standby ? FindDivergence(status) : null,
-            Problem = role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
+            Problem = isCutOff ? "the replica no longer receives anything from the primary. Check the network between them"
+                : role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
             Drifts = await FindDrifts(role, status, config, cancel),
             RestartReason = config.IsSameAs(server.Config) ? "" : "the configuration file was changed after the Redis server started",

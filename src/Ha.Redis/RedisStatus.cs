@@ -16,6 +16,8 @@ public sealed record RedisReplica(string Address, bool IsOnline, ulong Acknowled
 /// <summary>A snapshot of a Redis server's state, parsed from INFO.</summary>
 public sealed record RedisStatus
 {
+    private const ulong PingSlackSeconds = 3;
+
     /// <summary>The server's <c>run_id</c>, which is unique and changes at each start.</summary>
     public required string RunId { get; init; }
 
@@ -49,6 +51,9 @@ public sealed record RedisStatus
     /// writes.</summary>
     public bool IsLinked { get; init; }
 
+    /// <summary>The time since a replica last received anything from its primary.</summary>
+    public ulong SilentSeconds { get; init; }
+
     /// <summary>True while a full resync is in progress.</summary>
     public bool IsSyncing { get; init; }
 
@@ -73,6 +78,11 @@ public sealed record RedisStatus
 
     /// <summary>The connected replicas.</summary>
     public ValueList<RedisReplica> Replicas { get; init; }
+
+    /// <summary>True if the primary's ping is overdue. Redis reports the link as up until <c>repl-timeout</c>, a minute
+    /// by default.</summary>
+    /// <param name="period">The value of <c>repl-ping-replica-period</c>.</param>
+    public bool HasMissedPing(string period) => SilentSeconds > Number(period) + PingSlackSeconds;
 
     /// <summary>Parses the output of INFO. Returns null if required fields are missing.</summary>
     public static RedisStatus? Parse(string info)
@@ -104,6 +114,7 @@ public sealed record RedisStatus
             Source = Field("master_host"),
             SourcePort = (int)Number(Field("master_port")),
             IsLinked = Field("master_link_status") == "up",
+            SilentSeconds = Number(Field("master_last_io_seconds_ago")),
             IsSyncing = Field("master_sync_in_progress") == "1",
             Offset = Number(Field("master_repl_offset")),
             HasKeys = fields.Keys.Any(name => name.StartsWith("db", StringComparison.Ordinal) && char.IsAsciiDigit(name[^1])),

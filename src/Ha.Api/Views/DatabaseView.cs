@@ -59,6 +59,8 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     {
         var score = int.TryParse(Attribute(node, $"master-{Id}"), CultureInfo.InvariantCulture, out var own) ? own : 0;
         return Primary is null || Primary == node ? null
+            : RejectsPrimary(node)
+                ? $"{node} rejects replication connections from {Primary}, so writes could be blocked after a switchover"
             : score > 0 ? ServerOn(node).LagSeconds is >= MaxSwitchoverLagSeconds and var lag
                 ? $"the replica on {node} is {lag} s behind, and writes would be blocked until it has caught up" : null
             : score == PromotionScoreRules.Excluded ? $"{node} is marked no-promote or no-sync"
@@ -69,7 +71,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     /// replica that could catch up gives null.</summary>
     public string? WhyLagging() =>
         Servers().Where(server => server.Role == "replica").ToList() is var replicas
-        && replicas.Exists(server => server.LagSeconds >= MaxSwitchoverLagSeconds)
+        && replicas.Exists(server => server.LagSeconds >= MaxSwitchoverLagSeconds || RejectsPrimary(server.Node))
         && replicas.TrueForAll(server => WhyNotPromotable(server.Node) is not null)
             ? string.Join("; ", replicas.Select(server => WhyNotPromotable(server.Node))) : null;
 
@@ -79,6 +81,11 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         && Servers().Where(server => server.Role == "replica" && !IsMarked(server.Node, DatabaseNames.NoSync))
             .Select(server => server.Node).ToList() is var eligible
         && eligible.Contains(node) && eligible.Count <= record.Needed;
+
+    /// <summary>True if the node's replica acknowledges commits, and they would be blocked without it.</summary>
+    public bool WaitsFor(string node) => !ContinuesAlone
+        && Servers().Where(server => server.Synchronous).Select(server => server.Node).ToList() is var synchronous
+        && synchronous.Contains(node) && synchronous.Count <= Record?.Needed;
 
     /// <summary>Returns the databases whose writes would be blocked while the node is drained, because too few replicas
     /// would remain.</summary>
@@ -122,6 +129,9 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
             Request = Published(node, DatabaseNames.Request),
         };
     }
+
+    private bool RejectsPrimary(string node) =>
+        Primary is { } primary && Published(primary, DatabaseNames.RejectedBy)?.Split(' ').Contains(node) == true;
 
     private bool IsMarked(string node, string mark) => BooleanText.IsTrue(
         Cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node)?.Attributes.EffectiveValue(mark));

@@ -35,6 +35,10 @@ public static class DatabaseNames
     /// <summary>Node attribute: a replica's lag in seconds, set only while it replicates.</summary>
     public const string Lag = "lag";
 
+    /// <summary>Node attribute of the primary: the replicas that reject its replication connections, separated by
+    /// spaces.</summary>
+    public const string RejectedBy = "rejected-by";
+
     /// <summary>Node attribute: why the server needs a restart.</summary>
     public const string RestartPending = "restart";
 

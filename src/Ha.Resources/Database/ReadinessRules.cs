@@ -54,7 +54,8 @@ public static class ReadinessRules
         var isUsable = server is { Phase: ServerPhase.Up, IsWritable: false, NeedsFirstCopy: false, Divergence: null }
             && decision.Action is DatabaseAction.Wait or DatabaseAction.Follow && !state.IsRecloning
             && server.Failure.Length == 0;
-        var lag = isUsable && now - state.ReplicatedAt < s_interruption ? backlog : (TimeSpan?)null;
+        var isDiscarded = cluster.Accepted?.Node is { } adopted && adopted != cluster.Self;
+        var lag = isUsable && !isDiscarded && now - state.ReplicatedAt < s_interruption ? backlog : (TimeSpan?)null;
         var isChosen = server.Phase == ServerPhase.Up && cluster.Accepted?.Node == cluster.Self;
         var (score, obstacle) = isChosen ? (PromotionScoreRules.Chosen, "")
             : isUsable ? Rank(policy, cluster, server, backlog) : (Unusable(cluster), "");
@@ -74,7 +75,7 @@ public static class ReadinessRules
             Score = score,
             Lag = lag,
             IsReadable = isUsable && server.Identity == cluster.Record?.SystemId && !cluster.ServesNoReads
-                && server.MissingData.Length == 0 && state.ReplicatedAt is not null
+                && server.MissingData.Length == 0 && state.ReplicatedAt is not null && !isDiscarded
                 && (policy.MaxLag is null || lag <= policy.MaxLag),
         };
     }

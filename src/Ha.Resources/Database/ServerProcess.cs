@@ -110,6 +110,10 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
     public bool IsRunnable =>
         ReadProc(() => File.ReadAllText($"/proc/{Id}/stat").Contains(") R", StringComparison.Ordinal));
 
+    /// <summary>True if a process is stopped, or is in uninterruptible sleep, as when it waits for a disk.</summary>
+    public static bool IsBlocked(int id) => ReadProc(
+        () => File.ReadAllText($"/proc/{id}/stat") is var text && text[text.LastIndexOf(')') + 2] is 'D' or 'T');
+
     private static bool ReadProc(Func<bool> read)
     {
         try

@@ -107,6 +107,9 @@ public sealed record ServerView(ServerPhase Phase)
     /// <summary>The settings that differ from what the guarantee requires.</summary>
     public ValueList<SettingDrift> Drifts { get; init; }
 
+    /// <summary>For a primary, the replicas from which it could not replicate after a switchover.</summary>
+    public ValueList<string> RejectedBy { get; init; }
+
     /// <summary>Why the server needs a restart; empty if it does not.</summary>
     public string RestartReason { get; init; } = "";
 }

@@ -33,6 +33,17 @@ public sealed class PostgresIncidentTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_that_would_reject_the_others_after_its_promotion_is_reported()
+    {
+        using var farm = await Start("n1", "n2");
+        var rules = await farm.Ask("n2", "show hba_file");
+        await File.WriteAllTextAsync(rules, "host replication all all reject\n" + await File.ReadAllTextAsync(rules));
+        farm.Signal("n2", "HUP");
+        await farm.Reports("n1", "a failover to n2 could block all commits");
+        await farm.Until("the attribute", () => Task.FromResult(farm.Cluster.Attribute("n1", "postgresql-rejected-by-db") == "n2"));
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task Maintenance_mode_changes_no_setting_and_the_guarantee_returns_afterward()
     {
         using var farm = await Start("n1", "n2");

@@ -66,6 +66,19 @@ public sealed class PostgresRepairTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_whose_WAL_receiver_hangs_serves_no_reads()
+    {
+        using var farm = await Start(("max_lag", "1s"));
+        await farm.Until("reads on n2", () => Task.FromResult(farm.Cluster.Attribute("n2", "readable-db") == "1"));
+        var receiver = await farm.Ask("n2", "select pid from pg_stat_wal_receiver");
+        await ServerFarm.As("/bin/kill", "-STOP", receiver);
+        await farm.Reports("n2", "more than 1 s behind the primary");
+        await farm.Until("no reads on n2", () => Task.FromResult(farm.Cluster.Attribute("n2", "readable-db") != "1"));
+        await ServerFarm.As("/bin/kill", "-CONT", receiver);
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_standby_from_an_old_backup_is_not_promoted_until_it_has_caught_up()
     {
         using var farm = await Start();
@@ -150,7 +163,7 @@ public sealed class PostgresRepairTests
         await farm.Done("n2", "promote");
         await farm.Until("the row", async () => await farm.Ask("n3", "select max(i) from t") == "3");
         await farm.Ask("n2", "insert into t values (4); select 1");
-        Assert.Contains("blocked the WAL replay", farm.Log, StringComparison.Ordinal);
+        Assert.Contains("to unblock WAL replay", farm.Log, StringComparison.Ordinal);
     }
 
     private static async Task<NpgsqlConnection> BeginReport(ServerFarm farm, string node)

@@ -149,6 +149,17 @@ public sealed class RedisDecisionTests
                 look.HasDiskError));
         Assert.Equal([new RedisReplica("10.0.0.2", true, 358) { LagSeconds = 1 }, new RedisReplica("10.0.0.3", false, 0)], look.Replicas);
         Assert.Null(RedisStatus.Parse("role:sentinel\r\n"));
+    }
+
+    [Theory]
+    [InlineData("10", "10", false)]
+    [InlineData("14", "10", true)]
+    [InlineData("14", "30", false)]
+    [InlineData("-1", "10", false)]
+    public void A_replica_is_cut_off_when_the_ping_is_overdue(string silence, string period, bool isCutOff)
+    {
+        var status = RedisStatus.Parse($"run_id:a\nrole:slave\nmaster_repl_offset:1\nmaster_last_io_seconds_ago:{silence}\n");
+        Assert.Equal(isCutOff, status!.HasMissedPing(period));
         Assert.Equal("7 3 - ef1b", RedisMarker.Parse("7 3 - ef1b\n")!.Text);
         Assert.Equal(new WalPosition(3, 12), RedisMarker.Parse("7 3 12 rest")!.PositionAt(99));
     }

@@ -72,6 +72,12 @@ internal static class DatabaseCommands
                 return call.Fail(ExitCode.Refused, refusal);
             }
 
+            if (request == DatabaseNames.RecloneRequest && !parsed.GetValue(flags.Yes) && database.WaitsFor(node))
+            {
+                return call.Fail(
+                    ExitCode.Refused, $"The commits of {database.Id} need the replica on {node}, so they would be blocked until the rebuild has finished. To rebuild it anyway, add --yes.");
+            }
+
             var isPurge = request == DatabaseNames.PurgeRequest;
             if (isPurge && database.Published(node, DatabaseNames.Request) == DatabaseNames.RecloneRequest)
             {
