@@ -23,4 +23,17 @@ internal static class CleanupTarget
             : failed.Count == 0 ? (null, unknownNode)
             : (resource, $"{resource} has been removed from the configuration, so its failures can be cleared only together with those of {string.Join(", ", failed)}. To do that, run 'ha cleanup --allow {resource}'.");
     }
+
+    /// <summary>Returns a cleanup for each resource that a probe found not to be installed on a node. Such a probe
+    /// bans the node without a fail count, so a cleanup of all failed resources does not repeat it.</summary>
+    public static IEnumerable<CibChange.Cleanup> OfNotInstalled(Cib cib, string? node) =>
+        from state in cib.Status.Nodes
+        where state is { IsMember: true, IsProcessUp: true } && (node is null || state.Name == node)
+        from id in state.History
+            .Where(history => !history.Entries.IsEmpty && history.Entries.All(entry =>
+                entry is { Operation: OperationName.Monitor, Interval.Ticks: 0 }
+                    and ({ Status: OperationStatus.NotInstalled } or { ExitCode: OcfExit.NotInstalled })))
+            .Select(history => InstanceId.ResourceOf(history.ResourceId)).Distinct()
+        where NameLookup.UnknownResource(cib, id) is null
+        select new CibChange.Cleanup(id, state.Name, "");
 }

@@ -15,7 +15,7 @@ namespace Ha.Node.Hosting;
 internal sealed class EngineFiles(string nodes, string key, Invitations invitations) : IEngineFiles
 {
     private const string NoCluster =
-        "This host is not in a cluster yet. Create one with 'ha cluster make NAME=ADDRESS ...', or join one with 'ha cluster join TOKEN'.";
+        "This host is not in a cluster yet. Create one with 'ha cluster make NAME=ADDRESS ...', or join one with 'ha cluster join TOKEN'. To use corosync instead, remove the engine setting from node.conf.";
 
     /// <summary>Returns the committed member list, which decides whether a join token is still valid.</summary>
     public Func<MemberList?> Committed { get; init; } = static () => null;

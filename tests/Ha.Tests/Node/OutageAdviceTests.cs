@@ -49,6 +49,16 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
+    public void A_cleanup_of_all_resources_repeats_the_probes_that_found_nothing_installed()
+    {
+        Do("answer monitor late on n2 rc 5");
+        Assert.Equal("ok", _world.Do("cluster", Base + "resources.late.agent = \"ocf:lab:other\""));
+        Do("settle");
+        Assert.Equal([new CibChange.Cleanup("late", "n2", "")], CleanupTarget.OfNotInstalled(_world.Cib, null));
+        Assert.Empty(CleanupTarget.OfNotInstalled(_world.Cib, "n1"));
+    }
+
+    [Fact]
     public void A_new_resource_with_invalid_parameters_is_blocked_and_can_be_removed_without_fencing()
     {
         foreach (var node in (string[])["n1", "n2", "n3"])
@@ -130,6 +140,11 @@ public sealed class OutageAdviceTests
         Assert.StartsWith(
             "Draining n1 needs a switchover of db, but the replica on n2 is 30 s behind",
             FeasibilityView.WhyUnachievable(lagging, new CibChange.SetAttribute("n1", "standby", "on", true, ""), _world.Now),
+            StringComparison.Ordinal);
+        var rejected = CibChanges.Apply(lagging, new CibChange.SetAttribute("n1", "redis-rejected-by-db", "n2", false, "")).Cib;
+        Assert.Contains(
+            "n2 rejects replication connections from n1",
+            FeasibilityView.WhyUnachievable(rejected, new CibChange.RequestMove("db-clone", null, "", _world.Now), _world.Now),
             StringComparison.Ordinal);
         Assert.Null(DatabaseCommands.Refusal(database, "n3", "reclone"));
         Assert.StartsWith("db is not running on n3", DatabaseCommands.Refusal(database, "n3", "restart"), StringComparison.Ordinal);

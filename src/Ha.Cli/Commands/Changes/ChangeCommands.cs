@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ha.Api;
+using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
@@ -64,17 +65,41 @@ internal static class ChangeCommands
         var flags = new ChangeFlags();
         var command = new Command("cleanup", "Clear a resource's failures and probe it again") { name, node };
         flags.AddTo(command);
-        command.SetAction((parsed, cancel) =>
+        command.SetAction(async (parsed, cancel) =>
         {
             var resource = parsed.GetValue(name);
             var on = parsed.GetValue(node);
+            if (resource is null && !parsed.GetValue(flags.DryRun)
+                && parsed.InvocationConfiguration is not ChangeInterceptor)
+            {
+                await ProbeNotInstalled(CommandRoot.InvocationOf(parsed), on, cancel);
+            }
+
             var target = (Resource: resource, Error: (string?)null);
-            return ChangeRun.Submit(
+            return await ChangeRun.Submit(
                 parsed, flags, cancel, named: resource is null ? [] : [resource],
                 cib => (target = CleanupTarget.Of(cib, resource, on)).Error,
                 (reason, _) => new CibChange.Cleanup(target.Resource, on, reason));
         });
         return command;
+    }
+
+    // Errors are left to the cleanup that follows, which fails in the same way.
+    private static async Task ProbeNotInstalled(Invocation call, string? node, CancellationToken cancel)
+    {
+        using var client = call.ConnectForChange();
+        var (_, cib, _) = await client.ReadCib(cancel);
+        foreach (var change in cib is null ? [] : CleanupTarget.OfNotInstalled(cib, node))
+        {
+            var sent = await client.Post(
+                "v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
+            if (sent.Value is not { Outcome: "ok" })
+            {
+                return;
+            }
+
+            call.Note($"Probing {change.ResourceId} again on {change.Node}, where it was not installed.");
+        }
     }
 
     private static Command Pause() => Maintenance(
