@@ -149,6 +149,8 @@ public sealed class RedisDecisionTests
                 look.HasDiskError));
         Assert.Equal([new RedisReplica("10.0.0.2", true, 358) { LagSeconds = 1 }, new RedisReplica("10.0.0.3", false, 0)], look.Replicas);
         Assert.Null(RedisStatus.Parse("role:sentinel\r\n"));
+        Assert.Equal("7 3 - ef1b", RedisMarker.Parse("7 3 - ef1b\n")!.Text);
+        Assert.Equal(new WalPosition(3, 12), RedisMarker.Parse("7 3 12 rest")!.PositionAt(99));
     }
 
     [Theory]
@@ -160,8 +162,6 @@ public sealed class RedisDecisionTests
     {
         var status = RedisStatus.Parse($"run_id:a\nrole:slave\nmaster_repl_offset:1\nmaster_last_io_seconds_ago:{silence}\n");
         Assert.Equal(isCutOff, status!.HasMissedPing(period));
-        Assert.Equal("7 3 - ef1b", RedisMarker.Parse("7 3 - ef1b\n")!.Text);
-        Assert.Equal(new WalPosition(3, 12), RedisMarker.Parse("7 3 12 rest")!.PositionAt(99));
     }
 
     [Theory]
