@@ -25,7 +25,7 @@ internal static class StatusView
         var coordinator = view.Epoch is EpochState.Active active ? active.Coordinator : "";
         var resources = cib.Configuration.Resources
             .Select(resource => ResourceOf(resource, plan, view, local, now)).ToList();
-        var attention = Attention(view, plan).ToList();
+        var attention = Attention(view, plan).Concat(ResourceNotes.Attention(cib, plan, now)).ToList();
         var nodes = NodesOf(view, plan, coordinator, local)
             .ConvertAll(node => HostNotes.WithRecentFencing(node, cib, now));
         return new StatusReply

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 
@@ -156,18 +157,27 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
     {
         var constraint = view.Cib.Configuration.Constraints.OfType<LocationConstraint>()
             .FirstOrDefault(one => one.Id == resource.Subject);
-        var tests = constraint?.Rules.SelectMany(TestsOf).Distinct(StringComparer.Ordinal).ToList() ?? [];
+        var tests = constraint?.Rules.SelectMany(rule => TestsOf(view.Cib, rule)).Distinct().ToList() ?? [];
         return tests.Count == 0 ? "" : $" through a rule that depends on {CauseText.Join(tests)}";
     }
 
-    private static IEnumerable<string> TestsOf(RuleExpression expression) => expression switch
+    private static IEnumerable<string> TestsOf(Cib cib, RuleExpression expression) => expression switch
     {
-        Rule rule => rule.Expressions.SelectMany(TestsOf),
+        Rule rule => rule.Expressions.SelectMany(inner => TestsOf(cib, inner)),
         DateExpression => ["the date"],
         AttributeExpression { Attribute: "#uname" } => ["the node's name"],
-        AttributeExpression attribute => [$"node attribute {attribute.Attribute}"],
+        AttributeExpression { Attribute: ['#', ..] and var builtIn } => [$"node attribute {builtIn}"],
+        AttributeExpression { Attribute: var name } => [$"node attribute {name}, which is {ValuesOf(cib, name)}"],
         _ => [],
     };
+
+    // Returns a phrase such as "0 on n1 and n2 and not set on n3".
+    private static string ValuesOf(Cib cib, string attribute) => string.Join(" and ", cib.Configuration.Nodes
+        .GroupBy(
+            node => cib.Status.Find(node.Name)?.Attributes.EffectiveValue(attribute)
+                ?? node.Attributes.EffectiveValue(attribute) ?? "not set",
+            node => node.Name)
+        .Select(same => $"{PlainText.Line(same.Key)} on {CauseText.Join([.. same])}"));
 
     // Describes the resource's pending operation: when it started and why the previous attempt failed. An operation
     // that keeps failing is pending nearly all the time, so its error would otherwise not be shown.

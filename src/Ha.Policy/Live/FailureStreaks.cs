@@ -56,6 +56,14 @@ public static class FailureStreaks
                 CultureInfo.InvariantCulture, $"{streak.Count} {streak.Failure.CallId} {streak.Failure.LastChange}"),
             IsPermanent: false, "repeated failures"));
 
+    /// <summary>Returns the resources that were restarted after repeated failures, and have not yet outlasted their
+    /// flapping-window.</summary>
+    public static IEnumerable<(string Resource, string Node, int Count)> RecentlyRestarted(Cib cib, long now) =>
+        from streak in Of(cib)
+        where streak is { Count: > 1, IsRetried: true }
+            && now - streak.RetryAt < WindowOf(cib, streak.History, streak.Failure)
+        select (InstanceId.ResourceOf(streak.ResourceId), streak.Node, streak.Count);
+
     /// <summary>Returns the delay after a streak: none after one failure, then 1 s, doubling up to a minute.</summary>
     internal static long DelaySeconds(int count) =>
         count <= 1 ? 0 : Math.Min(LongestDelaySeconds, 1L << Math.Min(count - 2, 30));
