@@ -45,7 +45,7 @@ internal static class NodeBuild
         Witnesses.Of(after.Configuration).Except(Witnesses.Of(before.Configuration)).Any()
         && before.Status.Nodes.FirstOrDefault(node => node is { IsProcessUp: true, Join: "member" }
             && node.Attributes.FindFirst(RestartAttribute) is null) is { } old
-            ? $"{old.Name} runs a version of ha that does not support witnesses, or has only just joined and has not reported its version yet. Upgrade it if necessary, and try again."
+            ? $"{old.Name} runs a version of ha that does not support witnesses (nodes that only vote), or has just joined and not yet reported its version. Upgrade {old.Name} if necessary, and try again."
             : null;
 
     /// <summary>Returns the name of a member that has published no version, or null if there is none. Such a member

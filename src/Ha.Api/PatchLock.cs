@@ -30,10 +30,10 @@ internal sealed record PatchLock(string Node, PatchPhase Phase, long Deadline, s
     public const string Option = "patch-lock";
 
     /// <summary>The message for a failed patch.</summary>
-    public string FailureText => $"Patching of {Node} failed: {Error}. No other node is patched until this is resolved.";
+    public string FailureText => $"Patching of {Node} failed: {Error}. Until this failure is resolved, 'ha node patch' refuses to run on other nodes.";
 
     /// <summary>What to do about a failed patch.</summary>
-    public string Advice => $"Repair {Node} and run 'ha node patch' there again, or run 'ha node undrain {Node}' and 'ha node patch --unlock' to give up patching {Node}.";
+    public string Advice => $"Repair {Node} and run 'ha node patch' there again, or run 'ha node undrain {Node}' and 'ha node patch --unlock' to give up on {Node} and allow 'ha node patch' on other nodes.";
 
     /// <summary>Returns the current lock, or null if no node is being patched.</summary>
     public static PatchLock? Of(Cib cib) => Parse(cib.Configuration.Property(Option));
@@ -55,5 +55,5 @@ internal sealed record PatchLock(string Node, PatchPhase Phase, long Deadline, s
 
     /// <summary>Returns the change that marks this patch as failed.</summary>
     public CibChange Fail(Cib seen, string error) => Replace(
-        seen, this with { Phase = PatchPhase.Failed, Error = error }, $"recorded that patching of {Node} failed: {error}");
+        seen, this with { Phase = PatchPhase.Failed, Error = error }, $"recorded that 'ha node patch' failed on {Node}: {error}");
 }

@@ -76,7 +76,7 @@ internal static class Renames
 
         foreach (var (old, added) in ChangedPairs(cib, after))
         {
-            yield return $"If {added} is {old} renamed and with new settings, the service may be down from the end of maintenance mode until its next monitor. Apply the rename and the new settings separately.";
+            yield return $"If you rename {old} to {added} and also change its settings, the service may be down from the end of maintenance mode until the next monitor. Apply each change separately.";
         }
 
         foreach (var (old, added) in Pairs(cib.Configuration, after.Configuration))

@@ -13,11 +13,11 @@ public static class WitnessRules
         var added = Witnesses.Of(after.Configuration).Except(Witnesses.Of(before.Configuration)).ToList();
         if (added.Count > 0 && after.Configuration.Nodes.Count > 0 && Witnesses.OtherNodes(after.Configuration).IsEmpty)
         {
-            return "At least one node must not be a witness.";
+            return "Every node would be a witness (a node that only votes and runs no resources). At least one node must be able to run resources.";
         }
 
         return added.Find(node => !RunsNothing(before, node, now)) is { } busy
-            ? $"{busy} cannot become a witness while resources may be running on it. Run 'ha node drain {busy} --wait' first, or stop ha there."
+            ? $"{busy} cannot become a witness (a node that only votes) while resources may be running on it. Run 'ha node drain {busy} --wait' first, or stop ha there."
             : null;
     }
 

@@ -121,7 +121,7 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the copy that the nodes agreed on. That node's CIB is not yet synchronized.");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on, so that node is not yet synchronized with the cluster.");
                     return state;
                 }
 

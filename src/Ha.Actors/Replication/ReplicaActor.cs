@@ -190,7 +190,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         var (log, damage) = ReplicaLog.Read(opening);
         if (damage.Length > 0)
         {
-            _log.Warning($"The cluster state (CIB) on this node's disk is damaged ({damage}). The node does not count toward quorum until it has received a copy from another node.");
+            _log.Warning($"The cluster state (CIB) on this node's disk is damaged ({damage}). The node does not count toward quorum until it has received an intact CIB from another node.");
         }
 
         _state = ReplicaMachine.Start(log, damage, Context.Now);
@@ -299,7 +299,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         if (change.Length > CibCodec.MaxChangeBytes)
         {
             Answer(Sender, propose, new ChangeOutcome.Fail(
-                $"the change is too large ({change.Length} bytes, limit {CibCodec.MaxChangeBytes})"));
+                $"the requested change to the cluster state (CIB) is too large ({change.Length} bytes, limit {CibCodec.MaxChangeBytes})"));
             return;
         }
 

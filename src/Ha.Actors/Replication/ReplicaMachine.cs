@@ -281,7 +281,7 @@ public static class ReplicaMachine
             LogLevel.WarningLevel,
             reopened.Damage.Length == 0
                 ? "This node can write the cluster state (CIB) to disk again."
-                : $"This node can write to disk again, but its cluster state (CIB) is damaged ({reopened.Damage}). It will receive a copy from another node.");
+                : $"This node can write to disk again, but its cluster state (CIB) is damaged ({reopened.Damage}). Another node will send this node an intact CIB.");
         var next = state with
         {
             Log = reopened.Damage.Length > 0 ? reopened.Log.CommitTo(state.Log.CommitIndex, out _)

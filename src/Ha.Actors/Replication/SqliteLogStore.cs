@@ -91,7 +91,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            return new LogOpening.Unusable($"{reason}; replacing the file failed: {e.Message}");
+            return new LogOpening.Unusable($"{reason}; replacing the damaged file with an empty one failed: {e.Message}");
         }
     }
 

@@ -25,5 +25,5 @@ public sealed class RefusingSerializer(ExtendedActorSystem system) : Serializer(
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, Type type) => throw Refusal();
 
-    private static NotSupportedException Refusal() => new("Akka.NET's JSON serializer is disabled and must not be used for cluster messages.");
+    private static NotSupportedException Refusal() => new("The ha daemon tried to encode or decode a message in an unsupported format. This is a bug in ha. Please report it, with the output of 'journalctl -u ha'.");
 }

@@ -64,7 +64,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
             : score > 0 ? ServerOn(node).LagSeconds is >= MaxSwitchoverLagSeconds and var lag
                 ? $"the replica on {node} is {lag} s behind, and writes would be blocked until it has caught up" : null
             : score == PromotionScoreRules.Excluded ? $"{node} is marked no-promote or no-sync"
-            : $"the server on {node} is not ready to be promoted";
+            : $"the database server on {node} is not ready to be promoted";
     }
 
     /// <summary>Returns why no replica can take over without blocking writes for long, or null. A database without a

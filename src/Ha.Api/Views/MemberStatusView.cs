@@ -60,7 +60,7 @@ internal static class MemberStatusView
         else if (PatchLock.Of(cib) is { Phase: PatchPhase.Running or PatchPhase.Rebooting } held)
         {
             attention.Add(new AttentionReply(
-                $"{held.Node} is being patched by 'ha node patch'.", "If 'ha node patch' was interrupted, run 'ha node patch --unlock' to release its lock."));
+                $"{held.Node} is being patched by 'ha node patch'.", "If 'ha node patch' was interrupted, run 'ha node patch --unlock' to release the lock that keeps 'ha node patch' from running on other nodes."));
         }
 
         return attention.Count == 0 && nodes.SequenceEqual(status.Nodes) ? status : status with
@@ -97,7 +97,7 @@ internal static class MemberStatusView
             if (!isOnline && view.IsActive && view.Cib.Status.Find(name) is { Expected: not null })
             {
                 attention.Add(new AttentionReply(
-                    $"The witness {name} is offline. No resource is affected"
+                    $"The witness {name} is offline. No resource is affected, because a witness only votes"
                         + (NodeExplanations.SpareVotes(view) <= 2 ? ", but the cluster can lose quorum if another node fails." : "."),
                     $"Power on {name} if it is off, and run 'systemctl start ha' there."));
             }
@@ -112,7 +112,7 @@ internal static class MemberStatusView
         if (list is not null)
         {
             return MembershipRules.Unlisted(configuration, list).Select(node => new AttentionReply(
-                $"{node.Name} is in the configuration but not in nodes.conf, so it can never join. Remove it, or add it with 'ha node add {node.Name}=ADDRESS'.",
+                $"{node.Name} is in the cluster configuration but not in nodes.conf, so it can never join. Remove the node, or add it to nodes.conf with 'ha node add {node.Name}=ADDRESS'.",
                 $"ha node remove {node.Name}"));
         }
 

@@ -35,7 +35,7 @@ public static class AddressChecks
         from primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .Select(configuration.WithTemplate)
         from address in VirtualAddressesOf(primitive).Intersect(addresses)
-        select $"{address} is the virtual IP of the resource {primitive.Id}, so the node would lose it when that resource moves. Use the host's own address.")
+        select $"{address} is the virtual IP of the resource {primitive.Id}, so the node would lose this address when that resource moves. Use the host's own address.")
         .FirstOrDefault();
 
     /// <summary>Returns the virtual IPs that must run with a primitive, or with the clone that contains it.</summary>

@@ -23,7 +23,7 @@ internal static class AlertReader
         var alert = new Alert
         {
             Id = id,
-            Path = body.Required("path", $"set path to a program, or to one of: {string.Join(", ", s_builtIn.Select(one => one.Path))}"),
+            Path = body.Required("path", $"set path to the program to run for each alert, or to a built-in alert type: {string.Join(", ", s_builtIn.Select(one => one.Path))}"),
             Recipients = body.Texts("recipients"),
             Events = body.Texts("events"),
             Timeout = body.Duration("timeout") ?? TimeSpan.FromSeconds(30),
@@ -82,7 +82,7 @@ internal static class AlertReader
         if (known.Path is null)
         {
             string[] paths = [.. s_builtIn.Select(one => one.Path)];
-            ReportError(body, "path", $"is '{alert.Path}', which is not built in (use one of: {string.Join(", ", paths)})", Suggestion.For(alert.Path, paths));
+            ReportError(body, "path", $"is '{alert.Path}', which is not a built-in alert type (use one of: {string.Join(", ", paths)})", Suggestion.For(alert.Path, paths));
             return;
         }
 

@@ -37,7 +37,7 @@ public static class ClusterFileReader
         var context = new ReadContext();
         if (read is not HoconObject root)
         {
-            context.Diagnostics.Error("HA2013", read.At, "the configuration file must contain an object, not a list");
+            context.Diagnostics.Error("HA2013", read.At, "the configuration file must contain settings (key = value), not a list ([...])");
             return new ClusterFile(null, [.. document.Diagnostics, .. context.Diagnostics.Items]);
         }
 
@@ -45,7 +45,7 @@ public static class ClusterFileReader
         {
             context.Diagnostics.Error(
                 "HA2109", root.At, "the file is empty, so applying it would remove every resource",
-                "if that is intended, write resources {} (for examples, see /usr/share/doc/ha/hocon/examples)");
+                "if that is intended, write 'resources {}' in the file (for examples, see /usr/share/doc/ha/hocon/examples)");
         }
 
         var configuration = ReadRoot(new FileScope(root, "", context), context, agents?.Sections ?? []);

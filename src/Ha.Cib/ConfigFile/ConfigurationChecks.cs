@@ -173,7 +173,7 @@ internal static class ConfigurationChecks
         {
             diagnostics.Warning(
                 "HA2105", PlaceOf(off.Origin), "fencing is disabled, so a network partition can cause split brain and corrupt data",
-                "configure a fence device, and remove this setting");
+                "configure a fence device, and remove the setting fencing-enabled = false");
             return;
         }
 

@@ -24,7 +24,7 @@ internal static class FalseSuccessChecks
         {
             Warn(
                 device.Origin, $"{agent} cannot verify that the node was reset, and reports success even if its serial cable is unplugged",
-                "use a device that reports the power state");
+                "use a fence device that can report whether the node is powered off");
         }
 
         if (Enabled(device, "missing_as_off") is { } missing)

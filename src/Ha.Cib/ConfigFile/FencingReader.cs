@@ -60,7 +60,7 @@ internal static class FencingReader
             if (plain.Exists(pair => pair.Name == name))
             {
                 body.Diagnostics.Error(
-                    "HA2027", body.PlaceOf(key), $"{body.Path} has both {key} and params.{name}",
+                    "HA2027", body.PlaceOf(key), $"{body.Path} has both {key} and params.{name}, which set the same fence device parameter",
                         $"remove params.{name}");
             }
 

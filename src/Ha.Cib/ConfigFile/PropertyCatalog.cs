@@ -149,7 +149,7 @@ public static class PropertyCatalog
     [
         new("priority", ValueKind.Score, "0", "If not all resources can run, those with a higher priority are placed first"),
         new("critical", ValueKind.Boolean, "true",
-            "Whether this resource influences the placement of resources it is colocated with. If false and this resource cannot run on their node, it is stopped and they stay in place"),
+            "Whether this resource influences the placement of resources it is colocated with. If false, those resources are not moved to keep this resource running"),
         new("target-role", ValueKind.Word, "Started", "Whether the cluster should keep the resource started, stopped, promoted or unpromoted",
             ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"]),
         new("is-managed", ValueKind.Boolean, "true", "Whether the cluster may start and stop the resource. An unmanaged resource is still monitored"),
@@ -165,8 +165,8 @@ public static class PropertyCatalog
             "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected)",
             ["stop_start", "block", "stop_only", "stop_unexpected"]),
         new("allow-migrate", ValueKind.Boolean, "false", "Whether to move the resource by live migration instead of a stop and a start. The agent must support it"),
-        new("limit-memory", ValueKind.Size, "", "Total memory that the resource's processes may use. Usually set as limits.memory"),
-        new("limit-tasks", ValueKind.Integer, "", "Maximum number of the resource's processes and threads. Usually set as limits.tasks"),
+        new("limit-memory", ValueKind.Size, "", "Total memory that the resource's processes may use. Same as the resource's limits.memory setting"),
+        new("limit-tasks", ValueKind.Integer, "", "Maximum number of the resource's processes and threads. Same as the resource's limits.tasks setting"),
         new("allow-unhealthy-nodes", ValueKind.Boolean, "false", "Whether the resource may run on nodes that node-health-strategy would ban"),
         new("container-attribute-target", ValueKind.Text, "", "In Pacemaker, whether a resource in a bundle uses the node attributes of its host. Accepted for compatibility; has no effect"),
         new("remote-node", ValueKind.Text, "", "In Pacemaker, the name of the guest node that this resource provides; not supported"),
@@ -190,7 +190,7 @@ public static class PropertyCatalog
     /// <summary>The settings of an operation, which are set in a resource's op section or in op-defaults.</summary>
     public static IReadOnlyList<PropertyDefinition> Operation { get; } =
     [
-        new("name", ValueKind.Text, "", "The agent action to run (default: the operation's key). Set it to define a second operation with the same action, as in deep-check { name = monitor }"),
+        new("name", ValueKind.Text, "", "The agent action to run (default: the name of the operation's block). For example, deep-check { name = monitor } defines a second monitor"),
         new("interval", ValueKind.Duration, "0", "Time between runs of a recurring operation; 0 if it does not recur"),
         new("timeout", ValueKind.Duration, "20s", "Time after which the agent is killed and the operation fails"),
         new("role", ValueKind.Word, "", "The role that the resource must have for this recurring operation to run",
