@@ -23,7 +23,7 @@ internal sealed class CommandRoot : RootCommand
 
     private static readonly Option<bool> s_verbose = new("--verbose")
     {
-        Description = "Also print internal details, such as the position of a change in the CIB change log",
+        Description = "Also print internal details, such as the sequence number of a change to the CIB",
         Recursive = true,
     };
 

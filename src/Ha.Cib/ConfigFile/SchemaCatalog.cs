@@ -39,7 +39,7 @@ public static class SchemaCatalog
         Object("tags", "Named lists of resource ids, for use in constraints"),
         Object("acls", "Pacemaker's ACLs; not supported. Use the cluster options access-admins, access-operators and access-viewers"),
         Object("balancers", "Load balancers, by id"),
-        Object("vrrp", "Standalone virtual routers, for 'ha vrrp run'. The cluster ignores them"),
+        Object("vrrp", "VRRP virtual routers, as in keepalived, which 'ha vrrp run' runs without a cluster. The cluster ignores this section"),
     ]);
 
     /// <summary>The schema of the cluster section.</summary>
@@ -72,7 +72,7 @@ public static class SchemaCatalog
         .. BlocksOf("params", "Parameters of the agent"),
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. The keys are listed under rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
-        Object("limits", "Memory and process limits, which take effect at the resource's next start"),
+        Object("limits", "Limits on the memory and the number of processes that the resource may use. Changes take effect at the resource's next start"),
         Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or a label whose block sets name = ACTION. The settings are listed under op-defaults"),
     ]);
 
@@ -110,7 +110,7 @@ public static class SchemaCatalog
 
     /// <summary>The schema of an attribute set with a rule or a score.</summary>
     public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID",
-        "A named set of settings that apply only while a rule matches. PLACE-sets means any key that ends in -sets, such as params-sets, meta-sets or properties-sets",
+        "A named set of settings that apply only while a rule matches. In this section's name, PLACE-sets stands for any key that ends in -sets, such as params-sets, meta-sets or properties-sets",
     [
         Object("rule", "The rule that must match for this set of settings to apply (default: the set always applies)"),
         new("score", ValueKind.Score, "0", "The priority of this set of settings. If several sets define the same setting, the value from the set with the highest score is used"),

@@ -13,7 +13,7 @@ internal static class SupportChecks
 
     /// <summary>The alternative to remote and guest nodes.</summary>
     public const string InsteadOfRemoteNodes =
-        "install ha on that host and add it as a non-voting node with 'ha node add NAME=ADDRESS --votes 0'";
+        "install ha on the remote or guest host, and add that host as a non-voting node with 'ha node add NAME=ADDRESS --votes 0'";
 
     private static readonly string[] s_options =
     [

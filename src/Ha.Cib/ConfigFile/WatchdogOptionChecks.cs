@@ -31,7 +31,7 @@ internal static class WatchdogOptionChecks
         {
             diagnostics.Warning(
                 "HA2146", at, $"{option.Name} has no effect: watchdog fencing needs at least three voting nodes, "
-                + "so that quorum survives the failure of any one", "add a third host with 'ha node add NAME=ADDRESS --witness', or configure a fence device");
+                + "so that quorum survives the failure of any one", "add a third host as a witness (a node that only votes) with 'ha node add NAME=ADDRESS --witness', or configure a fence device");
             return false;
         }
 

@@ -22,7 +22,7 @@ public static class AgentMetadataChecks
             diagnostics.Warning(
                 "HA2120", PlaceOf(primitive.Origin),
                 $"'{primitive.Id}': its agent {primitive.Agent} is not installed on this host{where}",
-                "install it on every node that may run the resource");
+                "install the agent on every node that may run the resource");
             return diagnostics.Items;
         }
 

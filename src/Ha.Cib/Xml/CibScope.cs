@@ -24,7 +24,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         {
             if (id.Length == 0)
             {
-                Error("HA4012", element, "its id is empty", "give it a unique id");
+                Error("HA4012", element, "its id is empty", "give the element a unique id");
             }
             else if (!_byId.TryAdd(id, element))
             {
@@ -59,7 +59,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         {
             if (hop == MaxReferenceHops)
             {
-                Error("HA4010", element, $"its id-ref '{reference}' is part of a cycle or of too long a chain of references", "refer directly to an element that has an id");
+                Error("HA4010", element, $"its id-ref '{reference}' is part of a chain of references that loops or is too long", "refer directly to an element that has an id");
                 return null;
             }
 
@@ -201,7 +201,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         if (isResource || element.Name == first.Name && element.Name.StartsWith("rsc_", StringComparison.Ordinal))
         {
             Diagnostics.Error("HA4020", PlaceOf(element), $"{element}: another <{first.Name}> has this id",
-                "give it a unique id", related);
+                "give the element a unique id", related);
         }
         else
         {

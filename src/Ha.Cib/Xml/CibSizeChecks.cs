@@ -34,7 +34,7 @@ internal static class CibSizeChecks
     /// element, without reading the rest.</summary>
     public static void ReportTooManyElements(CibElement element, DiagnosticList diagnostics) => Refuse(
         diagnostics, element.Origin, element.ToString()!,
-        $"the configuration is too large: this element exceeds the limit of {MaxElements} elements",
+        $"the configuration is too large: with this element, the configuration exceeds the limit of {MaxElements} elements",
         "remove unused entries, or divide the resources among several clusters");
 
     private static bool AreResourcesWithin(
@@ -55,7 +55,7 @@ internal static class CibSizeChecks
             {
                 return Refuse(diagnostics, group.Origin, Named(group),
                     $"the group has {group.Members.Count} members, but the limit is {MaxMembers}",
-                    "split it into several groups");
+                    "split the group into several groups");
             }
         }
 

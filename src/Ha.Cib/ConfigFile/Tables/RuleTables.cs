@@ -26,7 +26,7 @@ internal static class RuleTables
     public static ElementTable<AttributeExpression> AttributeTest { get; } =
         new ElementTable<AttributeExpression>("expressions[] with attribute", "A rule condition that tests a node attribute")
             .SchemaOnly("id", "An optional id")
-            .Key("attribute", new RequiredForm("write the name of a node attribute"),
+            .Key("attribute", new RequiredForm("set the key 'attribute' to the name of the node attribute to test"),
                 "The name of a node attribute, or a built-in one such as #uname (the node's name) or #kind",
                 one => one.Attribute, (one, name) => one with { Attribute = name ?? "" })
             .Key("operation", new ComparisonForm(), "How the node attribute is compared with the given value, or whether it must be defined",
@@ -82,7 +82,7 @@ internal static class RuleTables
     public static ElementTable<OperationExpression> OperationTest { get; } =
         new ElementTable<OperationExpression>("expressions[] with name", "A rule condition that matches operations by name and interval, for use in op-defaults-sets")
             .SchemaOnly("id", "An optional id")
-            .Key("name", new RequiredForm("write the name of an operation"), "The operation's action, such as start or monitor",
+            .Key("name", new RequiredForm("set the key 'name' to the operation to match, such as start or monitor"), "The operation's action, such as start or monitor",
                 one => one.Name, (one, name) => one with { Name = name ?? "" })
             .Key("interval", new DurationForm(), "The operation's interval",
                 one => one.Interval, (one, interval) => one with { Interval = interval });

@@ -35,8 +35,8 @@ internal static class ImportedWorkers
             var address = connection.Parameters.EffectiveValue("server") ?? name;
             notes.Add(
                 "HA4128", connection.Origin,
-                $"the remote node '{name}' is imported as a worker (a member with votes = 0) without its connection resource. Rules that test #kind now treat this node as a cluster node",
-                $"install ha on that host in place of pacemaker-remote, and add the host to corosync.conf with 'quorum_votes: 0', or run 'ha node add {name}={address} --votes 0'");
+                $"the remote node '{name}' is imported as a non-voting cluster member (votes = 0), and its connection resource is not imported. Rules that test #kind now treat this node as a cluster node",
+                $"install ha on {name} in place of pacemaker-remote, and add the host to corosync.conf with 'quorum_votes: 0', or run 'ha node add {name}={address} --votes 0'");
         }
 
         return imported with { Nodes = nodes.ToValueList() };

@@ -50,7 +50,7 @@ internal static class DatabaseCommands
 
     /// <summary>Returns the refusal for a node on which the agent changes nothing.</summary>
     public static string Paused(DatabaseView database, string node) =>
-        $"{database.Id} is in maintenance mode or unmanaged on {node}, so the cluster does not change its server. End maintenance mode first.";
+        $"{database.Id} is in maintenance mode or unmanaged on {node}, so the cluster does not change the database server on that node. End maintenance mode first.";
 
     private static Command Request(string request, string description)
     {
@@ -75,7 +75,7 @@ internal static class DatabaseCommands
             if (request == DatabaseNames.RecloneRequest && !parsed.GetValue(flags.Yes) && database.WaitsFor(node))
             {
                 return call.Fail(
-                    ExitCode.Refused, $"The commits of {database.Id} need the replica on {node}, so they would be blocked until the rebuild has finished. To rebuild it anyway, add --yes.");
+                    ExitCode.Refused, $"Commits on {database.Id} wait for the synchronous replica on {node}, so they would be blocked until the rebuild has finished. To rebuild the replica anyway, add --yes.");
             }
 
             var isPurge = request == DatabaseNames.PurgeRequest;

@@ -49,11 +49,11 @@ internal static class DisruptionPrompt
         var warning = string.Concat(PreviewView.FencedOnResume(cib, change, now)
             .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
         warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
-            ? $"No other node can run {string.Join(", ", stopped)}, so the drain causes an outage. " : "";
+            ? $"No other node can run {string.Join(", ", stopped)}, so draining the node causes an outage. " : "";
         warning += PreviewView.QuorumLoss(cib, change) is { } loss ? $"{loss} " : "";
         return warning + (change is not CibChange.SetAttribute { Name: "standby", Value: not null } drain ? ""
             : string.Concat(DatabaseView.BlockedWithout(cib, drain.Node).Select(database =>
-                $"Writes to {database} will be blocked during the drain, because too few replicas remain. ")));
+                $"Writes to {database} will be blocked while {drain.Node} is drained (in standby), because too few replicas remain. ")));
     }
 
     /// <summary>Returns why a resumed resource or node stays in maintenance mode, or null.</summary>
