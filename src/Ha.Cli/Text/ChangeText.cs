@@ -68,7 +68,7 @@ internal static class ChangeText
             set.Value switch
             {
                 DatabaseNames.RecloneRequest => $"Requested a rebuild of the replica on {set.Node} from the primary.",
-                DatabaseNames.PurgeRequest => $"Requested the deletion of the old data that earlier rebuilds kept on {set.Node}.",
+                DatabaseNames.PurgeRequest => $"Requested the deletion of the old database files that were kept on {set.Node} when its replica was rebuilt.",
                 _ => $"Requested a restart of the database on {set.Node}.",
             },
         _ => $"{(set.Value is null ? "Removed" : "Set")} the attribute {set.Name} of node {set.Node}.",

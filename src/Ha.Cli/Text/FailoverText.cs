@@ -55,7 +55,7 @@ internal static class FailoverText
         Line($"reads      {reply.Reads}, of which {reply.BackwardReads} missed rows that an earlier read had returned");
         if (reply.EarlyReads > 0)
         {
-            Line($"           {reply.EarlyReads} reads missed rows that were readable before a failover, but were unacknowledged and got lost. This is expected with Redis, or if PostgreSQL's postmaster is killed.");
+            Line($"           {reply.EarlyReads} reads missed rows that a failover lost. Those rows had been readable, but never acknowledged. This is expected with Redis, or if PostgreSQL's postmaster is killed.");
         }
 
         Line($"longest write outage: {reply.LongestGapMs:0} ms for one client (starting at {reply.GapBeganMs / 1000:0.000} s), {reply.LongestSilenceMs:0} ms for all clients at once");

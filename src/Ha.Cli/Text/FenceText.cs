@@ -88,7 +88,7 @@ internal static class FenceText
         text.Append(reply.Probes.Count == 0
             ? "No fence device is configured.\n"
             : reply.Good ? $"All fence devices responded when tested from {reply.From}. No node was fenced.\n"
-            : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "check")} failed on {reply.From}" : $"Tested from {reply.From}")}. No node was fenced.\n");
+            : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "check")} failed on {reply.From}" : $"The fence devices were tested from {reply.From}")}. No node was fenced.\n");
         foreach (var finding in reply.Findings)
         {
             text.Append($"  ! {finding}\n");

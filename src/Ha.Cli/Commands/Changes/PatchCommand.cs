@@ -33,10 +33,10 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained. Put -- before it", Arity = ArgumentArity.ZeroOrMore };
         var reboot = new Option<bool>("--reboot") { Description = "Reboot the host while it is drained, after the given command (if any) has succeeded" };
-        var unlock = new Option<bool>("--unlock") { Description = "Release the cluster-wide lock that a failed or interrupted 'ha node patch' left behind, so that other nodes can be patched" };
-        var within = Arguments.DurationOption("--within", "Time limit from the start of the drain until the cluster is healthy again. After that, the patching counts as failed (default: 1h)");
+        var unlock = new Option<bool>("--unlock") { Description = "Release the cluster-wide lock that a failed or interrupted 'ha node patch' left behind, so that the command can run on other nodes" };
+        var within = Arguments.DurationOption("--within", "Time limit from the start of the drain until the cluster is healthy again. After that, 'ha node patch' counts as failed (default: 1h)");
         var dryRun = Arguments.DryRun();
-        var command = new Command("patch", "Drain this node, run a command such as a package upgrade, and undrain the node. Only one node is patched at a time")
+        var command = new Command("patch", "Drain this node, run a command such as a package upgrade, and undrain the node. Only one node at a time can run 'ha node patch'")
         {
             words, reboot, unlock, within, dryRun,
         };
@@ -61,9 +61,9 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private int Preview(bool reboots)
     {
-        var obstacle = Held is { } held ? $"patching is in progress or has failed on {held.Node}" : WhyNotReady(reboots);
+        var obstacle = Held is { } held ? $"an earlier 'ha node patch' is still running or has failed on {held.Node}" : WhyNotReady(reboots);
         return Done(
-            (obstacle is null ? "" : $"Patching cannot begin now, because {obstacle}. ")
+            (obstacle is null ? "" : $"'ha node patch' cannot begin now, because {obstacle}. ")
                 + $"Would drain {Self}, run the given command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
             isChanged: false);
     }
@@ -90,7 +90,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (Held is not { } held || isDryRun)
         {
-            return Done($"{(Held is null ? "No node is being patched." : $"Would release the patch lock of {Held.Node}, so that other nodes can be patched again.")} Nothing was changed.", isChanged: false);
+            return Done($"{(Held is null ? "No node holds the 'ha node patch' lock." : $"Would release the lock of {Held.Node}, so that other nodes can run 'ha node patch'.")} Nothing was changed.", isChanged: false);
         }
 
         if (!await Commit(PatchLock.Replace(_cib, null, $"released the 'ha node patch' lock of {held.Node}")))
@@ -98,7 +98,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(_error!);
         }
 
-        return Done($"Released the patch lock, so other nodes can be patched again. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
+        return Done($"Released the patch lock, so other nodes can run 'ha node patch' again. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
     }
 
     private async Task<int> Patch(string[] program, bool reboots)
@@ -131,7 +131,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(ExitCode.Failed, $"{failed.FailureText} {failed.Advice}");
         }
 
-        return reboots ? Done($"Rebooting. The ha daemon will then undrain {Self}. Other nodes can be patched once the cluster is healthy.")
+        return reboots ? Done($"Rebooting. The ha daemon will then undrain {Self}. Other nodes can run 'ha node patch' once the cluster is healthy.")
             : await WaitForRelease();
     }
 
@@ -144,7 +144,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             if (Held is { } held && (held.Phase == PatchPhase.Failed) != (held.Node == Self))
             {
                 return call.Fail(ExitCode.Refused, held.Phase == PatchPhase.Failed ? $"{held.FailureText} {held.Advice}"
-                    : $"{Self} is already being patched. If the earlier 'ha node patch' was interrupted, run 'ha node undrain {Self}' and 'ha node patch --unlock'.");
+                    : $"An earlier 'ha node patch' has not finished on {Self}. If that command was interrupted, run 'ha node undrain {Self}' and 'ha node patch --unlock'.");
             }
 
             var isOthers = Held is { } other && other.Node != Self;
@@ -152,7 +152,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             {
                 if (waitingFor != Held!.Node)
                 {
-                    call.Note($"Waiting until {waitingFor = Held.Node} has been patched. Only one node is patched at a time.");
+                    call.Note($"Waiting until 'ha node patch' has finished on {waitingFor = Held.Node}. Only one node at a time can run that command.");
                 }
 
                 freeSince = Now;
@@ -172,7 +172,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             if (_error is { Code: ExitCode.NotPermitted } || Now - freeSince >= s_readyTimeout.TotalSeconds)
             {
                 return obstacle is null ? call.Fail(_error!)
-                    : call.Fail(ExitCode.Refused, $"{Self} was not patched, because {obstacle}. Run 'ha status' for details.");
+                    : call.Fail(ExitCode.Refused, $"'ha node patch' did not start on {Self}, because {obstacle}. Run 'ha status' for details.");
             }
         }
     }
@@ -247,13 +247,13 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"the host was not rebooted, because the file that marks a pending reboot could not be written ({e.Message})";
+            return $"the host was not rebooted, because 'ha node patch' could not write the file that tells the ha daemon about the reboot ({e.Message})";
         }
 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the command given to 'ha node patch' on {Self}") : null)
-            ? null : "'ha node patch' could not record its progress: the cluster did not accept the update, or this node's patch lock was released in the meantime";
+            ? null : "'ha node patch' could not record its progress: the cluster did not accept the update, or the command's cluster-wide lock was released in the meantime";
     }
 
     private async Task<int> WaitForRelease()
@@ -271,7 +271,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
                 : $"{Self} has not returned to service within the time limit (--within). Run 'ha status' for details.");
         }
 
-        return Done($"{Self} has been patched, and the cluster is healthy.");
+        return Done($"'ha node patch' has finished. {Self} has been patched, and the cluster is healthy.");
     }
 
     // Retries, because the administrator's command may have restarted the daemon.

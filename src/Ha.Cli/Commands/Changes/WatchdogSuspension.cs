@@ -31,7 +31,7 @@ internal static class WatchdogSuspension
 
         if (armed.Count > 0)
         {
-            call.Note($"Warning: Watchdog fencing is not suspended yet on {string.Join(", ", armed)}. Until it is suspended, the watchdog still reboots these hosts if they lose contact with the cluster.");
+            call.Note($"Warning: Maintenance mode has not yet suspended watchdog fencing on {string.Join(", ", armed)}. For now, the watchdog still reboots these hosts if they lose contact with the cluster.");
         }
     }
 

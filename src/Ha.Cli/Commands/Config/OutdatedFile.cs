@@ -47,7 +47,7 @@ internal static class OutdatedFile
             is { Who.Length: > 0 } found
             ? $" (applied by {found.Who}{(found.From.Length > 0 ? $" on {found.From}" : "")})" : "";
         return $"{path} appears to be based on an older revision, because it undoes changes of revision {undone[^1]}{author}. "
-            + $"Run 'ha history {undone[^1]}' to see them, or 'ha config show' to get the current file.";
+            + $"Run 'ha history {undone[^1]}' to see those changes, or 'ha config show' to get the current file.";
     }
 
     /// <summary>Records that a file matches a revision. A user who cannot write the record only gets more

@@ -44,7 +44,7 @@ internal static class ShowCommand
         var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
         if (cib.SourceText.Length == 0)
         {
-            call.Note("This is not the file that was applied, which is either not stored or readable only by admins. It was generated from the cluster's configuration. Secrets are shown only to admins.");
+            call.Note("This output was generated from the cluster's configuration, because the applied file is not stored or only admins may read it. Secrets are shown only to admins.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {

@@ -26,7 +26,7 @@ internal static class CommandManual
         ("0", "Success"),
         ("1", "The command failed"),
         ("10", "There are differences ('ha diff', or 'ha apply --dry-run --exit-code')"),
-        ("20", "The cluster is degraded ('ha status --exit-code'), or simulated failures revealed weak points in the configuration ('ha rehearse --exit-code')"),
+        ("20", "The cluster is degraded ('ha status --exit-code'), or the failure simulation found a risk in the configuration, such as a node that cannot be fenced ('ha rehearse --exit-code')"),
         ("21", "A resource is down ('ha status --exit-code')"),
         ("22", "The change was accepted, but a resource did not reach the requested state"),
         ("64", "The command line is invalid"),
@@ -140,7 +140,7 @@ internal static class CommandManual
             or add --yes.
             """,
             ("Preview which other resources would stop if db were stopped", "ha stop db --dry-run"),
-            ("Stop a resource and one that depends on it", "ha stop db --allow web")),
+            ("Stop db, and allow the dependent resource web to stop too", "ha stop db --allow web")),
         new("restart", Resources, """
             Stops a resource and starts it again. Resources that depend on it restart too. To restart a replicated
             database one node at a time, use 'ha db restart' instead.
@@ -181,7 +181,7 @@ internal static class CommandManual
             ("Put n1 in maintenance mode", "ha node maintenance n1"),
             ("Add a node", "ha node add n3=10.0.0.13"),
             ("Add a witness, a host that votes for quorum but runs no resources", "ha node add w=10.0.0.19 --witness"),
-            ("Upgrade this host's packages and reboot it when no other node is being patched", "ha node patch --reboot -- apt-get -y upgrade"),
+            ("Upgrade this host's packages and reboot it, after waiting for 'ha node patch' to finish on any other node", "ha node patch --reboot -- apt-get -y upgrade"),
             ("Replace a failed host with a new one of the same name", "ha node replace n3"),
             ("Allow a failover after fencing failed and you powered n2 off yourself", "ha node confirm-off n2")),
         new("db", Resources, """
@@ -253,7 +253,7 @@ internal static class CommandManual
             apply'. With --host, it restores this host's files and secrets instead.
             """,
             ("Preview a restore", "ha restore /root/ha-backup.tar --dry-run"),
-            ("Restore the files of a reinstalled host", "ha restore /root/ha-backup.tar --host")),
+            ("Restore a reinstalled host's settings, cluster key and secrets from its backup", "ha restore /root/ha-backup.tar --host")),
         new("test", Verify, """
             Acts as a client while you, or the --run command, cause a failover. Run it on a host that stays up. It needs
             no ha daemon.

@@ -59,7 +59,7 @@ internal static class RehearseCommand
 
     private static readonly Option<bool> s_exitCode = new("--exit-code")
     {
-        Description = $"Exit with status {ExitCode.Degraded} if the simulation finds weak points in the configuration",
+        Description = $"Exit with status {ExitCode.Degraded} if the simulation finds a risk in the configuration, such as a node that cannot be fenced",
     };
 
     private static readonly Option<string[]> s_allow = new("--allow-env")

@@ -15,7 +15,7 @@ internal sealed class SimulateOptions
         Many("--op-inject", "-i", "Inject an operation result, written as RESOURCE_ACTION_INTERVALMS@NODE=EXITCODE");
 
     private readonly Option<string[]> _fail =
-        Many("--op-fail", "-F", "Make a planned operation fail, in the format of --op-inject");
+        Many("--op-fail", "-F", "Make a planned operation fail, written as RESOURCE_ACTION_INTERVALMS@NODE=EXITCODE");
 
     private readonly Option<string?> _quorum = new("--quorum") { Description = "Simulate that the cluster has or lacks quorum", HelpName = "true|false" };
     private readonly Option<string[]> _grant = Many("--ticket-grant", "-g", "Grant this ticket");

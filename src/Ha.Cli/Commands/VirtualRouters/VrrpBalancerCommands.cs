@@ -13,14 +13,14 @@ internal static class VrrpBalancerCommands
     public static void AddTo(Command vrrp)
     {
         vrrp.Add(List());
-        vrrp.Add(Drain("drain", "Send no new connections from this host to a balancer's server", "is drained"));
-        vrrp.Add(Drain("undrain", "Send new connections from this host to a drained server again", "is no longer drained"));
+        vrrp.Add(Drain("drain", "Send no new connections from this host to a backend server of a load balancer", "is drained"));
+        vrrp.Add(Drain("undrain", "Send new connections from this host to a drained backend server again", "is no longer drained"));
     }
 
     private static Command List()
     {
         var control = VrrpRunCommands.Control();
-        var command = new Command("balancers", "List the load balancers on this host, with the state of each server") { control };
+        var command = new Command("balancers", "List the load balancers on this host, with the state of each backend server") { control };
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);

@@ -23,7 +23,7 @@ internal static class VrrpCommands
         {
             Description = "Show whether the routers in this file's vrrp section would accept each frame, and the reason for each rejection",
         };
-        var name = Arguments.NameOption("--name", "Check the frames against this host's settings in the --config file (default: the hostname)");
+        var name = Arguments.NameOption("--name", "The name of the host whose settings in the --config file are used to check the frames (default: the local hostname)");
         var command = new Command("decode", "Decode a packet capture and print one JSON object per frame")
         {
             file, config, name,
