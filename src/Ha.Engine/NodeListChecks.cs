@@ -21,7 +21,7 @@ public static class NodeListChecks
             { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is invalid; use a port from 1 to {ushort.MaxValue}",
             _ when list.Heartbeat < s_shortestHeartbeat => "the heartbeat setting must be at least 50ms, because otherwise a busy host would be considered failed",
             _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_maxLostAfter =>
-                "lost-after must be at least three times the heartbeat setting and at most one minute",
+                "lost-after (the time without heartbeats after which a node counts as failed) must be at least three times the heartbeat setting and at most one minute",
             _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"the node '{name}' is listed twice",
             _ when FirstDuplicate(nodes.Select(node => $"{node.Id}")) is { } id => $"two nodes have the id {id}",
             _ when nodes.Any(node => node.Id == 0) => "a node has the id 0, but ids start at 1",

@@ -39,7 +39,8 @@ internal static class HoconStrings
         var result = letters.ToString();
         if (HasLoneSurrogate(result))
         {
-            diagnostics.Error("HA1026", at, "this string contains an unpaired UTF-16 surrogate", "write a character above U+FFFF as a surrogate pair, that is, two \\uXXXX escapes such as \\uD83D\\uDE00");
+            diagnostics.Error("HA1026", at, "this string contains an incomplete Unicode character (an unpaired UTF-16 surrogate)",
+                "write a character above U+FFFF as a surrogate pair, that is, two \\uXXXX escapes such as \\uD83D\\uDE00");
             return null;
         }
 

@@ -39,7 +39,7 @@ internal static class AdoptionFindings
         if (running.Count > 0 && !isConfigured)
         {
             yield return new HostFinding(
-                Events, $"{names} will stop when the cluster restarts the server, because its configuration does not enable the event scheduler",
+                Events, $"{names} will stop when the cluster restarts the server, because the server's configuration does not enable the event scheduler",
                 "set event_scheduler = ON in the server's configuration on every node");
         }
         else if (isConfigured && (running.Count > 0 || ValueOf(configured, "event-scheduler") is not null))
@@ -72,7 +72,7 @@ internal static class AdoptionFindings
         if (settings.TlsAuthority is not null && string.IsNullOrEmpty(ValueOf(configured, "ssl-cert")))
         {
             yield return new HostFinding(
-                BadTls, "the resource has tls_ca, but the server has no ssl_cert, so no replica could connect while this node is the primary",
+                BadTls, "the resource's tls_ca parameter requires TLS, but the server has no ssl_cert, so no replica could connect while this node is the primary",
                 "set ssl_cert and ssl_key in the server's configuration, with a certificate for this node's address");
         }
     }

@@ -162,7 +162,7 @@ internal sealed class ExternalFiles(MariadbServer server)
         var name = KeptData.NameOf(server.Time.GetUtcNow(), isPinned);
         if (server.Account.Impersonate(() => layout.MoveLogsAside(name)) is { } kept)
         {
-            server.Log($"moved the binary log to {kept}, because the log was not written for the data that is now in the data directory");
+            server.Log($"moved the binary log to {kept}, because that binary log does not match the current contents of the data directory");
         }
     }
 

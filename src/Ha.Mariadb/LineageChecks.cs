@@ -57,6 +57,6 @@ public static class LineageChecks
             : cluster.Accepted is not null ? allowed with { IsLossAccepted = true, Unchecked = [node] }
             : new PromotionAnswer.No(
                 $"{node} has transactions that {cluster.Self} lacks ({lacking.Text})",
-                $"Start {record.Primary}, the last primary. To accept the possible data loss, run '{cluster.AcceptLossCommand}'");
+                $"Start {record.Primary}, the last primary. To allow a promotion without those transactions and accept the possible data loss, run '{cluster.AcceptLossCommand}'");
     }
 }

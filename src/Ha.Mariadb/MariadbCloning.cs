@@ -24,7 +24,7 @@ internal sealed class MariadbCloning(MariadbServer server)
         // A clean shutdown would confirm commits that are waiting for a replica.
         if (await server.Terminate(server.LastStatus is { IsWaiting: false }, s_stopTimeout) == StopOutcome.Stuck)
         {
-            return new RepairResult("a process of the server survived SIGKILL");
+            return new RepairResult("a process of the database server is still running after SIGKILL");
         }
 
         try

@@ -116,7 +116,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             {
                 await abort.CancelAsync();
                 await ((Task)receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                return $"{record.Primary} stopped being the primary during the copy";
+                return $"{record.Primary} stopped being the primary while its data was being copied to this node";
             }
         }
 

@@ -98,7 +98,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
             server.Silence > patience || patience < s_minTimeout ? s_minTimeout : patience, CancellationToken.None);
         if (error.Length > 0)
         {
-            server.Log($"killing the server, because it does not respond: {error}");
+            server.Log($"killing the database server, because it does not respond: {error}");
             return StopOutcome.Aborted;
         }
 
@@ -132,13 +132,13 @@ internal sealed class MariadbDemotion(MariadbServer server)
         if (server.DiskWarning().Length > 0 || await server.QueryColumn(
             $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2", CancellationToken.None) is not [])
         {
-            server.Log("killing the server, because it has commits that cannot complete (its disk is nearly full, or no replica acknowledges them)");
+            server.Log("killing the database server, because it has commits that cannot complete (its disk is nearly full, or no replica acknowledges them)");
             return StopOutcome.Aborted;
         }
 
         if (elapsed + s_attemptTimeout > MonitorRules.GraceOf(limit))
         {
-            server.Log($"killing the server, because its statements did not end within {elapsed.TotalSeconds:0} s and keep it from becoming read-only");
+            server.Log($"killing the database server, because its statements did not end within {elapsed.TotalSeconds:0} s and keep it from becoming read-only");
             return StopOutcome.TimedOut;
         }
 

@@ -105,7 +105,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
             !source.IsRunning ? "" : _login.Poll(async () =>
                 await MariadbInspection.LoginError(
                     server.Settings, source.Host, CancellationToken.None) is { Length: > 0 } error
-                    ? $"the replica could not reconnect to the primary ({error}). Correct replication_password" : ""),
+                    ? $"the replica could not reconnect to the primary ({error}). Correct the resource's replication_password parameter" : ""),
         ];
     }
 
@@ -126,7 +126,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
         }
 
         _startedWith ??= (server.Process.Id, programs.StartedWith ?? options);
-        RestartReason = options.SequenceEqual(_startedWith.Value.Options) ? "" : "the configuration files were changed after the database server started";
+        RestartReason = options.SequenceEqual(_startedWith.Value.Options) ? "" : "the database server's configuration files were changed after the server started";
         return MariadbInspection.BinlogFilter(_startedWith.Value.Options);
     }
 

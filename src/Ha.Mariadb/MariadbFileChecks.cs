@@ -24,14 +24,14 @@ internal static class MariadbFileChecks
                 if (Witnesses.OtherNodes(configuration).Count == 2)
                 {
                     DatabaseFileChecks.Warn(
-                        "HA2165", primitive.Origin, $"'{primitive.Id}': with two nodes, every commit is blocked while one of them is down",
+                        "HA2165", primitive.Origin, $"'{primitive.Id}': with two nodes, every commit is blocked while one of the nodes is down",
                         "set when_alone = go-on to continue without a replica, or set when_alone = wait to keep this behavior and silence the warning", diagnostics);
                 }
             }
             else if (alone.Value == "go-on")
             {
                 DatabaseFileChecks.Warn(
-                    "HA2132", alone.Origin, $"'{primitive.Id}': while no replica is connected, commits exist only on the primary", "", diagnostics);
+                    "HA2132", alone.Origin, $"'{primitive.Id}': while no replica is connected, commits exist only on the primary, and a failover can lose them", "", diagnostics);
             }
 
             DatabaseFileChecks.CheckParameters(primitive, values => MariadbSettings.Read(values).Error, diagnostics);

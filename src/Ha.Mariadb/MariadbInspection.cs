@@ -87,7 +87,7 @@ public static class MariadbInspection
         var configured = await programs.ConfiguredOptions(cancel);
         if (programs.Dialect.CheckCopySupport(settings, configured) is { Length: > 0 } noCopy)
         {
-            findings.Add(new HostFinding(NoCopy, $"data cannot be copied from or to this host: {noCopy}", ""));
+            findings.Add(new HostFinding(NoCopy, $"the database cannot be cloned from or to this host to build a replica: {noCopy}", ""));
         }
 
         findings.AddRange(Units());

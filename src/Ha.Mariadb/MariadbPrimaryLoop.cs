@@ -145,7 +145,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
                     server.Log($"synchronous replicas: {PromotionChecks.Names(commit.Record.SyncStandbys)}");
                 }
 
-                return error.Length > 0 ? $"the list of synchronous replicas could not be recorded in the CIB: {error}" : "";
+                return error.Length > 0 ? $"the list of replicas that acknowledge commits (the synchronous replicas) could not be recorded in the CIB: {error}" : "";
             case SyncStandbyStep.NewPoint point:
                 await PublishPoint(record, point.Number, cancel);
                 return "";

@@ -26,7 +26,7 @@ public sealed record MariadbSettings
             new AgentParameter
             {
                 Name = "copy_port", Type = "integer", Default = "4444",
-                ShortDescription = "The port on which a node receives a copy of the primary's data",
+                ShortDescription = "The TCP port on which a node receives the primary's data when its replica is created or rebuilt",
             },
             new AgentParameter
             {
@@ -43,7 +43,7 @@ public sealed record MariadbSettings
                 Name = "when_alone", IsReloadable = true, Type = "select", Default = "wait", Words = ["wait", "go-on"],
                 ShortDescription = "Whether commits block (wait) or continue (go-on) when no replica is connected",
             },
-            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The replication lag above which a replica fails the /replica health check" },
+            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The replication lag above which a replica fails the HTTP health check /replica, used by load balancers" },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
         ],
         Actions =

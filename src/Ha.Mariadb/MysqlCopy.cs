@@ -94,7 +94,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             using var making = PipedProgram.Start(server.Account, [.. command, "--initialize-insecure", "--init-file=/dev/null"]);
             if (await making.WaitForExit(cancel).WaitAsync(s_seedTimeout, cancel) is { Length: > 0 } why)
             {
-                return ("", new RepairResult($"cannot create the temporary server that receives the copy: {why}"));
+                return ("", new RepairResult($"cannot create the temporary MySQL server that clones the primary's data: {why}"));
             }
 
             using var seedServer = PipedProgram.Start(server.Account, [.. command, MysqlDialect.Plugins, "--init-file=/dev/null"]);
@@ -170,7 +170,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log($"killing the server, because the commits that wait for a replica could not be ended ({error}). Clients might otherwise see an unreplicated commit succeed");
+            server.Log($"killing the database server, because the commits that wait for a replica could not be ended ({error}). Clients might otherwise see an unreplicated commit succeed");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 
@@ -192,7 +192,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             }
         }
 
-        throw new IOException($"the temporary server that receives the copy exited: {await ended}");
+        throw new IOException($"the temporary MySQL server that clones the primary's data exited: {await ended}");
     }
 
     private async Task<string> Clone(MariadbSession seed, SyncRecord record, string fresh, CancellationToken cancel)
@@ -222,7 +222,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             }
         }
 
-        return $"{record.Primary} stopped being the primary during the copy";
+        return $"{record.Primary} stopped being the primary while its data was being copied to this node";
     }
 
     // Kills the temporary server that receives a clone and deletes its data, even if a previous daemon process started

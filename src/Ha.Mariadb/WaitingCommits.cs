@@ -36,7 +36,7 @@ internal sealed class WaitingCommits(MariadbServer server)
 
             if (!locking.IsCompleted && !await DisconnectAll())
             {
-                server.Log("killing the server, because its clients could not be disconnected. They might otherwise see a commit succeed that no replica has received");
+                server.Log("killing the database server, because its clients could not be disconnected. The clients might otherwise see a commit succeed that no replica has received");
                 await server.Terminate(isClean: false, s_timeout);
             }
         }

@@ -70,10 +70,10 @@ internal static class RehearsalPage
 
     private static void AppendAdvice(StringBuilder html, ValueList<Advice> advice)
     {
-        html.AppendLine("<h2>Weak points</h2>");
+        html.AppendLine("<h2>Configuration risks to availability or data</h2>");
         if (advice.IsEmpty)
         {
-            html.AppendLine("<p class=\"well\">No weak points were found.</p>");
+            html.AppendLine("<p class=\"well\">The simulation found no configuration risks to availability or data.</p>");
             return;
         }
 

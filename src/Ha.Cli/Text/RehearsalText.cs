@@ -108,7 +108,7 @@ internal static class RehearsalText
 
     private static void Advice(StringBuilder text, ValueList<Advice> advice)
     {
-        text.AppendLine().AppendLine(advice.IsEmpty ? "No weak points were found." : "weak points");
+        text.AppendLine().AppendLine(advice.IsEmpty ? "The simulation found no configuration risks to availability or data." : "configuration risks to availability or data");
         foreach (var (index, item) in advice.Index())
         {
             text.AppendLine(CultureInfo.InvariantCulture, $"  {index + 1}. {item.Text}.  [{item.Code}]");

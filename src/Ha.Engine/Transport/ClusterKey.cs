@@ -90,7 +90,7 @@ public sealed class ClusterKey : IDisposable
             var secret = new byte[Bytes];
             if (!Convert.TryFromBase64String(line, secret, out var length) || length != Bytes)
             {
-                error = $"the key file has a line that is not a base64 key of {Bytes} bytes; copy the file from another node";
+                error = $"the cluster key file has a line that is not a base64 key of {Bytes} bytes; copy the file from another node";
                 return null;
             }
 

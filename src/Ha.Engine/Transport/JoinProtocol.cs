@@ -56,11 +56,11 @@ public static class JoinProtocol
             }
             catch (AuthenticationException)
             {
-                return $"The node at {endpoint} belongs to another cluster, or the cluster key was rotated. For a new token, run 'ha node add {token.Node}' in the cluster.";
+                return $"The node at {endpoint} belongs to another cluster, or the cluster key was rotated. For a new join token, run 'ha node add {token.Node}' in the cluster.";
             }
             catch (Exception e) when (e is IOException or InvalidDataException)
             {
-                return $"{endpoint} rejected the token, because the token was already used, was revoked or is older than an hour. For a new token, run 'ha node add {token.Node}' on that node.";
+                return $"{endpoint} rejected the join token, because the token was already used, was revoked or is older than an hour. For a new token, run 'ha node add {token.Node}' on that node.";
             }
         }
 

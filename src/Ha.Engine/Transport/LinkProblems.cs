@@ -51,14 +51,14 @@ internal sealed class LinkProblems
             node, PeerProblemKind.KeyMismatch, $"{node} and this node have different cluster keys. {KeyAdvice}")],
         { Outbound: 0, Inbound: 0, IsRelayed: true } => [new PeerProblem(
             node, PeerProblemKind.LinkDown,
-            $"This node cannot reach {node} directly, and another node relays the messages. Repair the network between them.")],
+            $"This node cannot reach {node} directly, and another node relays the messages. Repair the network between this node and {node}.")],
         { Outbound: 0, Inbound: 0 } => [],
         { Outbound: 0 } => [new PeerProblem(
             node, PeerProblemKind.PortClosed,
             $"ha is running on {node}, but this node cannot connect to it. Open TCP port {port} in the firewall of {node}.")],
         { Inbound: 0 } => [new PeerProblem(
             node, PeerProblemKind.PortClosed,
-            $"ha is running on {node}, but it cannot connect to this node. Open TCP port {port} in this host's firewall.")],
+            $"ha is running on {node}, but {node} cannot connect to this node. Open TCP port {port} in this host's firewall.")],
         _ => links.Down.Select(down => new PeerProblem(
             node, PeerProblemKind.LinkDown,
             $"The link to {node} at {down.Address} is down. The cluster continues on another network. Repair the link to restore redundancy.")

@@ -12,7 +12,7 @@ internal static class AlertProgramChecks
 
     /// <summary>Returns why this process must not run the program; empty if it may.</summary>
     public static string Refusal(string program) =>
-        Problem(program) is { } problem ? $"{program} was not run as root, because {problem}; {Fix}" : "";
+        Problem(program) is { } problem ? $"ha refused to run the alert program {program} as root, because {problem}; {Fix}" : "";
 
     /// <summary>Returns a warning for each alert whose program would be refused on this host.</summary>
     public static IReadOnlyList<Diagnostic> Check(Configuration configuration)

@@ -67,7 +67,7 @@ internal static class AccessRoles
     public static string? Refusal(string principal, AccessRole has, AccessRole needed) => has >= needed
         ? null
         : has == AccessRole.None
-            ? $"{principal} has no role in this cluster. An admin can add the user to the cluster option {Options[^1].Option}."
+            ? $"{principal} has no access role in this cluster. An admin can add the user to the cluster option {Options[^1].Option}."
             : $"{principal} is {NameWithArticle(has)}, but this request requires {NameWithArticle(needed)}";
 
     /// <summary>Returns the role's name as users write it.</summary>

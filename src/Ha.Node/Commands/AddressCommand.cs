@@ -24,7 +24,7 @@ internal static class AddressCommand
     {
         var nodes = new Argument<string[]>("node")
         {
-            Description = "NAME=ADDRESS with the node's new address or host name. With several networks, NAME=ADDRESS,ADDRESS",
+            Description = "The node and its new IP address or host name, as NAME=ADDRESS. If the cluster uses several networks, write NAME=ADDRESS,ADDRESS",
             Arity = ArgumentArity.OneOrMore,
         };
         return MemberSession.Run(

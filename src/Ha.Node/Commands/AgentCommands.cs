@@ -28,7 +28,7 @@ internal static class AgentCommands
     {
         var filter = new Argument<string?>("filter")
         {
-            Description = "A part of the name, such as fence_, ocf:heartbeat, systemd: or sql (default: all agents except systemd units)",
+            Description = "List only agents whose name contains this text, such as fence_, ocf:heartbeat, systemd: or sql (default: all agents except systemd units)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var config = Config();

@@ -85,7 +85,7 @@ internal static class BackupCommands
 
             if (Witnesses.Contains(cib.Configuration, state.Node))
             {
-                return call.Fail(ExitCode.Refused, $"{state.Node} is a witness, which has none of the cluster's secrets. Run 'ha backup' on another node.");
+                return call.Fail(ExitCode.Refused, $"{state.Node} is a witness (a node that only provides a quorum vote), which has none of the cluster's secrets. Run 'ha backup' on another node.");
             }
 
             if (!state.Active)
@@ -97,7 +97,7 @@ internal static class BackupCommands
             var path = parsed.GetValue(file) ?? $"ha-{name}.tar";
             if (IsOtherFile(path))
             {
-                return call.Fail(ExitCode.Refused, $"{path} exists and is not an archive. Choose another name, or move the file.");
+                return call.Fail(ExitCode.Refused, $"{path} exists and is not a tar archive, so the backup does not overwrite it. Choose another name, or move the file.");
             }
 
             var archive = BackupFile.Of(
