@@ -114,7 +114,7 @@ internal static class ClusterCommands
     {
         var nodes = new Argument<string[]>("node")
         {
-            Description = "Each node, including this host, as a host name or NAME=ADDRESS. With several networks, NAME=ADDRESS,ADDRESS",
+            Description = "Each node, including this host, as a host name or NAME=ADDRESS. If the nodes have several networks, use NAME=ADDRESS,ADDRESS",
             Arity = ArgumentArity.OneOrMore,
         };
         var port = new Option<int>("--port")

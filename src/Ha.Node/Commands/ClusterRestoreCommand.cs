@@ -138,11 +138,11 @@ internal static class ClusterRestoreCommand
         if (files.Exists(file => file is { Place: BackupLocation.Host, Name: "cluster.conf" }
             && System.Text.Encoding.UTF8.GetString(file.Bytes) != backup.Change.SourceText))
         {
-            call.Note("The backup's cluster.conf differs from the restored configuration. Before you edit the file, update it with 'ha config show --out /etc/ha/cluster.conf'.");
+            call.Note("The backup's cluster.conf differs from the restored configuration. Before you edit /etc/ha/cluster.conf, update it with 'ha config show --out /etc/ha/cluster.conf'.");
         }
 
-        call.Note("Run the join commands on the other hosts, and restore the data of your services. On those hosts, also recreate node.conf and any secrets that were set with --local. "
-            + "Then run 'ha resume' to start the resources.");
+        call.Note("Run the join commands on the other hosts, and restore the data of your services. On those hosts, also recreate node.conf and any secrets that were set with 'ha secret set --local'. "
+            + "Then run 'ha resume' to leave maintenance mode and start the resources.");
         return ClusterCommands.Invite(
             call, restored with { Name = self }, list,
             list.Nodes.Where(node => node.Name != self).Select(node => (node, 0)));

@@ -61,7 +61,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
             from node in nodes
             let problem = SbdReport.ProblemOf(Status.Find(node))
             where node != self && problem is not null
-            select $"{node} reports that {problem}. Run 'ha fence test' there.");
+            select $"{node} reports that {problem}. Run 'ha fence test' on {node}.");
         return new FenceTestReply
         {
             From = self,

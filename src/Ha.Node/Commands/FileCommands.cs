@@ -41,7 +41,7 @@ internal static class FileCommands
 
     private static Option<bool> NoAgents() => new("--no-agents")
     {
-        Description = "Skip the checks against this host's agents, secrets and services",
+        Description = "Do not check the file against the resource agents, fence agents, secrets and services on this host",
     };
 
     private static Command Check()

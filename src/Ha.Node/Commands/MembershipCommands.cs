@@ -96,7 +96,7 @@ internal static class MembershipCommands
             }
 
             session.Call.Note($"Removed the old host of node {name}. Resources can move to the new host as soon as it joins. "
-                + "Before it joins, update its fence device and run 'ha apply', which also restores the node's attributes.");
+                + "Before the new host joins, update its fence device and run 'ha apply', which also restores the node's attributes.");
             return await AddLearner(session, node, old.WantedVotes ?? old.Votes, wasWitness);
         }));
     }
@@ -213,7 +213,7 @@ internal static class MembershipCommands
             return ClusterCommands.Unchanged(session.Call, session.NodeList, text);
         }
 
-        session.Call.Note($"{text} It has not joined yet. Nothing was changed.");
+        session.Call.Note($"{text} Its host has not joined yet. Nothing was changed.");
         return Invite(session, member.Name, isRepeat: true);
     }
 
@@ -237,7 +237,7 @@ internal static class MembershipCommands
         var code =
             await session.Commit(() => session.Members.Members.Any(member => member.Addresses.Any(addresses.Contains))
             || session.Members.Members.Count >= NodeList.MaxNodes
-                ? new MemberDecision(null, "Another node was added at the same time. Check 'ha status' and try again.")
+                ? new MemberDecision(null, "The node was not added, because another node was added at the same time. Check 'ha status' and try again.")
                 : MemberRequestRules.Add(
                     session.Cib, session.Members, node.Name, addresses, votes, session.Reason, isWitness));
         if (code != ExitCode.Ok || session.IsDryRun)

@@ -18,7 +18,7 @@ internal static class RotateKeyCommand
                     ExitCode.Refused,
                     answers[0].Text.Length > 0 ? answers[0].Text : $"{answers[0].Problem()} Every node must take part in a key rotation.")
                 : session.Done(session.IsDryRun
-                    ? "Would replace the cluster key on all nodes. Every node is ready."
+                    ? "Would replace the cluster key on all nodes. Every node is ready for the key rotation."
                     : "Replaced the cluster key on all nodes. Unused join tokens no longer work. "
                         + "Earlier backups contain the old key, so run 'ha backup' again.");
         });

@@ -198,7 +198,7 @@ internal static class StopCommands
 
         var answers = await session.Ask(
             new HostRequest(isDissolving ? HostRequestKind.Dissolve : HostRequestKind.Stop) { Nodes = ready });
-        var advice = isDissolving ? "Run 'ha cluster leave' on each node named above." : "Run 'systemctl stop ha' on each node named above.";
+        var advice = isDissolving ? "Run 'ha cluster leave' on each node where ha did not stop." : "Run 'systemctl stop ha' on each node where ha did not stop.";
         if (HostRequests.Problems(answers) is { Length: > 0 } problems)
         {
             return call.Fail(ExitCode.NotAchieved, $"All resources are stopped, but ha did not stop everywhere. {problems} {advice}");

@@ -19,7 +19,7 @@ internal static class TokenCommands
         AdminRelay.Wrap(Add()), AdminRelay.Wrap(List()), AdminRelay.Wrap(Remove()),
     });
 
-    private static Option<string> State() => new("--state") { Description = "Use this state directory (default: as in node.conf)" };
+    private static Option<string> State() => new("--state") { Description = "Use the tokens in this state directory of the ha daemon (default: the directory set in node.conf)" };
 
     private static Argument<string> Name(string description)
     {
@@ -30,7 +30,7 @@ internal static class TokenCommands
 
     private static Command Add()
     {
-        var (name, state) = (Name("The user's name, which is recorded in events"), State());
+        var (name, state) = (Name("The name of the token's user. 'ha events' shows this name for the user's changes"), State());
         var role = new Option<string>("--role")
         {
             Description = "Set the user's role: viewer, operator or admin",

@@ -57,7 +57,7 @@ internal static class WebCommand
             {
                 return call.Fail(
                     ExitCode.NoSuchObject,
-                    "This node has no certificate yet. Set page.listen in node.conf and restart ha to create one.");
+                    "This node has no certificate yet for the web UI. Set page.listen in node.conf and restart ha to create one.");
             }
 
             call.Print(new WebReply { Fingerprint = found }, ReplyJson.Default.WebReply, reply => reply.Fingerprint + "\n");
@@ -94,7 +94,7 @@ internal static class WebCommand
             new WebReply { Address = entrance.Address }, ReplyJson.Default.WebReply, reply => reply.Address + "\n");
         if (!call.Json)
         {
-            call.Note($"Your role is {access.Role}. The URL works once, and expires in {WebLimits.KeyTimeout.TotalMinutes:0} minutes. Press Ctrl-C to stop the web UI.");
+            call.Note($"Your role is {access.Role} in the web UI. The URL works once, and expires in {WebLimits.KeyTimeout.TotalMinutes:0} minutes. Press Ctrl-C to stop the web UI.");
             if (Environment.GetEnvironmentVariable("SSH_CONNECTION") is { Length: > 0 })
             {
                 port = entrance.Port;

@@ -30,7 +30,7 @@ internal sealed record PastState(Cib? Cib, string Error)
         {
             return new PastState(null, found.Error.Length > 0
                 ? found.Error
-                : $"the history of {node.View.Self} does not go back to {ReplyTime.Of(moment)}. Try another node, "
+                : $"the event history of {node.View.Self} does not go back to {ReplyTime.Of(moment)}. Try another node, "
                     + "whose history may be longer");
         }
 

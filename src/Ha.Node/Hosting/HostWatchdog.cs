@@ -31,7 +31,7 @@ internal static class HostWatchdog
         {
             diagnostics.Warning(
                 "HA2147", at, $"{settings.Name} has no watchdog set in {NodeFile.DefaultPath}, so {option.Name} has no effect for this node",
-                "set 'watchdog = /dev/watchdog' in that file, or configure a fence device for this node");
+                "set 'watchdog = /dev/watchdog' in node.conf, or configure a fence device for this node");
         }
         else if (WatchdogPromise.Desired(
             Cib.Empty with { Configuration = configuration }, settings.WatchdogTimeout, out var why) is null)
@@ -50,7 +50,7 @@ internal static class HostWatchdog
         settings?.Watchdog is { } device && !File.Exists(device)
             ? [new Diagnostic(
                 Severity.Warning, "HA3104", new Position(Path.GetFileName(file), 1, 1), $"the watchdog device {device} does not exist, so ha cannot start",
-                "load its driver (for example, with 'modprobe softdog'), or correct the 'watchdog' setting")]
+                "load the watchdog's kernel driver (for example, with 'modprobe softdog'), or correct the 'watchdog' setting in node.conf")]
             : [];
 
     /// <summary>Opens the watchdog configured in node.conf. Returns null if none is configured.</summary>

@@ -157,7 +157,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         { Addresses = _addresses, Reloads = new(settings.OcfRoot) };
         Subscribe<EverythingStopped>(OnEverythingStopped);
         Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
-        Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}."));
+        Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}. This is a bug in ha. Please report it, with the output of 'ha report'."));
         var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, started);
         _node = _system.ActorOf(Props.Create(() => new NodeActor(ports)), Uri.EscapeDataString(settings.Name));
         _ = ExitWithActors();
@@ -306,7 +306,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         await _node.WatchAsync();
         if (!_end.Task.IsCompleted)
         {
-            Exit("its internal components stopped unexpectedly");
+            Exit("an internal component of the daemon stopped unexpectedly; check 'journalctl -u ha' for an earlier error");
         }
     }
 

@@ -177,7 +177,7 @@ internal sealed class HostService : IDisposable
             var errors = await process.StandardError.ReadToEndAsync(cancel);
             await process.WaitForExitAsync(cancel);
             return process.ExitCode != 0 ? Failed(errors.Trim())
-                : new FileInfo(path).Length > MaxReportBytes ? Failed("The support bundle is too large to transfer between nodes. Use a shorter time range.")
+                : new FileInfo(path).Length > MaxReportBytes ? Failed("The support bundle is too large to transfer between nodes. Choose a shorter time range with --from and --to.")
                 : Ok() with { Data = await File.ReadAllBytesAsync(path, cancel) };
         }
         finally

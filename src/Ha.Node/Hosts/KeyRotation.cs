@@ -56,7 +56,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
                 if (HostRequests.Problems(answers) is { Length: > 0 } problems)
                 {
                     return new HostAnswer(settings.Name, HostAnswer.Failed, step == Check
-                        ? $"{problems} The key was not changed, because every node must take part."
+                        ? $"{problems} The key was not changed, because every node must take part in a key rotation."
                         : $"{problems} The key rotation is incomplete, but the nodes can still communicate. Run 'ha cluster rotate-key' again to complete it.");
                 }
             }

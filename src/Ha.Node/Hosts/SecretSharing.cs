@@ -100,7 +100,8 @@ internal sealed class SecretSharing(
 
         if (isWitness(settings.Name))
         {
-            return [new HostAnswer(settings.Name, HostAnswer.Failed, "A witness holds no secrets. Run this command on another node. If the witness needs the secret to send alerts, add --local.")];
+            return [new HostAnswer(settings.Name, HostAnswer.Failed,
+                "A witness (a node that only votes) holds no secrets. Run this command on another node. If the witness needs the secret to send alerts, add --local.")];
         }
 
         // Fetch first, so that the new version is above every reachable one, whatever the clocks say.
@@ -116,7 +117,8 @@ internal sealed class SecretSharing(
         var isChanged = before?.Value != request.Value || isReplacing;
         if (before is null && _file.All().Length >= SharedSecretFile.MaxSecrets)
         {
-            return [new HostAnswer(settings.Name, HostAnswer.Failed, $"The limit of {SharedSecretFile.MaxSecrets} cluster-wide secrets is reached. Reuse a secret's name, or add --local to store it on this node only.")];
+            return [new HostAnswer(settings.Name, HostAnswer.Failed,
+                $"The limit of {SharedSecretFile.MaxSecrets} cluster-wide secrets is reached. Reuse the name of an existing secret, or add --local to store the new secret on this node only.")];
         }
 
         if (!isChanged || request.IsDryRun)

@@ -40,8 +40,8 @@ internal static class ClusterMetrics
     public static readonly Metric Failures = new("ha.resource.failures", "Number of failed resource operations", IsCounter: true);
 
     public static readonly Metric DatabaseLag = new("ha.database.lag", "Replication lag of a replica", "s");
-    public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the database server needs a restart");
-    public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept after re-cloning a replica");
+    public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the database server needs a restart, for example for changed settings to take effect");
+    public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept on disk after a replica was rebuilt from the primary");
 
     public static readonly Metric BalancerServer = new(
         "ha.balancer.server_in", "1 if a load balancer sends new connections to this backend server, with the server's state as a label");
@@ -68,9 +68,9 @@ internal static class ClusterMetrics
         "ha.fencing.failing", "1 if the last attempt to fence the node failed and the node has not rejoined the cluster");
 
     public static readonly Metric PeerProblem = new(
-        "ha.peer.problem", "1 for each problem between this node and a peer, such as a broken redundant link");
+        "ha.peer.problem", "1 for each problem between this node and another cluster node, such as a broken redundant network link");
 
-    public static readonly Metric Revision = new("ha.config.revision", "Revision of the configuration");
+    public static readonly Metric Revision = new("ha.config.revision", "Revision number of the cluster configuration, as listed by 'ha history'");
 
     public static readonly Metric ConfigurationChanged = new(
         "ha.config.changed_timestamp", "Unix time of the last configuration change", "s");

@@ -11,18 +11,18 @@ internal static partial class AkkaSection
     // The settings that cannot be overridden, each with the hint shown in the error.
     private static readonly (string Name, string Instead)[] s_fixed =
     [
-        ("loggers", "the daemon always logs to the journal"),
-        ("stdout-logger-class", "the daemon always logs to the journal"),
+        ("loggers", "remove this setting from node.conf; the ha daemon always logs to the journal"),
+        ("stdout-logger-class", "remove this setting from node.conf; the ha daemon always logs to the journal"),
         ("loglevel", "to log more, write 'log-level = debug' outside the akka section"),
         ("stdout-loglevel", "to log more, write 'log-level = debug' outside the akka section"),
-        ("scheduler", "the ha daemon works only with its built-in value for this setting"),
-        ("actor.provider", "the ha daemon works only with its built-in value for this setting"),
-        ("actor.guardian-supervisor-strategy", "remove this setting; its built-in value makes the ha daemon exit when an internal component fails"),
-        ("actor.default-mailbox.mailbox-type", "the ha daemon works only with its built-in value for this setting"),
-        ("coordinated-shutdown.exit-clr", "remove this setting; the ha daemon does not let Akka control its shutdown"),
-        ("coordinated-shutdown.run-by-clr-shutdown-hook", "remove this setting; the ha daemon does not let Akka control its shutdown"),
-        ("coordinated-shutdown.run-by-actor-system-terminate", "remove this setting; the ha daemon does not let Akka control its shutdown"),
-        ("coordinated-shutdown.terminate-actor-system", "remove this setting; the ha daemon does not let Akka control its shutdown"),
+        ("scheduler", "remove this setting from node.conf; the ha daemon works only with the built-in value"),
+        ("actor.provider", "remove this setting from node.conf; the ha daemon works only with the built-in value"),
+        ("actor.guardian-supervisor-strategy", "remove this setting from node.conf; the ha daemon needs the built-in value, so that the daemon exits after an internal error"),
+        ("actor.default-mailbox.mailbox-type", "remove this setting from node.conf; the ha daemon works only with the built-in value"),
+        ("coordinated-shutdown.exit-clr", "remove this setting from node.conf; it would change how the ha daemon shuts down, which is not configurable in the akka section"),
+        ("coordinated-shutdown.run-by-clr-shutdown-hook", "remove this setting from node.conf; it would change how the ha daemon shuts down, which is not configurable in the akka section"),
+        ("coordinated-shutdown.run-by-actor-system-terminate", "remove this setting from node.conf; it would change how the ha daemon shuts down, which is not configurable in the akka section"),
+        ("coordinated-shutdown.terminate-actor-system", "remove this setting from node.conf; it would change how the ha daemon shuts down, which is not configurable in the akka section"),
     ];
 
     private static readonly string[] s_switches = ["on", "off", "true", "false", "yes", "no"];
@@ -53,7 +53,7 @@ internal static partial class AkkaSection
             else if (field.Name.Contains('.', StringComparison.Ordinal) || !known.HasPath(model))
             {
                 diagnostics.Error(
-                    "HA3007", field.At, $"Akka has no setting 'akka.{name}'",
+                    "HA3007", field.At, $"Akka.NET, a library that the ha daemon uses, has no setting 'akka.{name}'",
                     "see the list of settings at https://getakka.net/articles/configuration/akka.html");
             }
             else if (field.Value is HoconObject inner && known.GetValue(model).IsObject())

@@ -38,7 +38,7 @@ internal static class AddressInspection
         if ((isCloned || state.Daemon == "BIRD") && sessions.Find(one => !one.HasBfd) is { } slow)
         {
             yield return new HostFinding(
-                "HA2186", $"BGP session {slow.Name} has no working BFD, so after this host fails, the router keeps sending traffic to it until the hold time ends",
+                "HA2186", $"BGP session {slow.Name} has no working BFD, so after this host fails, the router keeps sending traffic to this host until the BGP hold time ends",
                 "enable BFD for the session on the host and on the router");
         }
 
@@ -76,6 +76,7 @@ internal static class AddressInspection
             .Select(one => configuration.WithTemplate(one).Agent?.Type ?? "")
             .Any(type => s_cloudAgents.Any(prefix => type.StartsWith(prefix, StringComparison.Ordinal)))
             ? []
-            : [new HostFinding("HA2187", $"this host runs on {cloud}, whose network ignores ARP, so traffic would not follow the address", "use the cloud's resource agent; see docs/routed-addresses.md")];
+            : [new HostFinding("HA2187", $"this host runs on {cloud}, whose network ignores ARP, so traffic for the virtual IP would not reach the new node after a failover",
+                "use the cloud's resource agent; see docs/routed-addresses.md")];
     }
 }

@@ -47,7 +47,7 @@ internal static class DrbdInspection
         {
             // DRBD 9's own quorum gives the same protection.
             yield return new HostFinding(
-                Code, $"{name} has no fencing policy, so outdated data can be promoted after DRBD's link has failed",
+                Code, $"{name} has no fencing policy, so a node with outdated data can be promoted after DRBD's replication link has failed",
                 "write 'fencing resource-and-stonith;' in the DRBD resource's disk section (net section in DRBD 9), and set the fence-peer and unfence-peer handlers");
         }
     }

@@ -40,7 +40,7 @@ internal sealed class InitCommand
         HelpName = "[NODE:]NAME=VALUE",
     };
 
-    private readonly Option<string?> _output = new("--out") { Description = $"Write this file. Its previous content is saved with a suffix such as .old1 (default: {ClusterFileInput.DefaultPath})" };
+    private readonly Option<string?> _output = new("--out") { Description = $"Write the configuration to this file. An existing file is saved with a suffix such as .old1 (default: {ClusterFileInput.DefaultPath})" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Print the file instead of writing it" };
 
     public static Command Create()
@@ -65,7 +65,7 @@ internal sealed class InitCommand
                 new RecipesReply([.. Recipe.All.Select(one => new RecipeReply(one.Name, one.Summary))]),
                 SetupJson.Default.RecipesReply,
                 reply => string.Concat(reply.Recipes.Select(one => $"{one.Name,-12}{one.Description}\n"))
-                    + "\nRun 'ha init RECIPE --dry-run' to see a file, or 'ha init --help' for the options.\n");
+                    + "\nRun 'ha init RECIPE --dry-run' to preview the cluster.conf for one of the services above, or 'ha init --help' for the options.\n");
             return ExitCode.Ok;
         }
 
@@ -158,7 +158,7 @@ internal sealed class InitCommand
             { Unit: { } unit } when unit.Length == 0 || !unit.All(one => char.IsAsciiLetterOrDigit(one) || "@_.-\\".Contains(one)) =>
                 $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
             { Fence: "watchdog" } when request.Nodes.Count + request.Witnesses < 3 =>
-                "Watchdog fencing needs at least three nodes. Add a witness, or choose a fence agent from 'ha agent list fence_'.",
+                "Watchdog fencing needs at least three nodes. Add a witness (a node that only votes) with 'ha node add --witness', or choose a fence agent from 'ha agent list fence_'.",
             { Fence: "none" or "watchdog", FenceParameters.Count: > 0 } => $"--fence {request.Fence} does not take --fence-param.",
             { Fence: { } agent and not ("none" or "watchdog") } when !agent.StartsWith("fence_", StringComparison.Ordinal) || NameChecks.Problem(agent) is not null =>
                 $"--fence '{UserText.Printable(agent)}' is not a fence agent. Use a name from 'ha agent list fence_', 'watchdog' or 'none'.",
@@ -189,7 +189,7 @@ internal sealed class InitCommand
             draft.Steps.Add("Run 'ha fence test' on every node. It checks the fence devices and switches nothing off.");
         }
 
-        draft.Steps.Add($"Run 'ha test failover {test}', and meanwhile drain or power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}.");
+        draft.Steps.Add($"Run 'ha test failover {test}', and meanwhile drain ('ha node drain') or power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}.");
         string? old = null;
         if (!isDryRun)
         {

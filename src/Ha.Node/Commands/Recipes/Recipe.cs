@@ -38,7 +38,7 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
         new(
             "redis", "Redis with replicas, and a virtual IP on the primary", "ADDRESS --kind redis",
             [
-                "On every node, install Redis and disable its unit ('systemctl disable --now redis-server' on Debian), so that only the cluster starts it. To keep a running primary, see redis.md instead.",
+                $"On every node, install Redis and disable its unit ('systemctl disable --now redis-server' on Debian), so that only the cluster starts it. To adopt a running primary, follow {Manual}/redis.md instead.",
                 "On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass' in redis.conf. Use the password that you also store with 'ha secret set'.",
             ]),
         new(

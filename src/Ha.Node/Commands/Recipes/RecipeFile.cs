@@ -186,7 +186,7 @@ internal static class RecipeFile
         };
         values.Add(request.Nodes.Count > 2
             ? ("when_alone", "wait", "The primary acknowledges writes only while a replica is connected.")
-            : ("when_alone", "go-on", "Keep accepting writes without a replica. They then exist on one node only."));
+            : ("when_alone", "go-on", "The primary keeps accepting writes while no replica is connected. Those writes exist on one node only."));
         return Parameters(values, "the data directory", request, draft);
     }
 
