@@ -20,7 +20,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private const string SynchronousCommit = "synchronous_commit";
 
     private const string ForeignServerError =
-        "the running server has a different database than the primary (their system identifiers differ)";
+        "the running server's data belongs to a different database than the one that the cluster manages (their system identifiers differ)";
 
     // A new backend is forked for each client that reconnects after a promotion.
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
@@ -224,7 +224,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
     /// <summary>Reports a failure, because only a restart turns a PostgreSQL primary into a standby.</summary>
     public Task<string> Seal(CancellationToken cancel) =>
-        Task.FromResult("the server was promoted outside the cluster");
+        Task.FromResult("the server was promoted outside the cluster's control");
 
     /// <inheritdoc/>
     public Task<RepairResult> Rewind(CancellationToken cancel) => _follower.Rewind(cancel);
@@ -373,7 +373,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         {
             yield return new SettingDrift(
                 "application_name",
-                $"several standbys connect as {twins.Key}, so a server outside the cluster can acknowledge commits that a failover would lose. Change the application_name in that server's primary_conninfo",
+                $"several standbys connect as {twins.Key}, so a server outside the cluster can acknowledge commits that a failover would lose. Change application_name in the outside server's primary_conninfo",
                 CanRestore: false);
         }
 
@@ -401,7 +401,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
                 + $"and (source <> 'command line' or name in ('{string.Join("', '", StandbyLimits.Names)}'))",
                 CancellationToken.None),
             await session.QueryText(FileErrorSql, CancellationToken.None) is { Length: > 0 } error
-                ? $"the configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file"
+                ? $"the PostgreSQL configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file"
             : await session.QueryBool(IsReadOnlySql, CancellationToken.None)
                 ? "default_transaction_read_only is on, so this server rejects writes when it is the primary. Turn it off" : "");
 

@@ -353,7 +353,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         if (server.DataDirectory.Directories.FirstOrDefault(directory => server.Account.Impersonate(
             () => Directory.Exists(Path.Combine(directory, KeptData.Name)))) is { } crowded)
         {
-            return new RepairResult($"pg_rewind was skipped, because it would delete the old data that an earlier re-clone saved in {crowded}/{KeptData.Name}");
+            return new RepairResult($"pg_rewind was skipped, because it would delete the backup of this node's previous data in {crowded}/{KeptData.Name}");
         }
 
         if (await StopForRepair(primary, cancel) is { Length: > 0 } refusal)

@@ -118,7 +118,7 @@ public static class PostgresHostInspection
                 OtherDatabase,
                 string.Create(CultureInfo.InvariantCulture,
                     $"the data in {settings.Data} belongs to a different database than the data on {node} (system identifiers {id} and {welcome.SystemId})"),
-                "the cluster leaves this data untouched. To move it to a backup directory and copy the primary's data, run 'ha db reclone'")],
+                "the cluster leaves this data untouched. To move it to a backup directory and replace it with a copy of the primary's data, run 'ha db reclone'")],
         _ => [],
     };
 

@@ -111,7 +111,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         if (server.Checkpoint.IsPending)
         {
             return server.Checkpoint.Divergence?.Reason
-                ?? $"{after.Node} has newer data ({after.Position}), but its WAL cannot be read. Check the replication connection";
+                ?? $"{after.Node} has newer data ({after.Position}), but this node cannot read the WAL of {after.Node}. Check the replication connection between the two nodes";
         }
 
         server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
@@ -169,7 +169,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
             {
                 if (server.Time.GetElapsedTime(began) > limit / 4)
                 {
-                    return "the server did not load the new synchronous_standby_names";
+                    return "the server was not promoted, because it did not load the new synchronous_standby_names in time";
                 }
 
                 await Task.Delay(s_pollInterval, server.Time, cancel);

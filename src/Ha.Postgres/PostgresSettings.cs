@@ -43,7 +43,7 @@ public sealed record PostgresSettings
             new AgentParameter
             {
                 Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
-                ShortDescription = "How to repair data that has diverged from the primary: 'clone' runs pg_rewind and makes a new copy if that fails, 'rewind' only runs pg_rewind, 'none' does nothing",
+                ShortDescription = "How to repair data that has diverged from the primary: 'clone' runs pg_rewind and, if that fails, copies the whole database again, 'rewind' only runs pg_rewind, 'none' does nothing",
             },
             new AgentParameter
             {
@@ -55,7 +55,7 @@ public sealed record PostgresSettings
                 Name = "drain_timeout", IsReloadable = true, Type = "second", Default = "1s",
                 ShortDescription = "How long a primary that is shutting down waits for a stalled standby to receive the remaining WAL",
             },
-            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The replication lag above which a standby fails the /replica health check" },
+            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The replication lag above which a standby fails the HTTP health check /replica, which load balancers use" },
             new AgentParameter
             {
                 Name = "clone_command", IsReloadable = true,

@@ -138,7 +138,7 @@ public static class SyncListMachine
         {
             return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
                 ? Write(view, wanted.Standbys, wanted.Needed)
-                : new SyncStep.Idle(connected < wanted.Needed ? Shortage(view, wanted, connected) : "waiting for standbys to catch up before the change to the list of synchronous standbys is complete");
+                : new SyncStep.Idle(connected < wanted.Needed ? Shortage(view, wanted, connected) : "the list of synchronous standbys is changing, and the change completes when the listed standbys have caught up");
         }
 
         return new SyncStep.Idle(
@@ -150,7 +150,7 @@ public static class SyncListMachine
     // An excluded standby stays in the list, and acknowledges commits, until another one can replace it.
     private static string Shortage(SyncView view, SyncList list, int connected) =>
         list.Standbys.Where(view.Excluded.Contains).ToList() is var kept && connected + kept.Count >= list.Needed
-            ? $"commits still wait for {string.Join(", ", kept)} despite the no-sync setting from 'ha db mark', because too few other standbys are available"
+            ? $"commits still wait for {string.Join(", ", kept)} despite the no-sync setting (an exclusion from synchronous replication, set with 'ha db mark'), because too few other standbys are available"
             : $"commits are blocked: they need {list.Needed} of the standbys {string.Join(", ", list.Standbys)} to acknowledge them, and {connected + kept.Count} are connected";
 
     /// <summary>Returns the initial list for a newly promoted server. It names all other nodes, so that no transaction

@@ -177,7 +177,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             IsReplicating = isReplicating && !isCutOff,
             IsAcknowledging = true,
             Failure = role == ServerRole.Primary && files.Marker is not null && !server.IsComplete(status)
-                ? "the primary was restarted outside the cluster, and may have lost writes"
+                ? "the primary was restarted outside the cluster's control, and may have lost writes"
                 : HasDiskFailed(role, status, disk) ? "the primary cannot write its append-only file, although its disk has space" : "",
             Divergence = role == ServerRole.Standby ? FindDivergence(status) : null,
             Problem = isCutOff ? "the replica no longer receives anything from the primary. Check the network between them"
@@ -257,7 +257,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
 
         if (await _demotion.Stop(s_stopTimeout) is StopOutcome.TimedOut or StopOutcome.Stuck)
         {
-            return new RepairResult("the re-clone did not start, because the Redis server did not finish saving its data and shutting down in time");
+            return new RepairResult("the data was not replaced with a new copy from the primary, because the Redis server did not finish saving its data and shutting down in time");
         }
 
         server.Files.MoveAside(server.Config, keptName);
@@ -390,7 +390,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         if (server.IsRunningScript && server.Silence > Policy.SilenceTimeout * (MonitorRules.BusyFactor / 2)
             && !server.Facts.IsPaused && (await server.Execute(cancel, ["script", "kill"])).Length == 0)
         {
-            server.Log($"killed a script that had blocked the server for {server.Silence.TotalSeconds:0} s");
+            server.Log($"ran SCRIPT KILL on a Lua script that had blocked the server for {server.Silence.TotalSeconds:0} s");
         }
     }
 

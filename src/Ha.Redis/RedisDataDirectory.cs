@@ -128,8 +128,8 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
         .Select(file => file.Split('/')[0]).Append(config.SnapshotFile).Select(PathOf)
         .FirstOrDefault(entry => new FileInfo(entry).LinkTarget is not null
             || (Directory.Exists(entry) && FileStatus.Of(entry)?.Device != FileStatus.Of(path)?.Device)))
-        is { } external ? SafeText.Of($"{external} is a symbolic link or a mount point, so the agent cannot detect that its data was restored or replaced. "
-            + $"While the server is stopped, move its contents to the file system of {path}")
+        is { } external ? SafeText.Of($"{external} is a symbolic link or a mount point, so the agent cannot detect when the Redis data in it is restored or replaced. "
+            + $"While the server is stopped, move that data to the file system of {path}")
         : "";
 
     /// <summary>Moves the data of a stopped server aside.</summary>

@@ -177,7 +177,7 @@ public static class RedisHostInspection
         config.Value("dir") is ['/', ..] other && FileStatus.Of(other) is { } found
         && FileStatus.Of(settings.Data)?.IsSameAs(found) != true
         && new RedisDataDirectory(other, account).DataFiles(config).Count > 0
-            ? $"the server's configuration has its data in {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the resource parameter 'datadir' to {SafeText.Of(other)}"
+            ? $"the Redis configuration file sets the data directory to {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the resource parameter 'datadir' to {SafeText.Of(other)}"
             : "";
 
     /// <summary>Returns a warning if the configuration file has settings of the agent, otherwise empty.</summary>
@@ -205,14 +205,14 @@ public static class RedisHostInspection
                 node.Address, settings.Port, settings.Password, RedisServer.QuickTimeout, TimeProvider.System, cancel,
                 settings.AclUser, tls);
             return await session.Send(RedisServer.QuickTimeout, cancel, "ping") is RespReply.Error refusal
-                ? new HostFinding(OtherPassword, $"the server on {node.Node} rejects the agent's login: {SafeText.Of(refusal.Reason)}", "set the same password on all nodes")
+                ? new HostFinding(OtherPassword, $"the server on {node.Node} rejects the agent's login: {SafeText.Of(refusal.Reason)}", "set the same Redis password on all nodes")
                 : null;
         }
         catch (IOException e) when (e.Message.StartsWith(RedisSession.LoginRefused, StringComparison.Ordinal))
         {
             return new HostFinding(
                 OtherPassword,
-                string.Create(CultureInfo.InvariantCulture, $"{node.Node}, port {settings.Port}: {e.Message}"), "set the same password on all nodes");
+                string.Create(CultureInfo.InvariantCulture, $"{node.Node}, port {settings.Port}: {e.Message}"), "set the same Redis password on all nodes");
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {

@@ -70,7 +70,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             ? found is null || !((string[])["on", server.PasswordHash, "+psync"]).All(found.Contains)
             : found is not null && found.Contains("on")).ToList();
         return wrong.Count == 0 ? [] :
-            [new SettingDrift(AclDrift, $"the primary's ACL users for the replicas on {PromotionChecks.Names(wrong)} were missing or changed", CanRestore: true)];
+            [new SettingDrift(AclDrift, $"the ACL users that the replicas on {PromotionChecks.Names(wrong)} use to log in to the primary were missing or changed", CanRestore: true)];
     }
 
     /// <summary>Rebuilds the replicas' ACL users from the record. Returns an error message, or empty on
@@ -98,7 +98,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length > 0)
                 {
-                    return $"the list of synchronous replicas could not be recorded in the CIB: {error}";
+                    return $"the cluster's list of replicas that may be promoted in a failover could not be recorded in the CIB: {error}";
                 }
 
                 var listed = commit.Record.SyncStandbys.Where(node => node != self).ToList();
@@ -106,7 +106,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 var next = listed.Except(record.SyncStandbys, StringComparer.Ordinal).ToList();
                 return next.Count == 0 ? "" : await AllowReplicas(next, cancel);
             case RedisSyncStandbyStep.Deny shut:
-                server.Log($"{string.Join(", ", shut.Nodes)} is disconnected, and will be removed from the synchronous replicas");
+                server.Log($"{string.Join(", ", shut.Nodes)} is disconnected, and will be removed from the cluster's list of replicas that may be promoted in a failover");
                 var commands = shut.Nodes.SelectMany(RedisServer.DenyReplica).ToList();
                 if ((await server.Execute(cancel, commands)).Length == 0
                     && await server.QueryStatus(cancel) is { } now)

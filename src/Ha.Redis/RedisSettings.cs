@@ -41,7 +41,7 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "If this is set to any duration, a replica fails the /replica health check as soon as it is disconnected from the primary. The value itself is not used",
+                ShortDescription = "If set, a replica fails the load balancers' HTTP health check (/replica) as soon as it is disconnected from the primary. Any duration has the same effect",
             },
         ],
         Actions =

@@ -26,7 +26,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             action.Code.Length > 0 ? action.Code : Cause.WaitsFor,
             action.Resource is { } resource && action.Node is null
                 ? $"{resource.Id} cannot run on any node"
-                : "an action that must run first is blocked");
+                : "this action is ordered after another action, which is blocked");
 
     /// <summary>Returns what a runnable action waits for, in this order: holds, fencing, the resource's own probes,
     /// actions of other resources, and the resource's other actions.</summary>

@@ -47,7 +47,7 @@ internal static class NodeCauses
         : !node.IsOnline ? (Cause.NodeOffline, "offline", OfflineText(node), Origin.None)
         : node.IsShuttingDown ? (Cause.NodeShuttingDown, "shutting down", "", Origin.None)
         : node is { IsStandby: true, IsStandbyByFailure: true }
-            ? (Cause.OnFailStandby, "in standby", "an operation with on-fail=standby failed there", Origin.None)
+            ? (Cause.OnFailStandby, "in standby", "an operation with on-fail=standby failed on that node", Origin.None)
         : node.IsStandby ? (Cause.NodeDrained, "drained", "", OriginOf(node, "standby"))
         : node.IsInMaintenance || run.Options.IsInMaintenance
             ? (Cause.MaintenanceNode, "in maintenance mode", "", OriginOf(node, "maintenance"))

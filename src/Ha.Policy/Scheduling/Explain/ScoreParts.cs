@@ -102,7 +102,7 @@ internal static class ScoreParts
 
         if (NodeAttributes.IsBundled(resource) || resource.Launcher is not null)
         {
-            Add(Cause.InContainer, score, "the resource's container is on another node or is unavailable", resource.Source.Origin);
+            Add(Cause.InContainer, score, "the container or virtual machine that the resource runs in is on another node or is unavailable", resource.Source.Origin);
         }
         else if (node.RemoteResource is not null)
         {

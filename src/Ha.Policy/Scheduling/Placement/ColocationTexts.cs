@@ -120,7 +120,7 @@ internal static class ColocationTexts
         {
             return IsInGroup(dependent, colocation)
                 ? $"it must run with {primary.Id} (group {dependent.Parent!.Id})"
-                : $"it must run with {primary.Id} (a built-in dependency, not a configured constraint)";
+                : $"it must run with {primary.Id} (the cluster adds this colocation automatically; it is not in the configuration)";
         }
 
         var attribute = colocation.NodeAttribute == NodeAttributes.Name ? "" : $", by node attribute {colocation.NodeAttribute}";

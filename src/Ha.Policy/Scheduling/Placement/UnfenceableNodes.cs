@@ -22,7 +22,7 @@ internal static class UnfenceableNodes
         {
             if (run.FindNode(target) is { IsOnline: true } node)
             {
-                BanStarts(run, node, Cause.NodeAboutToReset, $"a fence agent that is still running on {executor} may reset {node.Name} at any moment");
+                BanStarts(run, node, Cause.NodeAboutToReset, $"a fence agent from an earlier fencing attempt is still running on {executor}, and may reset {node.Name} at any moment");
             }
         }
     }
