@@ -10,8 +10,8 @@ internal static class DataPlans
     /// <summary>Describes a directory with data of its own.</summary>
     /// <param name="contents">What the directory has, such as "the databases shop, blog".</param>
     public static string Filled(string directory, string contents) =>
-        $"{directory} has {contents}. If the other nodes are empty or have replicas of the same database, the cluster promotes the most up-to-date "
-        + $"copy. Otherwise the data stays untouched until you keep it with 'ha db adopt' or replace it with 'ha db reclone'";
+        $"{directory} has {contents}. If the other nodes are empty or have replicas of the same database, the cluster promotes the node with the newest "
+        + $"data. Otherwise the data in this directory stays untouched until you keep it with 'ha db adopt' or replace it with 'ha db reclone'";
 
     /// <summary>Describes a directory with the data of a replica.</summary>
     public static string Replica(string directory, string source) =>

@@ -136,7 +136,7 @@ internal sealed partial class DatabaseInstance
 
         if (observed.Phase == ServerPhase.Up && _unserved.Poll(FindUnservedAddresses) is { Length: > 0 } addresses)
         {
-            var problem = $"the server does not listen on the virtual IP {addresses}, so clients cannot connect there. Make it listen on all addresses, and restart it";
+            var problem = $"the server does not listen on the virtual IP {addresses}, so clients cannot connect there. Make the database server listen on all addresses, and restart it";
             observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
         }
 
@@ -305,7 +305,7 @@ internal sealed partial class DatabaseInstance
         var name = KeptData.NameOf(_server.Time.GetUtcNow(), decision.PinsOldData);
         if (decision.Cause is { } cause && cause.Reason != _logged)
         {
-            _server.Log($"this node's data must be re-cloned before it can replicate from the primary: {_logged = cause.Reason}");
+            _server.Log($"this node cannot replicate until its data is replaced with a new copy of the primary's data: {_logged = cause.Reason}");
         }
 
         var earlier = KeptPaths();
@@ -320,7 +320,7 @@ internal sealed partial class DatabaseInstance
         {
             var warning = decision.PinsOldData && !_state.IsRecloning
                 ? ". The previous data may have writes that the primary lacks, so it is kept until you run 'ha db purge'" : "";
-            await Announce($"this node's data was re-cloned; the previous data is in {kept}{warning}", cancel);
+            await Announce($"this node's data was replaced with a copy of the primary's; the previous data is in {kept}{warning}", cancel);
             await RemoveKept(RepairRules.Expired(NamesOf(earlier), needsRoom: false), cancel);
         }
 
@@ -340,7 +340,7 @@ internal sealed partial class DatabaseInstance
             if (problems != _restored)
             {
                 await Announce(
-                    error.Length == 0 ? $"reverted a changed setting: {drift.Problem}" : $"cannot revert the change to {drift.Name}: {error}", cancel);
+                    error.Length == 0 ? $"reverted a changed setting: {drift.Problem}" : $"cannot revert the change to the database setting {drift.Name}: {error}", cancel);
             }
         }
 

@@ -222,7 +222,7 @@ public static class DatabaseMachine
         }
 
         return !isKnown && server.Divergence is null ? null : Hold(
-            "this node may have acknowledged transactions that the new primary lacks, because the new primary was promoted without comparing its data with this node's",
+            "this node may have acknowledged transactions that the new primary lacks, because the two nodes' data was not compared before the promotion",
             cluster);
     }
 

@@ -88,7 +88,7 @@ internal interface IDatabaseAdapter
 
     /// <summary>Stops the server and removes the end of its log, which the primary never had.</summary>
     Task<RepairResult> Rewind(CancellationToken cancel) =>
-        Task.FromResult(new RepairResult("this type of database has no equivalent of pg_rewind, so diverged data must be re-cloned"));
+        Task.FromResult(new RepairResult("this type of database has no equivalent of pg_rewind, so diverged data must be replaced with a new copy of the primary's data"));
 
     /// <summary>Replaces the data with a copy of the primary, and keeps the old data under the given name (see
     /// <see cref="KeptData"/>).</summary>

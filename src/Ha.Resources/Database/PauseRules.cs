@@ -16,7 +16,7 @@ public static class PauseRules
         {
             DatabaseAction.Launch or DatabaseAction.Restart => $"the server will be started {Later}",
             DatabaseAction.Rewind => $"the data will be rewound to the point where it diverged from the primary {Later}",
-            DatabaseAction.Clone => $"the data will be re-cloned {Later}",
+            DatabaseAction.Clone => $"this node's data will be replaced with a copy of the primary's data {Later}",
             DatabaseAction.Seal or DatabaseAction.Kill =>
                 $"the server accepts writes although the cluster did not promote it, and will be made a replica {Later}. "
                 + $"To make its data the cluster's database instead, first stop the old primary and run 'ha db adopt {cluster.Resource} {cluster.Self}'",

@@ -96,7 +96,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database, not a copy of the cluster's")}",
-                $"Start a node that has the cluster's data. To continue with other data, run '{cluster.AdoptCommand}'");
+                $"Start a node that has the cluster's data. To make a node's current data the cluster's database instead, run '{cluster.AdoptCommand}'");
         }
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
@@ -167,7 +167,7 @@ public static class PromotionChecks
     private static PromotionAnswer DecideLastPrimary(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var (cluster, own, policy) = (view.Cluster, view.Own, view.Policy);
-        var orAccept = $"To continue with the most up-to-date copy, run '{cluster.AcceptLossCommand}'";
+        var orAccept = $"To accept possible data loss and promote the available node with the newest data, run '{cluster.AcceptLossCommand}'";
         if (own.Trust == DataTrust.Restarted && !policy.IsVolatile && MoreAdvanced(view, record) is { } ahead
             && ahead.Position.Timeline == own.Position.Timeline && !ahead.HasOwnLog)
         {
@@ -215,7 +215,7 @@ public static class PromotionChecks
             && record.SyncStandbys.Contains(report.Node)).Select(report => report.Node).ToList();
         return !view.Policy.IsVolatile || view.Own.Position == default ? $"the data of {view.Own.Node} may lack acknowledged transactions"
             : complete.Count > 0 ? $"the server on {view.Own.Node} has restarted, and {Names(complete)} may have writes that {view.Own.Node} lost in the restart"
-            : !view.Policy.HasLog ? "all servers have restarted, and they keep only snapshots on disk (appendonly no)" : "";
+            : !view.Policy.HasLog ? "all Redis servers have restarted and keep only snapshots on disk (appendonly no), so recent writes may be lost" : "";
     }
 
     private static PromotionAnswer DecideStandby(PromotionView view, SyncRecord record, List<DataReport> peers)
@@ -261,7 +261,7 @@ public static class PromotionChecks
 
         return Best(voters) is { } best && best.Position > own.Position
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
-            : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the data yet", $"{HowToRecoverPrimary(view, record)}. {orAccept}")
+            : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the primary's data yet", $"{HowToRecoverPrimary(view, record)}. {orAccept}")
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
             : new PromotionAnswer.Yes($"this node is the most up-to-date of the {voters.Count} synchronous standbys that responded")
             {

@@ -184,7 +184,7 @@ public static class ReadinessRules
     {
         if (server.MissingData.Length > 0)
         {
-            return $"{server.MissingData}, so this node is not promoted. If a file system is not mounted, drain the node and mount it. "
+            return $"{server.MissingData}, so this node is not promoted. If the data's file system is not mounted, drain the node, then mount the file system. "
                 + $"Otherwise run '{cluster.RecloneCommand}'";
         }
 

@@ -55,7 +55,7 @@ public static class RepairRules
         var rewinds = cause.CanRewind && !history.HasRewound;
         if (policy.Rejoin == RejoinPolicy.None || (policy.Rejoin == RejoinPolicy.Rewind && !rewinds))
         {
-            return DatabaseMachine.Hold($"{reason}. The agent does not re-clone automatically, because the resource parameter 'rejoin' is not set to clone", cluster);
+            return DatabaseMachine.Hold($"{reason}. The agent does not replace this node's data with the primary's automatically, because the resource parameter 'rejoin' is not set to clone", cluster);
         }
 
         if (rewinds)
@@ -66,7 +66,7 @@ public static class RepairRules
 
         return !cause.IsRoutine
             && (history.Recloned.Count >= MaxAttempts || history.Recloned.Any(earlier => IsSame(earlier, reason)))
-                ? DatabaseMachine.Hold($"{reason}. A re-clone did not fix this problem, so correct its cause before you re-clone again", cluster)
+                ? DatabaseMachine.Hold($"{reason}. Copying the primary's data did not fix this problem, so correct the cause before you copy the data again", cluster)
                 : Copy(state, cluster, server, now) with { Cause = state.IsRecloning ? null : cause };
     }
 
@@ -85,8 +85,8 @@ public static class RepairRules
         {
             return new DatabaseDecision(
                 DatabaseAction.Hold,
-                $"a re-clone is needed, but the disk is full or too small to keep the old data beside a new copy. Free some space, or delete the "
-                + $"old data of earlier re-clones with 'ha db purge {cluster.Resource} {cluster.Self}'");
+                $"this node needs the primary's data, but the disk is full or too small to keep the old data beside a new copy. Free some space, or delete the "
+                + $"old data that was moved aside earlier with 'ha db purge {cluster.Resource} {cluster.Self}'");
         }
 
         var clone = new DatabaseDecision(DatabaseAction.Clone, $"copying the data of {cluster.Record!.Primary} to this node")

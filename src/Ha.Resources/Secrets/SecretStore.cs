@@ -33,7 +33,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
     /// <summary>Returns why a name or value cannot be stored; empty if both are valid.</summary>
     public static string Validate(string name, string secret) => !SafeName().IsMatch(name)
         ? $"'{SafeText.Of(name)}' is not a valid secret name. Use letters, digits, dots, dashes and underscores."
-        : secret.Length == 0 || Encoding.UTF8.GetByteCount(secret) > MaxBytes ? $"A secret must have 1 to {MaxBytes} bytes."
+        : secret.Length == 0 || Encoding.UTF8.GetByteCount(secret) > MaxBytes ? $"The value of a secret must be 1 to {MaxBytes} bytes long."
         : "";
 
     /// <summary>Replaces every secret reference in the parameters with its value.</summary>

@@ -99,7 +99,7 @@ internal static class BalancerReader
         {
             diagnostics.Error(
                 "HA2180", PlaceOf(balancers[^1].Origin),
-                $"a file may have at most {Balancer.MaxBalancers} balancers, with {Balancer.MaxServersInAll} servers in all",
+                $"a configuration file may have at most {Balancer.MaxBalancers} balancers, with {Balancer.MaxServersInAll} servers in all",
                 "remove some balancers or backend servers, or move some balancers to other hosts");
         }
     }
@@ -136,7 +136,7 @@ internal static class BalancerReader
 
         if (balancer.Fallback is not null && balancer.Servers.Any(server => server.Name == Balancer.FallbackName))
         {
-            Refuse(scope, "servers", $"{scope.Path} has a fallback server and a server named {Balancer.FallbackName}", "rename the server");
+            Refuse(scope, "servers", $"{scope.Path} has a fallback server and a server named {Balancer.FallbackName}, but that name is reserved for the fallback server", "rename the backend server");
         }
 
         if (balancer is { Forward: Forwarding.Direct, Listen.Port: > 0 } && balancer.Port != balancer.Listen.Port)

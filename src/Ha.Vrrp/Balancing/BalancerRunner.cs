@@ -236,7 +236,7 @@ internal sealed class BalancerRunner(
     {
         if (report.Problem.Length > 0 && report.Problem != _report?.Problem)
         {
-            log(true, $"Cannot forward traffic as configured: {report.Problem}.");
+            log(true, $"The load balancer cannot forward traffic as configured: {report.Problem}.");
         }
 
         foreach (var server in report.Servers.Where(server => server.State != "checking"

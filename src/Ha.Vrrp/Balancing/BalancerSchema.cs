@@ -18,7 +18,7 @@ internal static class BalancerSchema
         Of("persistence", ValueKind.Duration, "0", "Keep sending a client to the same backend server for this long after its last new connection, up to 1d; 0 disables persistence"),
         Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every load balancer host selects the same one"),
         Of("fallback", ValueKind.Text, "", "Backend server to use while no other one is available, as ADDRESS or ADDRESS:PORT; it has no health check"),
-        Of("stop-delay", ValueKind.Duration, "2s", "How long the cluster waits for open requests to finish, after a node is taken out of rotation and before it stops the 'servers-of' resource on that node; up to 30s"),
+        Of("stop-delay", ValueKind.Duration, "2s", "Delay between the end of new connections to a node and the stop of the 'servers-of' resource on that node, so that open requests can finish; up to 30s"),
     ]);
 
     public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A server of a load balancer",

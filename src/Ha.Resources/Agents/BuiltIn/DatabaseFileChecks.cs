@@ -44,7 +44,8 @@ public static class DatabaseFileChecks
         {
             Warn(
                 "HA2119", limit.Origin,
-                $"'{primitive.Id}': with migration-threshold = {count}, a healthy replica can be banned from its node, because each promotion that the agent refuses counts as a failure. Commits can then block",
+                $"'{primitive.Id}': with migration-threshold = {count}, a healthy replica can be banned from its node, because each promotion that the agent refuses counts as a failure. "
+                + "Without that replica, commits on the primary can block",
                 $"set meta.migration-threshold = INFINITY for '{primitive.Id}'", diagnostics);
         }
     }

@@ -14,7 +14,7 @@ public sealed record HostFinding(string Code, string Text, string Fix)
     public static IEnumerable<HostFinding> OfPort(string? configured, int port) =>
         int.TryParse(configured, CultureInfo.InvariantCulture, out var own) && own > 0 && own != port
             ? [new HostFinding(
-                "HA2149", $"the server is configured for port {own}, but the cluster will start it on port {port}",
+                "HA2149", $"the database server is configured for port {own}, but the cluster will start it on port {port}",
                 $"if clients use port {own}, set the resource parameter 'port' to {own}")]
             : [];
 }

@@ -279,7 +279,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         var found = forms.FirstOrDefault(form => place.Device == 0 || form.Device == place.Device);
         if (found is null || (place.Device == 0 && parameters.Nic is not null))
         {
-            return (1, $"the address is on {LeasedAddress.NameOf(forms[0].Device)}, but parameter nic is {SafeText.Of(parameters.Nic ?? "")}");
+            return (1, $"the virtual IP is on interface {LeasedAddress.NameOf(forms[0].Device)}, but parameter nic is {SafeText.Of(parameters.Nic ?? "")}");
         }
 
         // After a daemon restart the address is still assigned, so adopt it and resume renewing its lease.

@@ -112,7 +112,7 @@ public static class WorkloadChecks
                 if (seen < row.Number)
                 {
                     (seen >= row.Acknowledged && row.Timeline < read.Timeline ? early : backward).Add(
-                        $"a read at {Seconds(read.BeganAt)} on timeline {read.Timeline} returned the rows of writer {writer} only up to number {seen}, although an "
+                        $"a read at {Seconds(read.BeganAt)} on timeline {read.Timeline} returned the rows of test writer {writer} only up to number {seen}, although an "
                         + $"earlier read had returned row number {row.Number}");
                 }
             }
