@@ -98,12 +98,12 @@ internal sealed class RouterInstance : IDisposable
         {
             if (!_facts.IsFencingEnabled)
             {
-                return (OcfExit.Failed, "class = fenced requires fencing, but fencing is disabled");
+                return (OcfExit.Failed, "the router's parameter class = fenced requires fencing, but fencing is disabled in the cluster");
             }
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "with class = fenced only the cluster may promote the router, and the CIB has no record that the cluster ordered this promotion");
+                return (OcfExit.Failed, "only the scheduler may promote a router with class = fenced, and the CIB does not show that the scheduler ordered this promotion");
             }
         }
 

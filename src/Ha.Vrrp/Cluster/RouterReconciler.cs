@@ -221,7 +221,8 @@ internal sealed class RouterReconciler(
         var why = Ha.Vrrp.Notify.RoleChange.CauseText(process.Cause);
         var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel);
         _isReported = error.Length == 0;
-        log(_isReported ? $"Became active through VRRP election ({why})." : $"Became active through VRRP election, but the cluster does not list this node as promoted yet: {error}");
+        log(_isReported ? $"The router on this node became active through VRRP election ({why})."
+            : $"The router on this node became active through VRRP election, but the cluster does not list this node as promoted yet: {error}");
     }
 
     private bool IsForeign(RouterStatus? status) => status is { ActivePeer: { Length: > 0 } peer }

@@ -82,7 +82,8 @@ public static class VirtualRouterChecks
         {
             diagnostics.Error(
                 "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced requires fencing, because the addresses of an "
-                + "unreachable node can fail over only after that node has been fenced", "configure fence devices for all nodes, or set the router's class to free or bound");
+                + "unreachable node can fail over only after that node has been fenced",
+                "configure fence devices for all nodes, or set the router's parameter 'class' to free (any node may become master) or bound (only a node that runs a given resource)");
         }
 
         if (router.Class == "fenced" && configuration.Property("no-quorum-policy") is "ignore" or "freeze")

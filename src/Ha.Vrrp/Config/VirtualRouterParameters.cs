@@ -41,8 +41,8 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "virtual_mac", Type = "boolean", Default = "false", ShortDescription = "Use the VRRP virtual MAC address instead of the interface's MAC address" },
             new AgentParameter { Name = "unicast", ShortDescription = "Addresses of all routers, including this host, for unicast advertisements; multicast is used if unset" },
             Select("foreign", "Whether routers outside the cluster, such as keepalived, share this VRID", "false", "true", "false"),
-            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "With foreign = true, take over from an active router that has a lower priority" },
-            new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "With foreign = true, the VRRP priority, 1 to 254" },
+            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "Take over from a lower-priority master; only if routers outside the cluster share the VRID (foreign = true)" },
+            new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "VRRP priority, 1 to 254; only if routers outside the cluster share the VRID (foreign = true)" },
             Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto matches the peer routers", "auto", "auto", "rfc9568", "rfc5798"),
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
@@ -152,7 +152,7 @@ public static class VirtualRouterParameters
         {
             from.AddError(
                 "addresses", "the first IPv6 address must be link-local (RFC 9568, section 5.2.9)",
-                "list a link-local address such as fe80::10/64 as the router's first address. Change all its hosts at once, including any that run keepalived, or they ignore each other's advertisements");
+                "list a link-local address such as fe80::10/64 as the router's first address. Do so on all hosts at once, including keepalived hosts; hosts whose lists differ ignore each other's advertisements");
         }
 
         if (router.Password.Length > 0 && router.Version == 3)
@@ -181,7 +181,7 @@ public static class VirtualRouterParameters
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
             from.AddError(
-                "bound_to", "bound_to cannot be used with class = free", "set class = bound, or use track_resources instead");
+                "bound_to", "bound_to cannot be used with class = free", "set class = bound, so that only a node that runs the bound_to resource can become master, or list that resource in track_resources");
         }
 
         if (router.HasForeignPeers && router.Class != "free")
@@ -194,7 +194,7 @@ public static class VirtualRouterParameters
         if (router.Router.Preempt && !router.HasForeignPeers)
         {
             from.AddError(
-                "preempt", "preemption applies only with foreign = true, because the scheduler chooses which cluster node is active",
+                "preempt", "preemption applies only with foreign = true (routers outside the cluster share the VRID); among cluster nodes, the scheduler chooses the active router",
                 "remove preempt, and use a location constraint for the Promoted role to prefer a node");
         }
 
@@ -229,7 +229,7 @@ public static class VirtualRouterParameters
             {
                 from.AddError(
                     "track_resources", $"'{text}' is not a resource name with an optional weight",
-                    "use RESOURCE, or RESOURCE:-50 to lower the score of a node without the resource by 50");
+                    "use RESOURCE, or RESOURCE:-50 to subtract 50 from the router's promotion score on a node that does not run the resource");
             }
         }
 

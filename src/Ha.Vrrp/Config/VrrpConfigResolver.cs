@@ -147,7 +147,7 @@ public static class VrrpConfigResolver
             {
                 errors.Add($"{router.PlaceOf("addresses")}: the first IPv6 address of router '{router.Id}' must be link-local "
                     + "(RFC 9568, section 5.2.9); list a link-local address such as fe80::10/64 as the router's first address. "
-                    + "Change all its hosts at once, including any that run keepalived, or they ignore each other's advertisements");
+                    + "Do so on all hosts at once, including keepalived hosts; hosts whose lists differ ignore each other's advertisements");
             }
 
             // If the router has only one address family, it also gets the unadvertised addresses of the other family.

@@ -140,7 +140,7 @@ public static class VrrpReader
         if (kinds.Count(kind => kind.Length > 0) != 1)
         {
             scope.Diagnostics.Error(
-                "HA2003", scope.Place, $"{scope.Path} must have exactly one of command, interface, process, file, tcp, http",
+                "HA2003", scope.Place, $"{scope.Path} must have exactly one of the settings command, interface, process, file, tcp, http",
                 "for a track script, set command = [/path, argument]");
         }
         else if (!check.Command.IsEmpty && !check.Command[0].StartsWith('/'))

@@ -394,8 +394,9 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.LowerActive => "a router with a lower priority is also active",
         VirtualRouterNote.SecondOwner => "another router also advertises as the address owner (priority 255)",
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
-        VirtualRouterNote.ActiveBesideGrant => "another router is active although the cluster promoted this node",
-        VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; check quorum, the bound_to resource and, with class = fenced, which node is promoted",
+        VirtualRouterNote.ActiveBesideGrant => "another host also advertises as VRRP master, although the cluster promoted the router on this node",
+        VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; "
+            + "check whether this node has quorum, runs the resource in the router's bound_to parameter (if set), and is promoted (if the router has class = fenced)",
         VirtualRouterNote.OldGrant => "ignored an outdated request from the cluster to promote this router; the cluster has since revoked that promotion or sent a newer one, or the promotion has expired",
         VirtualRouterNote.PriorityChanged => "this router's priority changed, because the result of a tracked check changed",
         VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",

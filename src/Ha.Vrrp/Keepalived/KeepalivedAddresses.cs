@@ -76,7 +76,8 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
         if (isPreferred && isSourceUnset)
         {
             isPreferred = false;
-            file.Lose(line, "was imported as a deprecated IPv6 address (preferred_lft 0), so that it cannot become the source address of advertisements; set unicast_src_ip to avoid this");
+            file.Lose(line, "was imported as a deprecated IPv6 address (preferred_lft 0), so that it cannot become the source address of advertisements; "
+                + "to keep preferred_lft forever, set unicast_src_ip and import again");
         }
 
         return line.Name + device + label + broadcast + (isPreferred ? " preferred_lft forever" : "");

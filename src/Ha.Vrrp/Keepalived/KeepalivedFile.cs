@@ -100,7 +100,7 @@ internal sealed class KeepalivedFile(
             return false;
         }
 
-        Lose(script, "was skipped, as keepalived skips it, because enable_script_security is set and this host has no user keepalived_script; set script_user, or remove the script");
+        Lose(script, "was skipped, because enable_script_security is set and this host has no user keepalived_script; keepalived skips the script too; set script_user, or remove the script");
         return true;
     }
 

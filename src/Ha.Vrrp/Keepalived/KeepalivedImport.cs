@@ -203,11 +203,11 @@ public static class KeepalivedImport
                     break;
                 case "enable_script_security":
                     file.HasScriptSecurity = true;
-                    file.Note(statement, "is always in effect, because ha runs a script as root only if no other user can modify it");
+                    file.Note(statement, "is always in effect, because ha runs a script as root only if no other user can modify the script");
                     break;
                 case "notify_fifo" or "vrrp_notify_fifo":
                     file.Fifo = statement.Value;
-                    file.Lose(statement, "was imported, but ha writes lines in a different format than keepalived; change the program that reads the FIFO to expect: router \"NAME\" FROM TO PRIORITY \"CAUSE\"");
+                    file.Lose(statement, "was imported, but ha writes lines in a different format than keepalived; change the program that reads the FIFO to expect: router \"NAME\" OLD_ROLE NEW_ROLE PRIORITY \"CAUSE\"");
                     break;
                 case "vrrp_startup_delay":
                     file.StartupDelay = file.Seconds(statement, statement.Value);

@@ -206,7 +206,8 @@ internal sealed class KeepalivedInstance
         Add("virtual-mac-prefix", HoconWriter.Text("true"));
         if (statement.Words.Count > 1)
         {
-            _file.Lose(statement, $"was imported without the device name {statement.Value}; ha names the device vr4.VRID.INDEX (vr6 for IPv6), so update any references to the old name");
+            _file.Lose(statement, $"was imported without the device name {statement.Value}; "
+                + "ha names the device vr4.VRID.INDEX (INDEX is the parent interface's index; vr6 for IPv6), so update references to the old name");
         }
     }
 
@@ -350,7 +351,7 @@ internal sealed class KeepalivedInstance
 
             if (known.Source is { } source && !_file.IsBefore(source, block))
             {
-                _file.Note(line, "was skipped, because keepalived ignores a check that is defined further down in the file; move the definition up to use it");
+                _file.Note(line, "was skipped, because keepalived ignores a check that is defined further down in the file; to use the check, define it above this block");
                 continue;
             }
 

@@ -43,7 +43,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (_entries.Count > 0 && user != _user)
         {
-            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "script-user")}, because all notify scripts of a router use one account");
+            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "the default account for scripts (setting script-user)")}, because all notify scripts of a router use one account");
         }
         else
         {

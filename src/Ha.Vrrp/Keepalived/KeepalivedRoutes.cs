@@ -87,7 +87,7 @@ internal static class KeepalivedRoutes
     {
         if (option == "no_track")
         {
-            file.Note(line, "was imported without no_track, so ha restores the entry if it is deleted");
+            file.Note(line, "was imported without no_track, so ha adds this route or rule again if another program deletes it");
         }
         else if (option.StartsWith("track_group", StringComparison.Ordinal))
         {

@@ -83,7 +83,7 @@ internal static class KeepalivedServerCheck
         {
             if (s_supported.Contains(statement.Name))
             {
-                file.Lose(statement, $"was skipped, because a server has only one check and {checker!.Name} was imported; combine the checks in a script");
+                file.Lose(statement, $"was skipped, because ha supports only one check per real_server, and {checker!.Name} was imported; combine the checks in a script");
             }
             else if (statement.Name.EndsWith("_CHECK", StringComparison.Ordinal))
             {

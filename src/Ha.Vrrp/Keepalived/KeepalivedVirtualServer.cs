@@ -75,7 +75,7 @@ internal static class KeepalivedVirtualServer
     }
 
     private static void Skip(KeepalivedFile file, KeepalivedStatement block, string why) => file.Lose(
-        block, $"{block.Value} was skipped, because {why}; change it, or keep running keepalived for it with 'keepalived -C'");
+        block, $"{block.Value} was skipped, because {why}; change this virtual_server, or let keepalived continue to manage it with 'keepalived -C' (load balancing only, no VRRP)");
 
     private static string NameOf(IPEndPoint target) =>
         $"{target.Address.ToString().Replace('.', '-').Replace(':', '-')}-{target.Port}";
@@ -113,7 +113,7 @@ internal static class KeepalivedVirtualServer
             else
             {
                 Skip(file, block, words.FirstOrDefault() == "fwmark" ? "fwmark is not supported"
-                    : EndpointOf(words, 1) is not null ? "a service for all ports is not supported"
+                    : EndpointOf(words, 1) is not null ? "its port is 0 or missing, and load balancing of all ports is not supported"
                     : $"'{string.Join(' ', words)}' is not one IP address and one port");
             }
         }
