@@ -6,7 +6,7 @@ namespace Ha.Tests.Database;
 [Trait("Tier", "full/databases")]
 public sealed class PostgresSnapshotTests
 {
-    private const string Differs = "its WAL may differ from the cluster's";
+    private const string Differs = "its WAL may differ from the WAL on the other nodes";
 
     [Fact, Requires(Need.Postgres)]
     public async Task A_snapshot_that_was_recovered_by_hand_is_re_cloned_before_it_streams()
@@ -52,7 +52,7 @@ public sealed class PostgresSnapshotTests
         await RunByHand(farm, "set synchronous_commit = local; insert into t select generate_series(1, 5000)");
         await farm.Done("n2", "promote");
         await farm.Done("n1", "start");
-        await IsRecloned(farm, "must be re-cloned before it can replicate");
+        await IsRecloned(farm, "cannot replicate until its data is replaced");
     }
 
     [Fact, Requires(Need.Postgres)]

@@ -28,7 +28,7 @@ public sealed class JoinTests : IDisposable
 
         _nodes.Wait(() => _nodes.Files[1].Invited.Count == 0, "the invitation is over");
         gift = null;
-        Assert.Contains("rejected the token", await JoinProtocol.Join(token, Keep, CancellationToken.None), StringComparison.Ordinal);
+        Assert.Contains("rejected the join token", await JoinProtocol.Join(token, Keep, CancellationToken.None), StringComparison.Ordinal);
         Assert.Null(gift);
     }
 
@@ -39,7 +39,7 @@ public sealed class JoinTests : IDisposable
         var token = TokenOf(_nodes.Secret);
         Assert.Equal("the disk is full", await JoinProtocol.Join(token, _ => "the disk is full", CancellationToken.None));
         var error = await JoinProtocol.Join(token, _ => "", CancellationToken.None);
-        Assert.Contains("rejected the token", error, StringComparison.Ordinal);
+        Assert.Contains("rejected the join token", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -226,7 +226,7 @@ public sealed class MariadbExistingDataTests
         Assert.DoesNotContain("ha-kept", await farm.Rule("n2", "select group_concat(schema_name) from information_schema.schemata"), StringComparison.Ordinal);
 
         await farm.Rule("n2", "delete from d.t");
-        await farm.Reports("n2", "A re-clone did not fix this");
+        await farm.Reports("n2", "Copying the primary's data did not fix this");
         await farm.Until("no score", () => Task.FromResult(farm.Cluster.Attribute("n2", "master-db") is null));
         Assert.Equal(2, farm.Copies);
     }

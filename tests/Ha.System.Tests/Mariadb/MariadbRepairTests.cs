@@ -15,7 +15,7 @@ public sealed class MariadbRepairTests
             "n1", "select count(*) from information_schema.processlist where info like 'BACKUP STAGE%'") == "1");
         farm.Cluster.Leave("n1");
         await farm.Until("the end of the copy", () => Task.FromResult(
-            farm.Log.Contains("n1 stopped being the primary during the copy", StringComparison.Ordinal)));
+            farm.Log.Contains("n1 stopped being the primary while its data was being copied", StringComparison.Ordinal)));
     }
 
     [Fact, Requires(Need.Mariadb)]

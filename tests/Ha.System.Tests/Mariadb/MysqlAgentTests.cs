@@ -119,7 +119,7 @@ public sealed class MysqlAgentTests
         await farm.Until("the end to be seen", async () => (await farm.Order("n1", "monitor")).Code == 7);
         await farm.Done("n2", "promote");
         await farm.Rows("n2", "1,2,3,4,5");
-        Assert.Equal(2, farm.Log.Split("must be re-cloned before it can replicate").Length);
+        Assert.Equal(2, farm.Log.Split("cannot replicate until its data is replaced").Length);
     }
 
     // Outside maintenance mode, the agent can make the server read-only again between the statements.

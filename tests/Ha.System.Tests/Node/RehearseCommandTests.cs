@@ -19,7 +19,7 @@ public sealed class RehearseCommandTests : IDisposable
             null, "rehearse", Example("three-nodes.conf"), "--runs", "20", "--html", page);
         Assert.Equal((0, ""), (code, error));
         Assert.Contains("No resource ever ran on more nodes than allowed", text, StringComparison.Ordinal);
-        Assert.Contains("No weak points were found", text, StringComparison.Ordinal);
+        Assert.Contains("found no configuration risks", text, StringComparison.Ordinal);
         Assert.Contains("alpha, then", text, StringComparison.Ordinal);
         var html = await File.ReadAllTextAsync(page);
         Assert.Equal(2, html.Split("<svg").Length - 1);

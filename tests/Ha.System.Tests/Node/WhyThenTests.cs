@@ -61,7 +61,7 @@ public sealed class WhyThenTests : IAsyncLifetime
         Keep();
         var (code, _, error) = await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T02:59");
         Assert.Equal(ExitCode.NoSuchObject, code);
-        Assert.Contains("the history of n1 does not go back to 2026-02-28T02:59:00", error, StringComparison.Ordinal);
+        Assert.Contains("the event history of n1 does not go back to 2026-02-28T02:59:00", error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -253,7 +253,7 @@ public sealed class VipAgentTests
 
         // On another interface than the one that is named it is a failure, not a success; and a stop finds it.
         var wrong = await Run(agent, "monitor", "ip=192.0.2.2 nic=v1");
-        Assert.Equal((1, "the address is on v0, but parameter nic is v1"), (wrong.ExitCode, wrong.ExitReason));
+        Assert.Equal((1, "the virtual IP is on interface v0, but parameter nic is v1"), (wrong.ExitCode, wrong.ExitReason));
         Assert.Equal(0, await Code(agent, "stop", "ip=192.0.2.2 nic=v1"));
         Assert.Equal("", await Ip("addr show to 192.0.2.2"));
     }

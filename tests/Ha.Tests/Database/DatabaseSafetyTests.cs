@@ -20,7 +20,7 @@ public sealed class DatabaseSafetyTests
     [Theory]
     [InlineData(DatabaseAction.Follow, "")]
     [InlineData(DatabaseAction.Launch, "the server will be started when maintenance mode ends")]
-    [InlineData(DatabaseAction.Clone, "the data will be re-cloned when maintenance mode ends")]
+    [InlineData(DatabaseAction.Clone, "this node's data will be replaced with a copy of the primary's data when maintenance mode ends")]
     [InlineData(DatabaseAction.Rewind, "the data will be rewound to the point where it diverged from the primary when maintenance mode ends")]
     [InlineData(DatabaseAction.Seal, "run 'ha db adopt db n2'")]
     [InlineData(DatabaseAction.Hold, "run 'ha db reclone db n2'")]

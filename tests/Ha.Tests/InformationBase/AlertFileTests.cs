@@ -48,7 +48,7 @@ public sealed class AlertFileTests
     }
 
     [Theory]
-    [InlineData("path = \"ha:mial\"", "1:19 HA2011 alerts.a.path is 'ha:mial', which is not built in (use one of: ha:mail, ha:webhook, ha:journal); did you mean ha:mail?")]
+    [InlineData("path = \"ha:mial\"", "1:19 HA2011 alerts.a.path is 'ha:mial', which is not a built-in alert type (use one of: ha:mail, ha:webhook, ha:journal); did you mean ha:mail?")]
     [InlineData("path = \"ha:mail\"", "1:10 HA2003 alerts.a has no recipients; write email addresses, such as ops@example.com")]
     [InlineData("path = \"ha:mail\", recipients = [ops]", "1:43 HA2011 alerts.a.recipients contains the invalid recipient 'ops'; write email addresses, such as ops@example.com")]
     [InlineData("path = \"ha:webhook\", recipients = [\"ftp://x\"]", "1:46 HA2011 alerts.a.recipients contains the invalid recipient 'ftp://x'; write URLs, such as https://chat.example.com/hook")]

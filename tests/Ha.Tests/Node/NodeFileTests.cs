@@ -68,7 +68,7 @@ public sealed class NodeFileTests
     [InlineData("name = null", "node.conf:1:8", "'name' is null", "write a value")]
     [InlineData("akka.loglevel = DEBUG", "node.conf:1:6", "'akka.loglevel' cannot be changed", "log-level = debug")]
     [InlineData("akka {\n  actor { provider = cluster }\n}", "node.conf:2:11", "'akka.actor.provider' cannot be changed", "built-in value")]
-    [InlineData("akka {\n  actor.speed = 3\n}", "node.conf:2:9", "Akka has no setting 'akka.actor.speed'", "list of settings")]
+    [InlineData("akka {\n  actor.speed = 3\n}", "node.conf:2:9", "has no setting 'akka.actor.speed'", "list of settings")]
     [InlineData("akka.actor.default-dispatcher.throughput = many", "node.conf:1:44", "throughput' is 'many'", "such as 30")]
     [InlineData("akka.log-dead-letters-during-shutdown = 3", "node.conf:1:41", "shutdown' is '3'", "a value such as o")]
     [InlineData("akka.actor.ask-timeout = soon", "node.conf:1:26", "ask-timeout' is 'soon'", "such as infinite")]

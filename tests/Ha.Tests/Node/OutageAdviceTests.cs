@@ -151,7 +151,7 @@ public sealed class OutageAdviceTests
 
         Assert.True(database.HasFailedOn("n3", "start"));
         Assert.Contains(
-            "the server on n2 is not ready to be promoted",
+            "the database server on n2 is not ready to be promoted",
             FeasibilityView.WhyUnachievable(database.Cib, new CibChange.RequestMove("db-clone", "n2", "", _world.Now), _world.Now),
             StringComparison.Ordinal);
         var lagging = ((CibChange[])

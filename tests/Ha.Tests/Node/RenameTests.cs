@@ -117,7 +117,7 @@ public sealed class RenameTests
     {
         Do("property maintenance-mode true", "settle");
         var change = Edit("lone { agent = \"ocf:lab:web\", params.port = 82", "other { agent = \"ocf:lab:web\", params.port = 83");
-        Assert.StartsWith("If other is lone renamed and with new settings", Assert.Single(Renames.Warnings(_world.Cib, change)), StringComparison.Ordinal);
+        Assert.StartsWith("If you rename lone to other and also change its settings", Assert.Single(Renames.Warnings(_world.Cib, change)), StringComparison.Ordinal);
         _world.Apply(change);
         Do("settle");
         _world.Apply(new CibChange.SetProperty("maintenance-mode", null, ""));

@@ -44,7 +44,7 @@ public sealed class HostileXmlTests
     [InlineData("<primitive id='a' class='x' type='y'><operations id-ref='o'/></primitive>",
         "HA4011 warning 1 <operations>: no <operations> has the id 'o', so this reference is ignored")]
     [InlineData("<primitive id='a' class='x' type='y'><operations id='o' id-ref='o'/></primitive>",
-        "HA4010 error 1 <operations id=\"o\">: its id-ref 'o' is part of a cycle or of too long a chain of references")]
+        "HA4010 error 1 <operations id=\"o\">: its id-ref 'o' is part of a chain of references that loops or is too long")]
     [InlineData("<primitive id='a' class='x' type='y'><operations><op id='o' name='monitor' interval='ten'/>"
         + "</operations></primitive>",
         "HA4019 warning 1 <op id=\"o\">: its interval 'ten' is not a duration and is treated as 0")]
@@ -135,7 +135,7 @@ public sealed class HostileXmlTests
     [Theory]
     [InlineData("members", "<group id=\"g\">: the group has 20000 members, but the limit is 1000", 4)]
     [InlineData("places", "<primitive id=\"r12500\">: with this resource, the number of resources times the number of nodes exceeds the limit of 250000", 4)]
-    [InlineData("all", "<primitive id=\"r219998\">: the configuration is too large: this element exceeds the limit of 220000 elements", 4)]
+    [InlineData("all", "<primitive id=\"r219998\">: the configuration is too large: with this element, the configuration exceeds the limit of 220000 elements", 4)]
     [InlineData("sets", "constraint 's': the resource sets are too large: their constraints relate more than 100000 pairs of resources, which is the limit", 6)]
     [InlineData("patterns", "constraint 'l100': the number of rsc-pattern constraints times the number of resources exceeds the limit of 1000000", 6)]
     public void What_no_plan_could_end_is_refused_at_once(string what, string expected, int line)

@@ -284,7 +284,7 @@ internal static class CommandManual
             ("Show where the resources would start", "ha simulate cluster.conf"),
             ("Show what would happen if n1 failed", "ha simulate cib.xml --node-fail n1")),
         new("rehearse", Verify, """
-            Runs a configuration through many simulated failures, and reports the outages and weak points. It runs no
+            Runs a configuration through many simulated failures, and reports the outages and the risks. It runs no
             agents and changes nothing. On a node of the cluster that the file describes, it uses that cluster's failure
             detection time. Elsewhere it uses --detection-time, or corosync's timing from the file's totem section or
             defaults.

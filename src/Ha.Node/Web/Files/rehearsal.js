@@ -59,7 +59,7 @@ function found(reply, revision) {
       ? h('p', { class: 'well bad' }, icon('cross'), 'The simulation violated a safety rule. This is a bug in ha. Please report it.')
       : h('p', { class: 'well good' }, icon('check'), 'No resource ran on two nodes at once.'),
     reply.neverRan.length > 0 && h('p', { class: 'well bad' }, icon('cross'), `${list(reply.neverRan)} did not start, even before the first failure.`),
-    h('h2', {}, 'Weak points'),
+    h('h2', {}, 'Configuration risks'),
     reply.advice.length === 0 ? h('p', { class: 'well good' }, icon('check'), 'None were found.')
       : h('ol', { class: 'advice' }, reply.advice.map(one => h('li', {}, h('b', {}, sentence(one.text, false)), h('span', {}, sentence(one.remedy))))),
     h('h2', {}, 'Outage by fault'), bars(reply.byFault),

@@ -27,7 +27,7 @@ public sealed class KeepalivedDefaultsTests
     [InlineData("static_ipaddress {\n192.0.2.9\n}", "", "static_ipaddress was skipped")]
     [InlineData("", "use_vmac vrrp.51", "was imported without the device name vrrp.51")]
     [InlineData("", "virtual_routes {\n10.2.0.0/16\n}", "a gateway (via) or an interface (dev) is required")]
-    [InlineData("", "notify /x/all.sh\nnotify_master /x/up.sh app", "runs as script-user")]
+    [InlineData("", "notify /x/all.sh\nnotify_master /x/up.sh app", "runs as the default account for scripts")]
     [InlineData("", "use_vmac\nvmac_xmit_base", "vmac_xmit_base is not supported")]
     [InlineData("", "lvs_sync_daemon_interface eth1", "IPVS connections are no longer synchronized")]
     [InlineData("", "no_such_keyword", "no_such_keyword is not supported")]

@@ -149,7 +149,7 @@ public sealed class KeepalivedImportTests
     [InlineData("41: chk_haproxy was skipped, because weighted checks do not apply to a router in a sync group")]
     [InlineData("44: eth1 was imported without its weight, because the router is in a sync group")]
     [InlineData("56: auth_pass was truncated to 8 characters, as keepalived does")]
-    [InlineData("59: 10.3.0.1/16 was imported without no_track, so ha restores the entry if it is deleted")]
+    [InlineData("59: 10.3.0.1/16 was imported without no_track, so ha adds this route or rule again if another program deletes it")]
     public void What_is_not_carried_is_said(string expected) => Assert.Contains(
         KeepalivedImport.Of(Tutorial, "lb1").Notes, note => note.StartsWith(expected, StringComparison.Ordinal));
 

@@ -90,7 +90,7 @@ public sealed class VirtualServerImportTests
     [InlineData("192.0.2.100 80", "", "uthreshold 5", "uthreshold is not supported")]
     [InlineData("192.0.2.100 80", "", "notify_down /bin/true", "notify_down is not supported")]
     [InlineData("192.0.2.100 80", "", "SMTP_CHECK { ; }", "SMTP_CHECK is not supported")]
-    [InlineData("192.0.2.100 80", "", "TCP_CHECK { ; } ; HTTP_GET { ; }", "TCP_CHECK was skipped, because a server has only one check")]
+    [InlineData("192.0.2.100 80", "", "TCP_CHECK { ; } ; HTTP_GET { ; }", "TCP_CHECK was skipped, because ha supports only one check per real_server")]
     [InlineData("192.0.2.100 80", "", "HTTP_GET { ; url { ; digest 00 ; } ; }", "digest was skipped")]
     [InlineData("192.0.2.100 80", "", "MISC_CHECK { ; misc_path /a ; misc_dynamic ; }", "misc_dynamic is not supported")]
     [InlineData("192.0.2.100 80", "", "HTTP_GET { ; url { ; path \"/a b\" ; } ; }", "virtual_server 192.0.2.100 gives an invalid configuration")]
