@@ -26,6 +26,11 @@ internal static class HealthRules
             ? view.LinkMembers.Count * 2 <= view.EngineNodes.Count
             : NodeExplanations.SpareVotes(view) <= 0);
 
+    /// <summary>Returns the peers whose daemon is known to run, although this node cannot work with it.</summary>
+    public static List<string> RunningPeers(ReplicaView view) => view.PeerProblems
+        .Where(problem => problem.Kind is PeerProblemKind.PortClosed or PeerProblemKind.KeyMismatch)
+        .Select(problem => problem.Node).Distinct().ToList();
+
     /// <summary>True if maintenance mode has suspended a monitor of the resource, so that its state may have changed
     /// unnoticed.</summary>
     public static bool IsUnmonitored(Cib cib, Plan plan, ResourcePlan resource) => StatusView.IsInMaintenance(cib)

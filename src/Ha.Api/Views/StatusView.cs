@@ -143,7 +143,11 @@ internal static class StatusView
 
         if (view.Epoch is EpochState.Inactive inactive)
         {
-            yield return new AttentionReply(inactive.Reason, "");
+            var running = HealthRules.RunningPeers(view);
+            var isOnlyCause = running.Count > 0 && !view.Cib.Configuration.Nodes.IsEmpty && view.Cib.Configuration.Nodes
+                .All(one => one.Name == view.Self || view.LinkMembers.Contains(one.Name) || running.Contains(one.Name));
+            yield return new AttentionReply(
+                isOnlyCause ? $"No quorum until that is repaired. Do not confirm {string.Join(" or ", running)} as powered off, because ha is running there." : inactive.Reason, "");
         }
     }
 

@@ -118,7 +118,7 @@ internal static class WhyNext
     // node, with a warning that the node must really be powered off.
     private static IEnumerable<string> OfNoQuorum(ReplicaView view) => view.Cib.Configuration.Nodes
         .Where(node => node.Name != view.Self && !view.LinkMembers.Contains(node.Name)
-            && !view.Hosts.Contains(node.Name))
+            && !view.Hosts.Contains(node.Name) && !HealthRules.RunningPeers(view).Contains(node.Name))
         .Select(node => ConfirmOff(node.Name));
 
     /// <summary>Returns the nodes on which the resource could run if they were not drained.</summary>

@@ -49,6 +49,16 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
+    public void A_peer_that_is_known_to_run_must_not_be_confirmed_off()
+    {
+        var view = Alone() with
+        {
+            PeerProblems = [new("n2", PeerProblemKind.PortClosed, "Open the port."), new("n3", PeerProblemKind.KeyMismatch, "Copy the key.")],
+        };
+        Assert.Contains("Do not confirm n2 or n3 as powered off", StatusText.Of(Status(view)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_resource_that_keeps_failing_is_reported_between_its_failures()
     {
         Assert.Equal("ok", _world.Do("cluster", Base + "resources.web.op.monitor.interval = 10s"));
