@@ -76,7 +76,10 @@ public static class TransitionMachine
         running = running with { HasBacklog = probed.Count < operations.Count };
         operations = resumed is null ? LimitStage.Within(probed, running.Graph, cib) : operations;
         AddOperations(changes, operations, cib, (transition, index, now), ref running);
-        foreach (var update in isNew ? FailureStreaks.Updates(cib) : [])
+        var changesAgent = operations.Exists(
+            action => action.Task == OperationName.Stop && AgentOf(action, cib) != action.Agent);
+        var moves = changesAgent ? RestartsInPlace.Moves(running.Graph, cib, now) : [];
+        foreach (var update in isNew ? moves.Concat(FailureStreaks.Updates(cib)) : moves)
         {
             changes.Add(update);
             running = running with { Expected = running.Expected.Add(update) };

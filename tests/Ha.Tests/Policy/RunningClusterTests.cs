@@ -90,6 +90,18 @@ public sealed class RunningClusterTests
     }
 
     [Fact]
+    public void A_resource_whose_agent_changes_restarts_on_its_node_with_its_dependents()
+    {
+        const string Rest = "\nresources.web.agent = \"ocf:lab:web\"\nconstraints.order.o { first = app, then = web }";
+        Begin(App + Rest);
+        Do("move app n3", "settle", "move web n3", "settle");
+        Configure(App + "resources.app.agent = \"ocf:lab:other\"" + Rest);
+        Do("settle");
+        Assert.Equal("app on n3\nweb on n3", Do("state"));
+        Assert.Empty(_world.Cib.Status.Moves);
+    }
+
+    [Fact]
     public void The_agent_that_started_a_resource_stops_it()
     {
         Begin(App + "resources.app.agent = \"ocf:lab:former\"");
