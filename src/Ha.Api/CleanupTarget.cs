@@ -21,7 +21,8 @@ internal static class CleanupTarget
             .Select(pair => pair.Name["fail-count-".Length..].Split('#')[0]).Distinct().ToList();
         return !failed.Remove(resource) ? (resource, unknown)
             : failed.Count == 0 ? (null, unknownNode)
-            : (resource, $"{resource} has been removed from the configuration, so its failures can be cleared only together with those of {string.Join(", ", failed)}. To do that, run 'ha cleanup --allow {resource}'.");
+            : (resource, $"{resource} has been removed from the configuration, so it cannot be cleaned up by name. "
+                + $"To clean up all failed resources, which also include {string.Join(", ", failed)}, run 'ha cleanup --allow {resource}'.");
     }
 
     /// <summary>Returns a cleanup for each resource that a probe found not to be installed on a node. Such a probe

@@ -33,7 +33,7 @@ internal static class NameLookup
         var names = cib.Configuration.Nodes.Select(node => node.Name).ToList();
         return names.Contains(name, StringComparer.Ordinal) ? null
             : MemberList.Of(cib.Configuration)?.Members.Any(member => member.Name == name) == true
-            ? $"{name} has been added, but has not joined the cluster yet. Run 'ha cluster join' on it first."
+            ? $"{name} has been added, but has not joined the cluster yet. On {name}, first run the 'ha cluster join' command that 'ha node add' printed."
             : NotFoundMessage("node", name, names);
     }
 

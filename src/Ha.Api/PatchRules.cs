@@ -50,7 +50,7 @@ internal static class PatchRules
         {
             return held.Fail(view.Cib, held.Phase switch
             {
-                PatchPhase.Running => "draining the node and running the command given to 'ha node patch' took longer than the time limit (--within)",
+                PatchPhase.Running => "the node was not drained and patched within the time limit of 'ha node patch' (--within)",
                 PatchPhase.Rebooting => "the node did not return from its reboot within the time limit of 'ha node patch' (--within)",
                 _ => "the cluster did not become healthy within the time limit of 'ha node patch' (--within)",
             });

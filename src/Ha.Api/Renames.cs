@@ -76,7 +76,8 @@ internal static class Renames
 
         foreach (var (old, added) in ChangedPairs(cib, after))
         {
-            yield return $"If you rename {old} to {added} and also change its settings, the service may be down from the end of maintenance mode until the next monitor. Apply each change separately.";
+            yield return $"If you rename {old} to {added} and also change its settings during maintenance mode, the cluster stops {old} when that mode ends but may assume that {added} is running. "
+                + "The service is then down until the next monitor detects this. Apply the rename and the new settings separately.";
         }
 
         foreach (var (old, added) in Pairs(cib.Configuration, after.Configuration))

@@ -380,7 +380,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
         else if (list.Revision < _list.Revision)
         {
-            OnWarning($"nodes.conf was replaced by the older revision {list.Revision}. The ha daemon is writing the current revision {_list.Revision} back to the file.");
+            OnWarning($"nodes.conf now contains an older revision of the node list ({list.Revision}). The ha daemon is writing the current node list (revision {_list.Revision}) back to the file.");
             SaveNodeList(_list);
         }
         else if (list != _list)

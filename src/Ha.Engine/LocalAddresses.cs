@@ -29,6 +29,6 @@ public static class LocalAddresses
             .ToList();
         return missing.Count == 0 ? ""
             : $"This host does not have the address {string.Join(", ", missing)}, which nodes.conf lists for {node.Name}. "
-                + $"Configure the address on this host, or run 'ha node set-address {node.Name}=ADDRESS' here";
+                + $"Configure the address on this host, or run 'ha node set-address {node.Name}=ADDRESS' here with the host's actual address";
     }
 }

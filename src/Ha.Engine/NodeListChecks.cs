@@ -19,7 +19,7 @@ public static class NodeListChecks
             _ when nodes.IsEmpty => "the node list is empty",
             _ when nodes.Count > NodeList.MaxNodes => $"there are {nodes.Count} nodes, and the limit is {NodeList.MaxNodes}",
             { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is invalid; use a port from 1 to {ushort.MaxValue}",
-            _ when list.Heartbeat < s_shortestHeartbeat => "the heartbeat setting must be at least 50ms, because otherwise a busy host would be considered failed",
+            _ when list.Heartbeat < s_shortestHeartbeat => "the heartbeat setting (the interval between heartbeats) must be at least 50ms, because otherwise a busy host would be considered failed",
             _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_maxLostAfter =>
                 "lost-after (the time without heartbeats after which a node counts as failed) must be at least three times the heartbeat setting and at most one minute",
             _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"the node '{name}' is listed twice",

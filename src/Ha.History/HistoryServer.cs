@@ -40,7 +40,7 @@ public sealed record HistoryServer(Uri Address, string Owner)
         : address.UserInfo.Contains(':', StringComparison.Ordinal)
             ? "must not contain a password. Store the password with 'ha secret set NAME', and set history-password = \"secret://NAME\""
         : address.Query.Length > 0 && !s_sslModes.Any(mode => address.Query == ModeKey + mode)
-            ? $"has the unsupported query '{address.Query}'. Remove it, or use {ModeKey} followed by one of {string.Join(", ", s_sslModes)}"
+            ? $"has the unsupported URL query string '{address.Query}'. Remove it, or use {ModeKey} followed by one of {string.Join(", ", s_sslModes)}"
         : null;
 
     /// <summary>Returns the connection string.</summary>

@@ -223,7 +223,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         var isAfterComma = text.IsAfterComma(before);
         diagnostics.Error(
             "HA1006", parts[0].At, $"'{name}' has no value: expected '=' or '{{' after the key",
-            isAfterComma ? "if the preceding comma is part of a value, put that whole value in quotes"
+            isAfterComma ? "the preceding comma starts a new key; if that comma is part of a value, put the whole value in quotes"
                 : "", length: Math.Max(1, parts[^1].Name.Length));
         return null;
     }

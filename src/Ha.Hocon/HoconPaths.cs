@@ -102,11 +102,12 @@ internal static class HoconPaths
         {
             diagnostics.Error(
                 isKey ? "HA1013" : "HA1022", text.At,
-                $"a {(isKey ? "key" : "path")} may not contain '{HoconText.Show(text.Here)}'", "put the name in quotes");
+                $"a {(isKey ? "key" : "path")} may not contain '{HoconText.Show(text.Here)}'",
+                "put the key name in quotes");
         }
         else
         {
-            diagnostics.Error("HA1021", text.At, "this substitution is never closed", "add }");
+            diagnostics.Error("HA1021", text.At, "this ${...} substitution is never closed", "add }");
         }
 
         return false;
@@ -118,11 +119,11 @@ internal static class HoconPaths
         var what = isKey ? "key" : "path";
         var (message, fix) = (parts.Count, isLast) switch
         {
-            (0, false) => ($"a {what} may not begin with a dot", "remove the dot, or write \"\" before it for an empty name"),
+            (0, false) => ($"a {what} may not begin with a dot", "remove the dot, or write \"\" before it if you mean a key with an empty name"),
             ( > 0, true) => ($"a {what} may not end with a dot", "remove the dot"),
-            ( > 0, false) => ($"a {what} may not contain two dots in a row", "remove one dot, or write \"\" between the dots for an empty name"),
+            ( > 0, false) => ($"a {what} may not contain two dots in a row", "remove one dot, or write \"\" between the dots if you mean a key with an empty name"),
             _ when text.IsEnd || text.Here is '\n' or '}' => ($"a {what} is expected", ""),
-            _ => ($"a {what} is expected, not '{HoconText.Show(text.Here)}'", text.Here == '*' ? "put the name in quotes"
+            _ => ($"a {what} is expected, not '{HoconText.Show(text.Here)}'", text.Here == '*' ? "put the key name in quotes"
                 : ""),
         };
         diagnostics.Error(isKey ? "HA1014" : "HA1023", text.At, message, fix);

@@ -35,7 +35,7 @@ internal static class IncludeStatement
         if (text.Here != '"')
         {
             diagnostics.Error(
-                "HA1009", nameAt, "include needs the name of one file in quotes", "include \"name.conf\"");
+                "HA1009", nameAt, "an include statement needs the name of one file in quotes", "include \"name.conf\"");
             return false;
         }
 

@@ -44,7 +44,7 @@ internal sealed class ErrantTransactions(MariadbServer server)
             return new Divergence($"the replica has errant transactions, which no primary wrote ({errant})") { HasOwnWrites = true };
         }
 
-        Drifts = [new SettingDrift(DriftName, "the replica's binlog has local statements that change no data, such as FLUSH, which were run on the replica and not on the primary", true)];
+        Drifts = [new SettingDrift(DriftName, "the replica's binlog has local statements that were run on the replica and not on the primary; they change no data (for example, FLUSH)", true)];
         return null;
     }
 

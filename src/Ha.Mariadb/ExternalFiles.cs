@@ -125,7 +125,7 @@ internal sealed class ExternalFiles(MariadbServer server)
 
         if (server.Account.Impersonate(() => Stale(layout.EngineStamps.Where(File.Exists))) is { } stamp)
         {
-            return SafeText.Of($"{Describe(stamp, "storage engine files")}. Restore the data directory and the storage engine files from the same backup, and delete {stamp}");
+            return SafeText.Of($"{Describe(stamp, "storage engine files")}. Restore the data directory and the storage engine files from the same backup, and delete ha's marker file {stamp}");
         }
 
         // Crash recovery needs the binlog of a copy that was taken while its server ran.
@@ -190,7 +190,7 @@ internal sealed class ExternalFiles(MariadbServer server)
     }
 
     private string Describe(string stamp, string contents) =>
-        $"the data in {server.Settings.Data} does not match the {contents} in {Path.GetDirectoryName(stamp)}, because one of them was restored or replaced";
+        $"the data in {server.Settings.Data} does not match the {contents} in {Path.GetDirectoryName(stamp)}, because one of the two was restored or replaced";
 
     // Returns the first stamp file that the data directory does not expect. A path that it does not list is the result
     // of a changed option, and the administrator may have moved the files with or without their stamp.

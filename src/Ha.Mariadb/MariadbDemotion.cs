@@ -138,7 +138,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
 
         if (elapsed + s_attemptTimeout > MonitorRules.GraceOf(limit))
         {
-            server.Log($"killing the database server, because its statements did not end within {elapsed.TotalSeconds:0} s and keep it from becoming read-only");
+            server.Log($"killing the database server, because running statements have kept it from becoming read-only for {elapsed.TotalSeconds:0} s");
             return StopOutcome.TimedOut;
         }
 

@@ -24,7 +24,7 @@ internal static class MariadbFileChecks
                 if (Witnesses.OtherNodes(configuration).Count == 2)
                 {
                     DatabaseFileChecks.Warn(
-                        "HA2165", primitive.Origin, $"'{primitive.Id}': with two nodes, every commit is blocked while one of the nodes is down",
+                        "HA2165", primitive.Origin, $"'{primitive.Id}': with two nodes, every commit is blocked while one of the nodes is down, because no replica can acknowledge the commit",
                         "set when_alone = go-on to continue without a replica, or set when_alone = wait to keep this behavior and silence the warning", diagnostics);
                 }
             }

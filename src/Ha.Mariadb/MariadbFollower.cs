@@ -168,7 +168,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         var error = await server.StopApplying(cancel);
         if (error.Length > 0 || await server.QueryStatus(cancel) is not { } status || !Errant.IsHarmless(status))
         {
-            return error.Length > 0 ? error : "the replica's errant transactions were not removed, because the resource agent could no longer verify that they change no data";
+            return error.Length > 0 ? error : "the replica's errant transactions were not removed, because a final check could not confirm that they change no data";
         }
 
         // The next errant transaction can get the same GTID, so the result of the examination must not outlive these.
@@ -295,7 +295,7 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         _healthyAt = server.Time.GetTimestamp();
         Error = status.Source!.IsPaused
-            ? $"the SQL thread was stopped outside the cluster. To resume it, run 'start {status.Dialect.Replica} sql_thread' on the server" : "";
+            ? $"the SQL thread was stopped, but not by the cluster. To resume it, run 'start {status.Dialect.Replica} sql_thread' on the server" : "";
         if (status.Source.IsPaused)
         {
             // Changing whether the server acknowledges restarts the I/O thread, which would discard the relay log.
@@ -373,7 +373,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         if (source.Receiving == "No" || source.IsDenied)
         {
             server.Log(source.IsDenied ? "reconnecting with the current replication_password, because the primary rejected the login"
-                : "restarting replication, because the I/O thread was stopped. To keep it stopped, run 'ha pause' first, or stop only the SQL thread");
+                : "restarting replication, because the I/O thread was stopped. To keep replication stopped, first enter maintenance mode with 'ha pause', or stop only the SQL thread");
             await Repoint(record, marker, status, cancel);
         }
     }

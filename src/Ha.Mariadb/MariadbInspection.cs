@@ -87,7 +87,7 @@ public static class MariadbInspection
         var configured = await programs.ConfiguredOptions(cancel);
         if (programs.Dialect.CheckCopySupport(settings, configured) is { Length: > 0 } noCopy)
         {
-            findings.Add(new HostFinding(NoCopy, $"the database cannot be cloned from or to this host to build a replica: {noCopy}", ""));
+            findings.Add(new HostFinding(NoCopy, $"the database cannot be copied from or to this host to build a replica: {noCopy}", ""));
         }
 
         findings.AddRange(Units());
@@ -123,8 +123,8 @@ public static class MariadbInspection
         {
             DataKind.Marked => "",
             DataKind.Unmarked when files.Source is { UsesGtids: false } plain =>
-                $"{settings.Data} has a replica of {SafeText.Of(plain.Host)} that does not use GTIDs. The cluster therefore treats the replica's data as a different database, and no server is promoted "
-                + "until you run 'ha db adopt'. To avoid that, first run this SQL on the replica: stop slave; change master to master_use_gtid = slave_pos; start slave",
+                $"the replica in {settings.Data} does not use GTIDs to replicate from {SafeText.Of(plain.Host)}. The cluster therefore treats the two as unrelated databases, and no server is promoted "
+                + "until you choose the primary with 'ha db adopt'. To avoid that, first run this SQL on the replica: stop slave; change master to master_use_gtid = slave_pos; start slave",
             DataKind.Unmarked => files.ConfiguredSource is { } source
                 ? DataPlans.Replica(settings.Data, SafeText.Of(source))
                 : DataPlans.Filled(settings.Data, $"the databases {SafeText.Of(string.Join(", ", files.Databases.Take(5)))}"),
@@ -147,7 +147,8 @@ public static class MariadbInspection
 
     /// <summary>Returns the warning for the result of <see cref="PrivilegedAccountsSql"/>.</summary>
     internal static string PrivilegedAccountsText(IReadOnlyList<string> accounts) => SafeText.Of(
-        $"{string.Join(", ", accounts)} can write to a read-only replica, and such writes are lost. Run this SQL statement: revoke read_only admin on *.* from {accounts[0]}");
+        $"the database account{(accounts.Count == 1 ? "" : "s")} {string.Join(", ", accounts)} can write to a read-only replica, and such writes are lost. "
+        + $"Run this SQL statement: revoke read_only admin on *.* from {accounts[0]}");
 
     /// <summary>Returns findings for server options that make the cluster serve other data or lose changes.</summary>
     internal static IEnumerable<HostFinding> Options(MariadbSettings settings, IReadOnlyList<string> configured) =>
@@ -243,7 +244,7 @@ public static class MariadbInspection
             [
                 .. privileged,
                 new HostFinding(
-                    UnsafeTables, $"{SafeText.Of(string.Join(", ", tables))} are not InnoDB tables, so a crash can lose their rows or leave the replicas different",
+                    UnsafeTables, $"{SafeText.Of(string.Join(", ", tables))} are not InnoDB tables, so a crash can lose their rows or leave the replicas inconsistent with the primary",
                     "convert each table with 'alter table ... engine = InnoDB'"),
             ];
         }

@@ -82,7 +82,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         if (_highestNumber == LogRules.WentBack)
         {
             return "the binary log was reset, so the replicas receive nothing and commits are blocked. "
-                + "Switch over with 'ha move', then re-clone this node with 'ha db reclone'";
+                + "Switch over with 'ha move', then rebuild this node's database with 'ha db reclone'";
         }
 
         var lineageError = await server.Lineage.PublishLineage(record, status, cancel);

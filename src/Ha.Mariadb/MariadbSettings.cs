@@ -31,7 +31,7 @@ public sealed record MariadbSettings
             new AgentParameter
             {
                 Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "none"],
-                ShortDescription = "Whether a replica that has diverged from the primary is rebuilt automatically (clone) or only by 'ha db reclone' (none)",
+                ShortDescription = "Whether a replica that has diverged from the primary is rebuilt from the primary's data automatically ('clone') or only when you run 'ha db reclone' ('none')",
             },
             new AgentParameter
             {

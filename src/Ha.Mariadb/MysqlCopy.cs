@@ -128,7 +128,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
                 && requestIds.Split(',').Contains(requestId))
             {
                 return tables.Length == 0 ? ""
-                    : $"a copy of {primary} would lack the rows of {tables}, because MySQL clones only InnoDB tables. On {primary}, run for each table: 'set sql_log_bin = 0; alter table ... engine = InnoDB'";
+                    : $"a copy of {primary}'s data would lack the rows of {tables}, because MySQL clones only InnoDB tables. On {primary}, run for each table: 'set sql_log_bin = 0; alter table ... engine = InnoDB'";
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);
@@ -170,7 +170,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log($"killing the database server, because the commits that wait for a replica could not be ended ({error}). Clients might otherwise see an unreplicated commit succeed");
+            server.Log($"killing the database server, because ha could not end the sessions whose commits wait for a replica ({error}). Clients might otherwise see an unreplicated commit succeed");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 

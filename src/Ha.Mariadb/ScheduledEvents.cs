@@ -70,7 +70,7 @@ internal sealed class ScheduledEvents(MariadbServer server)
         return (
             string.Join(',', server.LastStatus is { IsSchedulerOn: true } ? states.Prepend(SchedulerOn) : states),
             unknown.Count == 0 ? "" : SafeText.Of(
-                $"the events {string.Join(", ", unknown)} do not run, because they were created while another node was the primary. "
+                $"the scheduled SQL events {string.Join(", ", unknown)} do not run, because they were created while another node was the primary. "
                 + "Use ALTER EVENT to enable or disable them"));
     }
 

@@ -373,7 +373,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         {
             yield return new SettingDrift(
                 "application_name",
-                $"several standbys connect as {twins.Key}, so a server outside the cluster can acknowledge commits that a failover would lose. Change application_name in the outside server's primary_conninfo",
+                $"several standbys connect with the application_name {twins.Key}, so a server outside the cluster can acknowledge commits that a failover would lose. "
+                + "Change application_name in the outside server's primary_conninfo",
                 CanRestore: false);
         }
 

@@ -17,14 +17,14 @@ internal static class PostgresFileChecks
                 && primitive.Parameters.FindFirst("max_loss") is null)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2131", off.Origin, $"'{primitive.Id}': commits do not wait for a standby and max_loss is not set, so "
+                    "HA2131", off.Origin, $"'{primitive.Id}': commits do not wait for a standby and the parameter max_loss (how much WAL a failover may lose) is not set, so "
                     + "no standby is promoted when the primary fails", "set max_loss to the bytes of WAL that a failover may lose, or set synchronous = quorum", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2132", alone.Origin, $"'{primitive.Id}': with when_alone = go-on, commits made while no standby is connected exist only on the primary",
+                    "HA2132", alone.Origin, $"'{primitive.Id}': the parameter when_alone = go-on lets commits continue while no standby is connected, and such commits exist only on the primary",
                     "", diagnostics);
             }
 

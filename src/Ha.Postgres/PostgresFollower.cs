@@ -47,7 +47,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     /// <summary>Set if a backup from <c>clone_command</c> was started and has never streamed. If the server is not
     /// running, the backup is unusable, for example because it is from an abandoned timeline.</summary>
     public Divergence? FailedRestore => _wasRestored && _wasLaunched
-        ? new Divergence($"the server does not start from the backup that clone_command restored ({server.DataDirectory.ReadLastError()})") : null;
+        ? new Divergence($"the server does not start from the backup restored by the command in the resource's 'clone_command' parameter ({server.DataDirectory.ReadLastError()})") : null;
 
     /// <summary>Resets the timers and findings. Called after a start or a demotion.</summary>
     public void Reset()
@@ -168,7 +168,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         if (await server.Session(cancel) is { } session
             && await session.QueryBool("select pg_is_wal_replay_paused()", cancel))
         {
-            server.Log("resuming the paused WAL replay, because the standby cannot connect to the primary otherwise");
+            server.Log("resuming the paused WAL replay, because the standby does not reconnect to the primary while replay is paused");
             await session.Execute("select pg_wal_replay_resume()", TimeSpan.FromSeconds(5), cancel);
         }
     }

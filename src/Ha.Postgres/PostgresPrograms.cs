@@ -187,7 +187,7 @@ internal sealed class PostgresPrograms(
                 .Control?.SystemId
                 != primary.SystemId)
             {
-                return "clone_command did not restore a backup of this database into $HA_TARGET";
+                return "clone_command did not restore a backup of this database into the directory that ha passed to it in $HA_TARGET";
             }
 
             account.Impersonate(copy.AdaptRestored);

@@ -45,7 +45,7 @@ public abstract record ReplicationAnswer
         "28P01" => new Refused(
             text, $"set replication_password to the password of '{user}' on every node (see 'ha secret set')"),
         "28000" => new Refused(
-            text, $"on the rejecting server, add 'host replication {user} NETWORK scram-sha-256' to pg_hba.conf and reload it. If the role is missing, run "
+            text, $"on the rejecting server, add 'host replication {user} NETWORK scram-sha-256' to pg_hba.conf and reload PostgreSQL. If the role is missing, run "
                 + $"this SQL there: create role {user} login replication password '...'"),
         "42501" => new Refused(text, $"run this SQL on the rejecting server: alter role {user} replication"),
         _ => new Unreachable(text),

@@ -143,7 +143,7 @@ public static class SyncListMachine
 
         return new SyncStep.Idle(
             wanted.Needed < view.Rule.Needed
-                ? $"commits wait for {wanted.Needed} standbys instead of {view.Rule.Needed}, because too few are connected"
+                ? $"commits wait for {wanted.Needed} standbys instead of the configured {view.Rule.Needed}, because too few are connected"
                 : connected < wanted.Needed ? Shortage(view, wanted, connected) : "");
     }
 

@@ -184,7 +184,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
                 : role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
             Drifts = await FindDrifts(role, status, config, cancel),
-            RestartReason = config.IsSameAs(server.Config) ? "" : "the configuration file was changed after the Redis server started",
+            RestartReason = config.IsSameAs(server.Config) ? "" : "the Redis configuration file was changed after the server started",
         };
     }
 
@@ -356,7 +356,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
 
         if (config.IsAppendOnly && !status.IsAofEnabled)
         {
-            drifts.Add(new SettingDrift(AppendOnly, "appendonly is off, although the configuration file enables it", true));
+            drifts.Add(new SettingDrift(AppendOnly, "appendonly is off, although the Redis configuration file enables it", true));
         }
 
         if (role == ServerRole.Primary && replies is [.., RespReply.Items users])
@@ -373,7 +373,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         var denied = replies?.OfType<RespReply.Error>().FirstOrDefault(
             refusal => refusal.Reason.StartsWith("NOPERM", StringComparison.Ordinal))?.Reason ?? _permissions.Poll(FindDenied);
         drifts.AddRange(problems
-            .Append(denied.Length == 0 ? "" : SafeText.Of($"the ACL user {server.Settings.AclUser} lacks a permission that a failover needs ({denied}). Give it +@all"))
+            .Append(denied.Length == 0 ? "" : SafeText.Of($"the ACL user {server.Settings.AclUser} lacks a permission that a failover needs ({denied}). Give that user +@all"))
             .Where(text => text.Length > 0).Select(text => new SettingDrift("", text, false)));
         return drifts.ToValueList();
     }

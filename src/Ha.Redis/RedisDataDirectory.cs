@@ -84,7 +84,7 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
         FinalFile.Parse(Read(FinalFile.FileName)) is not { } final || final.Offset != Marker?.Offset
         || Current(config, final.Kind, final.Offset) is not { } now ? (false, "")
         : now.Name != final.Name && account.Impersonate(() => Path.Exists(PathOf(final.Name)))
-            ? (false, SafeText.Of($"the latest data is in {PathOf(final.Name)}, but the Redis configuration names the older file {now.Name}. "
+            ? (false, SafeText.Of($"the latest data is in {PathOf(final.Name)}, but the Redis configuration points to the older file {now.Name}. "
                 + $"Restore the previous file name in the Redis configuration, or move {now.Name} away and rename {final.Name} to {now.Name}"))
         : (now.Bytes < final.Bytes, "");
 

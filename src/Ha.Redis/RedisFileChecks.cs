@@ -16,7 +16,7 @@ internal static class RedisFileChecks
             {
                 DatabaseFileChecks.Warn(
                     "HA2170", alone.Origin, $"'{primitive.Id}': while no replica is connected, writes exist only on the primary, and a former primary whose host "
-                    + "was frozen may accept writes when it resumes", "set when_alone = wait, or accept that risk and keep fencing enabled", diagnostics);
+                    + "was frozen (such as a paused VM) may accept writes when it resumes", "set when_alone = wait, or accept that risk and keep fencing enabled", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("accept_loss") is not { Value: "true" })

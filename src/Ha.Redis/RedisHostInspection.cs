@@ -33,7 +33,8 @@ public static class RedisHostInspection
     public const string OtherDirectory = "HA2177";
 
     private const string RewrittenText =
-        "CONFIG REWRITE has saved the agent's settings in the Redis configuration file. If this server is started by hand, replicas could log in to it and have their data overwritten";
+        "CONFIG REWRITE has saved the agent's settings in the Redis configuration file, including the replicas' logins. "
+        + "If this server is started by hand, replicas could log in to it and replace their data with this server's outdated copy";
 
     private const string RewrittenLines = "the lines that begin with 'user ha-', 'replicaof', 'masteruser' and 'min-replicas-to-write'";
 
@@ -110,7 +111,7 @@ public static class RedisHostInspection
         var config = account.Impersonate(() => RedisConfig.Read(settings.ConfigFile, RedisConfig.LinesOf));
         var files = new RedisDataDirectory(settings.Data, account);
         return files.Marker is not null ? "" : files.DataFiles(config) is [_, ..] names
-            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (if these files contain no Redis keys, the cluster treats this node as empty)")
+            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (if these files contain no Redis keys, the cluster treats this node as having no data)")
             : IsRunning(settings, account) ? DataPlans.Filled($"the running Redis server with the data directory {settings.Data}", "no RDB snapshot yet, but may have keys in memory")
             : DataPlans.Empty(settings.Data);
     }
@@ -127,7 +128,7 @@ public static class RedisHostInspection
         HostFinding Wrong(string text, string fix) => new(WrongSetting, $"{settings.ConfigFile}: {text}", fix);
         if (config.All("bind").LastOrDefault() is { } bound && bound.All(word => s_loopback.Contains(word.TrimStart('-'))))
         {
-            yield return Wrong($"bind {string.Join(' ', bound)} keeps the other nodes from connecting to this Redis server", "set 'bind * -::*' in the Redis configuration file");
+            yield return Wrong($"the setting 'bind {string.Join(' ', bound)}' keeps the other nodes from connecting to this Redis server", "set 'bind * -::*' in the Redis configuration file");
         }
 
         // With ACL users, only a login shows whether the password is right.
@@ -192,7 +193,7 @@ public static class RedisHostInspection
     {
         string[] units = [$"{settings.Kind}-server.service", $"{settings.Kind}.service", $"{settings.Kind}-sentinel.service"];
         return units.Where(unit => File.Exists($"/etc/systemd/system/multi-user.target.wants/{unit}")).Select(unit =>
-            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster's control", $"run 'systemctl disable {unit}' and 'systemctl mask {unit}'. A running server keeps running"));
+            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster's control", $"run 'systemctl disable {unit}' and 'systemctl mask {unit}'. Neither command stops a running server"));
     }
 
     private static async Task<HostFinding?> CheckLogin(

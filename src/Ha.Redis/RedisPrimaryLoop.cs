@@ -50,11 +50,11 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         var notes = (string[])
         [
             await UpdateSyncStandbys(status, record, addresses, cancel),
-            status.HasDiskError ? "the server refuses writes because it cannot write to its disk. If the disk is full, free some space. Otherwise switch over with 'ha move'" : "",
+            status.HasDiskError ? "the server refuses writes because it cannot write to its disk. If the disk is full, free some space. Otherwise move the primary to another node with 'ha move'" : "",
             status.Replicas.Where(one => one.IsOnline).Min(one => (ulong?)one.LagSeconds) > 1
                 ? $"no replica has responded in the last second, so writes {(server.Settings.ContinuesWithoutReplicas ? "may exist only on the primary" : "are refused (NOREPLICAS)")}" : "",
             unknown.Count > 0 ? $"{string.Join(", ", unknown)} is a replica outside the cluster. "
-                + "The Redis command WAIT counts its acknowledgments, so a failover can lose confirmed writes" : "",
+                + "The Redis command WAIT counts its acknowledgments, but the cluster cannot promote it, so a failover can lose confirmed writes" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
@@ -70,7 +70,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             ? found is null || !((string[])["on", server.PasswordHash, "+psync"]).All(found.Contains)
             : found is not null && found.Contains("on")).ToList();
         return wrong.Count == 0 ? [] :
-            [new SettingDrift(AclDrift, $"the ACL users that the replicas on {PromotionChecks.Names(wrong)} use to log in to the primary were missing or changed", CanRestore: true)];
+            [new SettingDrift(AclDrift, $"the primary's ACL users for the replicas on {PromotionChecks.Names(wrong)} were missing or changed", CanRestore: true)];
     }
 
     /// <summary>Rebuilds the replicas' ACL users from the record. Returns an error message, or empty on

@@ -43,7 +43,7 @@ internal sealed class RedisPromotion(RedisServer server)
                 RedisServer.QuickTimeout, cancel, RedisServer.BlockWritesCommand, server.AllowReplica(cluster.Self), ["replicaof", "no", "one"]);
             if (replies.OfType<RespReply.Error>().FirstOrDefault() is { } refusal)
             {
-                return SafeText.Of($"{after.Node} has newer data, but refuses to send it: {refusal.Reason}");
+                return SafeText.Of($"{after.Node} has newer data, but refuses to send it to this node: {refusal.Reason}");
             }
 
             var end = await other.Send(RedisServer.QuickTimeout, cancel, "info") is RespReply.Text info
@@ -55,7 +55,7 @@ internal sealed class RedisPromotion(RedisServer server)
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {
-            return SafeText.Of($"{after.Node} has newer data ({after.Position}), but did not send it: {e.Message}");
+            return SafeText.Of($"{after.Node} has newer data ({after.Position}), but did not send it to this node: {e.Message}");
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class RedisPromotion(RedisServer server)
 
             if (server.Time.GetElapsedTime(began) > s_fetchTimeout)
             {
-                return $"{after.Node} has newer data ({after.Position}), but did not send it within {s_fetchTimeout.TotalSeconds:0} s";
+                return $"{after.Node} has newer data ({after.Position}), but did not send it to this node within {s_fetchTimeout.TotalSeconds:0} s";
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);

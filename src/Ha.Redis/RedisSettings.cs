@@ -20,7 +20,7 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "Whether writes are refused (wait) or accepted (go-on) when no replica is connected",
+                ShortDescription = "What the primary does when no replica is connected: 'wait' refuses writes, and 'go-on' accepts them",
             },
             new AgentParameter
             {
@@ -41,7 +41,7 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "If set, a replica fails the load balancers' HTTP health check (/replica) as soon as it is disconnected from the primary. Any duration has the same effect",
+                ShortDescription = "If set to any duration, a replica that is disconnected from the primary fails the HTTP health check /replica, which load balancers use. The length of the duration makes no difference",
             },
         ],
         Actions =

@@ -141,7 +141,7 @@ public static class LeaveMachine
                 IsClean: false,
                 (managed.Count > 0 ? $"Shutdown timed out. These resources may still be running here: {Names(managed)}."
                     : "Shutdown timed out because the cluster did not respond.")
-                + " This node's resources cannot fail over until it is fenced or ha is started on it again.");
+                + " This node's resources cannot fail over until the node is fenced or ha is started here again.");
         }
 
         if (inputs.LocalCib is not null && managed.Count == 0)
@@ -221,7 +221,7 @@ public static class LeaveMachine
                 ? new LeaveStep.Wait() : new LeaveStep.EnterMaintenance()
             : new LeaveStep.End(
                 IsClean: true,
-                $"{text} This host's watchdog stays armed for fencing, so it resets the host unless ha is started again. To avoid that, run 'ha pause' before stopping ha.");
+                $"{text} This host's watchdog stays armed for fencing, so it resets the host unless ha is started again. Next time, enter maintenance mode with 'ha pause' before stopping ha.");
     }
 
     /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>

@@ -51,7 +51,7 @@ public sealed partial class FencerActor
                 Id = $"{_incarnation}-e{_requests++}",
                 Target = target,
                 Action = ActionOf(view.Cib.Configuration),
-                Reason = "the node is unreachable, and the cluster cannot continue until it is fenced",
+                Reason = "the node is unreachable, and the cluster cannot manage resources until it is fenced",
                 Origin = _self,
                 RequestedAt = Now,
             };
@@ -215,5 +215,5 @@ public sealed partial class FencerActor
         : !work.IsInRace ? "because of priority-fencing-delay"
         : FenceRaceRules.Loses(view.Cib, _self, work.Target)
             ? "to avoid a fence race, because the node to be fenced runs at least as many resources as this node"
-        : "to avoid a fence race, because this node's network links are down";
+        : "to avoid a fence race, because this node's network links are down, so the fault is probably on this node";
 }

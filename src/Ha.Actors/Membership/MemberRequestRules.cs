@@ -21,7 +21,7 @@ public static class MemberRequestRules
     {
         if (list.Find(name) is not null)
         {
-            return Refuse($"{name} is already a node of this cluster. For a new join token, run 'ha node add {name}'.");
+            return Refuse($"{name} is already a node of this cluster. For a new join token (the secret with which its host joins the cluster), run 'ha node add {name}' without an address.");
         }
 
         var learner = new ClusterMember(list.LastId + 1, name, 0, addresses)
@@ -65,7 +65,7 @@ public static class MemberRequestRules
     {
         if (present.Contains(name))
         {
-            return Refuse($"{name} is online. Run 'ha cluster leave' on {name}. Or run 'systemctl disable --now ha' there, and repeat this command on another node.");
+            return Refuse($"{name} is online. To remove it, either run 'ha cluster leave' on {name}, or run 'systemctl disable --now ha' there and then repeat this command on another node.");
         }
 
         if (!MembershipRules.IsDown(cib, name))

@@ -29,7 +29,7 @@ public static class MembershipRules
 
         if (engine.Revision > list.Revision)
         {
-            return Import(cib, list, engine).Replacing(cib.Configuration, $"imported revision {engine.Revision} of nodes.conf");
+            return Import(cib, list, engine).Replacing(cib.Configuration, $"imported revision {engine.Revision} of the node list (nodes.conf)");
         }
 
         var counted = list.With(list.Members.Select(member => WithConfiguredVotes(cib.Configuration, member)));

@@ -60,7 +60,7 @@ public static class ShutdownRules
             .Distinct().Order(StringComparer.Ordinal).ToList();
         return unmanaged.Count == 0 ? BlockedRefusal(cib, nodes)
             : $"These resources are unmanaged or in maintenance mode, and would keep running: {string.Join(", ", unmanaged)}. "
-                + "Run 'ha resume' or make them managed first.";
+                + "Leave maintenance mode with 'ha resume', or make them managed first.";
     }
 
     // The time does not matter, because the coordinator removes expired failures from the CIB.

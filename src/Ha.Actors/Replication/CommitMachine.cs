@@ -364,7 +364,7 @@ internal static class CommitMachine
             {
                 working = working with { Start = started };
                 step.Log(LogLevel.InfoLevel, EpochReasons.Started(started));
-                step.Log(LogLevel.DebugLevel, $"cluster membership number {started.Epoch} starts at entry {index} of the CIB change log");
+                step.Log(LogLevel.DebugLevel, $"the new cluster membership (sequence number {started.Epoch}) was recorded as entry {index} of the log of CIB changes");
             }
         }
 

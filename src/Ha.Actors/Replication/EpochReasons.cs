@@ -41,7 +41,8 @@ internal static class EpochReasons
             && VoteChecks.Missing(state, present, basis).IsEmpty
             && VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, present)))
         {
-            return $"No quorum. Running 'ha node confirm-off' on this node is not sufficient, because {names} may have a newer cluster state (CIB). Run the same 'ha node confirm-off' commands on {names}.";
+            return $"No quorum. Running 'ha node confirm-off' on this node is not sufficient, because {names} may have a newer cluster state (CIB). "
+                + $"On {names}, also run 'ha node confirm-off' for each powered-off node.";
         }
 
         if (missing.IsEmpty || !VoteChecks.IsAtLeastHalf(state, votes))
@@ -54,10 +55,10 @@ internal static class EpochReasons
         var isConnected = state.Members.Any(member => missing.Contains(state.NameOf(member.NodeId)));
         var confirm = string.Join(" and ", missing.Select(name => $"'ha node confirm-off {name}'"));
         var cib = CommitMachine.CibWithUncommitted(state);
-        var problem = !state.WasActive ? $"The cluster cannot continue without {names}. Start ha on {names}, or repair the network."
+        var problem = !state.WasActive ? $"The cluster cannot manage resources without {names}. Start ha on {names}, or repair the network."
             : missing.Select(name => FormationChecks.WhyNotFenced(state, cib, name))
                 .FirstOrDefault(why => why.Length > 0) is { } why
-            ? $"The cluster cannot continue without {names}, which will not be fenced because {why}. Start ha on {names}."
+            ? $"The cluster cannot manage resources without {names}, which will not be fenced because {why}. Start ha on {names}."
             : $"{names} {verb} {(isConnected ? "connected but not counted toward quorum," : "unreachable")} and must be fenced before {its} resources can fail over.";
         return $"{problem} If you have verified that {itIs} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
     }

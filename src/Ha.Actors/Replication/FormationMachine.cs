@@ -87,7 +87,7 @@ internal static class FormationMachine
             step.Log(
                 LogLevel.WarningLevel,
                 $"{state.NameOf(sender)} belongs to a different cluster (ID {message.ClusterId}, expected {state.Log.Meta.ClusterId}). "
-                + "To add it to this cluster, stop ha on it, move the contents of its /var/lib/ha aside, and start ha again.");
+                + "To add that node to this cluster, stop ha there, move the contents of its /var/lib/ha aside, and start ha again.");
             return state;
         }
 

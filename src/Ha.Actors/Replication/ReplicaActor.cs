@@ -333,7 +333,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         if (!_hasLoggedDrop)
         {
             _hasLoggedDrop = true;
-            _log.Warning($"Dropped an invalid message from node {delivered.Sender.NodeId} ({error}). Further invalid messages are not logged.");
+            _log.Warning($"Dropped an invalid message from node ID {delivered.Sender.NodeId} ({error}). Further invalid messages are not logged.");
         }
     }
 

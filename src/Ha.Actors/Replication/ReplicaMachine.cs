@@ -199,7 +199,7 @@ public static class ReplicaMachine
         {
             step.Log(
                 LogLevel.WarningLevel,
-                $"Ignoring node {member.NodeId}, which is connected but is not in this host's corosync.conf. Add it to the nodelist "
+                $"Ignoring node ID {member.NodeId}, which is connected but is not in this host's corosync.conf. Add it to the nodelist "
                 + "on all hosts, then run 'corosync-cfgtool -R'.");
         }
 

@@ -24,7 +24,7 @@ internal static class BalancerView
             text => new AttentionReply(text, $"ha why {reports[0].Id}"))).ToList();
         attention.AddRange(all.Where(reports => status.Transition == "settled" && !reports.Exists(one => one.Active))
             .Select(reports => new AttentionReply(
-                $"Balancer {reports[0].Id} gets no traffic, because no node that runs it has the IP address that it listens on ({reports[0].Listen}).",
+                $"Balancer {reports[0].Id} gets no traffic, because its listen address ({reports[0].Listen}) is not assigned to any node that runs the balancer.",
                 $"ha why {reports[0].Id}")));
         return status with
         {

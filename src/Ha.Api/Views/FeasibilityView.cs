@@ -34,7 +34,7 @@ internal static class FeasibilityView
         && NameLookup.AllResources(after.Configuration).Where(one => one.Id == pause.ResourceId)
             .SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .FirstOrDefault(part => !MaintenanceRules.IsUnmanaged(after, part.Id, "")) is { } managed
-            ? $"{managed.Id} would stay managed, because it has its own setting maintenance = false. Remove that setting, or also run 'ha pause {managed.Id}' first"
+            ? $"{managed.Id} would stay managed, because it has its own setting maintenance = false. Remove that setting, or run 'ha pause {managed.Id}' and then repeat this command"
             : null;
 
     // Maintenance mode would keep the remaining steps of a live migration from running.
@@ -147,7 +147,7 @@ internal static class FeasibilityView
             && resource.Targets.Except(resource.ActiveOn).Any(node => move.ToNode is not null || from.Contains(node)));
         return back is null ? null
             : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then immediately to {back.Targets.Except(back.ActiveOn).First()} ({back.Text}). "
-                + "'ha move' creates no location constraint that would keep it in place, so raise its resource-stickiness or change its location constraints first";
+                + "'ha move' creates no location constraint that would keep the resource in place, so raise its resource-stickiness or change its location constraints first";
     }
 
     private static string? WhyNotPlaced(Cib cib, CibChange change, long now)

@@ -22,7 +22,7 @@ internal static class FenceReadinessView
             .Where(reset => cib.Status.Find(reset.Target) is { IsMember: true }))
         {
             yield return new AttentionReply(
-                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset it. No resource starts on {target} while that fence agent could still reboot or power off the node.",
+                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset it. No resource starts on {target} while that fence agent could still reboot or power off {target}.",
                 "ha fence history");
         }
     }

@@ -112,7 +112,7 @@ internal static class MemberStatusView
         if (list is not null)
         {
             return MembershipRules.Unlisted(configuration, list).Select(node => new AttentionReply(
-                $"{node.Name} is in the cluster configuration but not in nodes.conf, so it can never join. Remove the node, or add it to nodes.conf with 'ha node add {node.Name}=ADDRESS'.",
+                $"{node.Name} is in the cluster configuration but not in the node list (nodes.conf), so it can never join. Remove the node, or add it to nodes.conf with 'ha node add {node.Name}=ADDRESS'.",
                 $"ha node remove {node.Name}"));
         }
 
@@ -124,7 +124,7 @@ internal static class MemberStatusView
         [
             new AttentionReply(
                 $"The cluster configuration lists {string.Join(", ", unknown)} as voting nodes, but the actual node list (nodes.conf or corosync.conf) has only "
-                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If quorum cannot be reached, run 'ha cluster recover' on one node.",
+                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If quorum cannot be reached, run 'ha cluster recover' on one node, which makes it the cluster's only node.",
                 "ha cluster recover --help"),
         ];
     }

@@ -16,7 +16,7 @@ internal static class ResourceNotes
         join resource in plan.Resources on failed.Resource equals resource.Id
         where resource.ActiveOn.Contains(failed.Node)
         select new AttentionReply(
-            $"{resource.Id} is running again on {failed.Node}, but has just failed there {failed.Count} times in a row.", $"ha why {resource.Id}");
+            $"{resource.Id} is running again on {failed.Node}, but is unstable. It has just failed there {failed.Count} times in a row.", $"ha why {resource.Id}");
 
     private static IEnumerable<AttentionReply> RemovedInMaintenance(Cib cib, Plan plan)
     {

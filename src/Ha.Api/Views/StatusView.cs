@@ -239,7 +239,7 @@ internal static class StatusView
         foreach (var (resource, nodes) in HealthRules.WithoutSpareNode(cib, plan))
         {
             yield return new AttentionReply(
-                $"{resource} cannot fail over, because it has failed on {nodes} and is banned there. Correct the cause, then clear the failure.", $"ha cleanup {resource}");
+                $"{resource} cannot fail over, because earlier failures have banned it from every other online node ({nodes}). Correct the cause, then clear the failure.", $"ha cleanup {resource}");
         }
 
         foreach (var server in DatabaseView.All(cib).SelectMany(database => database.Servers())

@@ -69,7 +69,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
 
     /// <summary>Returns a warning to append to a state that may be out of date; empty if the state is
     /// current.</summary>
-    public static string StaleNote(ReplicaView view) => view.IsActive ? "" : $" (last state known to {view.Self})";
+    public static string StaleNote(ReplicaView view) => view.IsActive ? "" : $" (last state known to {view.Self}, possibly out of date)";
 
     /// <summary>Describes the state of a node.</summary>
     public static string OfNodeState(NodePlan node, int resourceCount) => node.Code.Length > 0
@@ -124,7 +124,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var (code, then) = policy?.Value switch
         {
             "freeze" => (Cause.NoQuorumFreeze, "it keeps its running resources but starts no others"),
-            "ignore" => (Cause.NoQuorumFreeze, "it starts no resources, even though no-quorum-policy is ignore"),
+            "ignore" => (Cause.NoQuorumFreeze, "it starts no resources (no-quorum-policy = ignore only lets running resources continue)"),
             "demote" => (Cause.NoQuorumDemote, "it demotes its promoted resources and stops the others"),
             _ => (Cause.NoQuorumStop, "it stops its resources"),
         };
@@ -147,7 +147,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         Cause.Running => DescribePending(view, resource),
         Cause.Location => ByRule(view, resource),
         Cause.AntiColocation when WhyNext.OnlyDrained(view, resource).ToList() is [_, ..] drained =>
-            $"; {CauseText.Join(drained)}, where the resource could otherwise run, {(drained.Count == 1 ? "is" : "are")} drained",
+            $"; {CauseText.Join(drained)}, where the resource could otherwise run, {(drained.Count == 1 ? "is" : "are")} drained, that is, in standby",
         _ => "",
     };
 
@@ -167,7 +167,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         DateExpression => ["the date"],
         AttributeExpression { Attribute: "#uname" } => ["the node's name"],
         AttributeExpression { Attribute: ['#', ..] and var builtIn } => [$"node attribute {builtIn}"],
-        AttributeExpression { Attribute: var name } => [$"node attribute {name}, which is {ValuesOf(cib, name)}"],
+        AttributeExpression { Attribute: var name } => [$"node attribute {name}, whose value is {ValuesOf(cib, name)}"],
         _ => [],
     };
 

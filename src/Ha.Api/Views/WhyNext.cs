@@ -39,7 +39,7 @@ internal static class WhyNext
             .Where(node => node.Kind == NodeKind.Member && !NodeExplanations.IsConnected(view, node.Name))
             .Select(node => node.Name);
         var port = MemberList.Of(view.Cib.Configuration) is null ? "" : " for the TCP port in nodes.conf (default 5490)";
-        return [$"ha status     run on {CauseText.Join(missing)}; if ha is running there, check the network and the firewalls{port}"];
+        return [$"ha status     run on {CauseText.Join(missing)}; if the ha daemon is running there, check the network and the firewalls{port}"];
     }
 
     // The resource runs elsewhere, and a move to this node would be refused until these bans are lifted.
@@ -107,7 +107,7 @@ internal static class WhyNext
             Cause.Location or Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
                 EditConfiguration(resource.Origin),
             Cause.ShutdownLock => [$"ha move {MovableId(view, resource)} --to NODE     to release the shutdown-lock and start the resource on another node"],
-            Cause.NodeUnfenceable => ["ha fence test     run on each node to see why fencing would not work"],
+            Cause.NodeUnfenceable => ["ha fence test     run on each node to check whether it could be fenced (the test fences no node)"],
             Cause.NodeAboutToReset => ["ha fence history"],
             Cause.NoFencingDevice => ["ha apply     after you have added a fence device for each node to cluster.conf"],
             _ => [],

@@ -7,13 +7,13 @@ internal static class ConfigurationApply
 {
     public static ApplyResult Set(Cib cib, CibChange.SetConfiguration set) =>
         set.ExpectedRevision is { } expected && expected != cib.Revision
-            ? CibChanges.Refuse(cib, $"{CibChanges.RevisionMoved}{cib.Revision}, not {expected}")
+            ? CibChanges.Refuse(cib, $"{CibChanges.RevisionMoved}{cib.Revision}, not {expected} as this change expects")
             : DuplicateId(set.Configuration) is { } id
             ? CibChanges.Refuse(cib, $"the id '{id}' is used twice")
             : TooManyVoters(cib.Configuration, set.Configuration) is { Length: > 0 } changed
             ? CibChanges.Refuse(
                 cib,
-                $"only one voting node can be added, removed or changed at a time, but this change affects {changed}. "
+                $"only one voting node can be added, removed or changed at a time, but this change affects the votes of {changed}. "
                 + "Apply the change for one node first, then for the next")
             : new ApplyResult(
                 cib with
@@ -60,7 +60,7 @@ internal static class ConfigurationApply
         if (!set.IsPermanent)
         {
             return cib.Status.Find(set.Node) is not { } state
-                ? CibChanges.Refuse(cib, $"the cluster has no status for node {set.Node}, which may not have joined yet")
+                ? CibChanges.Refuse(cib, $"the cluster has no status for node {set.Node} (the node has possibly not joined yet)")
                 : CibChanges.Done(cib, cib.Status.With(state with
                 {
                     Attributes = CibChanges.Put(state.Attributes, $"status-{state.Id}", set.Name, set.Value),
@@ -87,7 +87,7 @@ internal static class ConfigurationApply
 
     public static ApplyResult SetProperty(Cib cib, CibChange.SetProperty set) =>
         set.Seen is { } seen && (cib.Configuration.Property(set.Name) ?? "") != seen
-        ? CibChanges.Refuse(cib, $"{set.Name} was changed by another request in the meantime")
+        ? CibChanges.Refuse(cib, $"the cluster option {set.Name} was changed by another request after this request had read it")
         : new ApplyResult(
         cib with
         {

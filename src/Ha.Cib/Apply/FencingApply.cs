@@ -11,7 +11,7 @@ internal static class FencingApply
             record.Target == request.Record.Target && record.State == FencingState.Pending);
         if (pending is not null)
         {
-            return CibChanges.Refuse(cib, $"fencing of {pending.Target} is already in progress ({pending.Id})");
+            return CibChanges.Refuse(cib, $"fencing of {pending.Target} is already in progress (request {pending.Id})");
         }
 
         if (cib.Status.Fencing.Any(record => record.Id == request.Record.Id))
@@ -24,7 +24,7 @@ internal static class FencingApply
         if (request.Seen.Length > 0
             && CibChanges.StateOf(cib, request.Record.Target).Standing != request.Seen)
         {
-            return CibChanges.Refuse(cib, $"{request.Record.Target} has joined or left the cluster since its fencing was scheduled");
+            return CibChanges.Refuse(cib, $"{request.Record.Target} has joined or left the cluster since its fencing was scheduled, so the fencing request is out of date");
         }
 
         return CibChanges.Done(cib, cib.Status with

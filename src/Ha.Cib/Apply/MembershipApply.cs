@@ -77,7 +77,7 @@ internal static class MembershipApply
 
     public static ApplyResult Leave(Cib cib, CibChange.LeaveNode leave) =>
         cib.Status.Find(leave.Node) is not { } state
-            ? CibChanges.Refuse(cib, $"the cluster has no status for node {leave.Node}, which may not have joined yet")
+            ? CibChanges.Refuse(cib, $"the cluster has no status for node {leave.Node} (the node has possibly not joined yet)")
             : CibChanges.Done(cib, cib.Status.With(state with
             {
                 IsProcessUp = false,

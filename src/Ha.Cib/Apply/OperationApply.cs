@@ -13,7 +13,7 @@ internal static class OperationApply
         {
             if (status.Find(operation.Node) is not { } state)
             {
-                return CibChanges.Refuse(cib, $"the cluster has no status for node {operation.Node}, which may not have joined yet");
+                return CibChanges.Refuse(cib, $"the cluster has no status for node {operation.Node} (the node has possibly not joined yet)");
             }
 
             if (state is not { IsMember: true, IsProcessUp: true, Join: "member" })
@@ -26,7 +26,7 @@ internal static class OperationApply
             if (Find(state, operation.ResourceId)?.Entries.Any(entry =>
                 entry.TransitionKey == operation.Entry.TransitionKey) ?? false)
             {
-                return CibChanges.Refuse(cib, $"operation {operation.Entry.TransitionKey} was already requested");
+                return CibChanges.Refuse(cib, $"the operation with transition key {operation.Entry.TransitionKey} was already requested");
             }
 
             if (operation.Entry.Interval == TimeSpan.Zero && PendingOperation(state, operation.ResourceId) is { } busy)
@@ -65,7 +65,7 @@ internal static class OperationApply
     {
         if (cib.Status.Find(result.Node) is not { } state)
         {
-            return CibChanges.Refuse(cib, $"the cluster has no status for node {result.Node}, which may not have joined yet");
+            return CibChanges.Refuse(cib, $"the cluster has no status for node {result.Node} (the node has possibly not joined yet)");
         }
 
         var history = Find(state, result.ResourceId);
@@ -130,7 +130,7 @@ internal static class OperationApply
     {
         if (cib.Status.Find(forget.Node) is not { } state)
         {
-            return CibChanges.Refuse(cib, $"the cluster has no status for node {forget.Node}, which may not have joined yet");
+            return CibChanges.Refuse(cib, $"the cluster has no status for node {forget.Node} (the node has possibly not joined yet)");
         }
 
         var next = FilterEntries(state, forget.ResourceId, entry => forget.OperationKey is not null
@@ -142,7 +142,7 @@ internal static class OperationApply
     {
         if (cib.Status.Find(forget.Node) is not { } state)
         {
-            return CibChanges.Refuse(cib, $"the cluster has no status for node {forget.Node}, which may not have joined yet");
+            return CibChanges.Refuse(cib, $"the cluster has no status for node {forget.Node} (the node has possibly not joined yet)");
         }
 
         // Remove failed monitors so that they are restarted. A monitor reports only changes, so it would not report a

@@ -20,7 +20,7 @@ internal static class AddressServiceChecks
             {
                 diagnostics.Warning(
                     "HA2188", at,
-                    $"'{primitive.Id}': if {(isDns ? "the DNS server" : "the AWS API")} does not answer, the cluster restarts this resource and those that depend on it",
+                    $"'{primitive.Id}': if {(isDns ? "the DNS server" : "the AWS API")} does not answer, the monitor fails, and the cluster restarts this resource and those that depend on it",
                     "set op.monitor.on-fail = ignore");
             }
 
@@ -36,7 +36,7 @@ internal static class AddressServiceChecks
     {
         if (!primitive.Operations.Any(one => one.Name == OperationName.Stop && one.Attributes.ContainsKey("on-fail")))
         {
-            yield return ("HA2188", "the stop operation of the dnsupdate agent fails on a node that lacks the DNS key file or an IP address to publish, and that node would be fenced", "set op.stop.on-fail = ignore");
+            yield return ("HA2188", "if a node has no DNS key file, or no IP address to publish, the dnsupdate agent fails to stop there, and that node would be fenced", "set op.stop.on-fail = ignore");
         }
 
         if (primitive.Parameters.FindFirst("ttl") is null)
@@ -48,11 +48,14 @@ internal static class AddressServiceChecks
             .FirstOrDefault(one => one.Members.Count > 1 && one.Members.Any(member => member.Id == primitive.Id));
         if (group is not null && group.Members[^1].Id != primitive.Id)
         {
-            yield return ("HA2189", $"this resource is not last in group '{group.Id}', so each restart of the ha daemon would restart the group members that follow it", $"make '{primitive.Id}' the group's last member");
+            yield return (
+                "HA2189",
+                $"this resource is not last in group '{group.Id}'. The cluster starts it again after each restart of the ha daemon, which would also restart the group members that follow it",
+                $"make '{primitive.Id}' the group's last member");
         }
         else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))
         {
-            yield return ("HA2189", $"if the DNS server does not answer during a start, the cluster moves all of group '{group.Id}'", "set meta.critical = false");
+            yield return ("HA2189", $"if the DNS server does not answer when this resource starts, the cluster moves all of group '{group.Id}' to another node", "set meta.critical = false");
         }
     }
 

@@ -210,7 +210,7 @@ internal static class ConfigurationChecks
             diagnostics.Warning(
                 "HA2108", PlaceOf(node.Origin.File is null or "" ? devices[0].Origin : node.Origin),
                 $"no fence device can fence node '{node.Name}', so its resources cannot fail over automatically",
-                "add the node to the targets of a fence device");
+                "add the node to a fence device's 'targets' list (the nodes that the device can fence)");
         }
     }
 

@@ -34,8 +34,8 @@ internal static class ExposureChecks
             && roles.All(role => string.IsNullOrWhiteSpace(configuration.Property(role))))
         {
             diagnostics.Warning(
-                "HA2103", At(acl.Origin), "enable-acl has no effect, so every member of the group haclient is an admin",
-                "assign roles with access-admins, access-operators and access-viewers");
+                "HA2103", At(acl.Origin), "enable-acl has no effect, so every member of the Unix group haclient has full access to the cluster",
+                "to limit access, list users in the cluster options access-admins, access-operators and access-viewers");
         }
     }
 

@@ -17,7 +17,7 @@ internal static class FalseSuccessChecks
         {
             Warn(
                 device.Origin, $"{agent} only disables a switch port, so the node keeps running and can still use any IP addresses and disks that do not depend on that port",
-                "put a power fence device in the same fencing level, unless disabling the switch port cuts the node off from all shared disks and networks");
+                "add a power fence device to the fencing level of this device, unless disabling the switch port cuts the node off from all shared disks and networks");
         }
 
         if (agent == "fence_rcd_serial")
@@ -31,7 +31,7 @@ internal static class FalseSuccessChecks
         {
             Warn(
                 missing.Origin,
-                $"because the parameter {missing.Name} is set, a node that the device cannot find (wrong plug name, or a virtual machine that has moved to another hypervisor) counts as fenced while it still runs",
+                $"because {missing.Name} is set, a node that the device cannot find (wrong plug name, or a virtual machine that has moved to another hypervisor) counts as fenced even if that node is running",
                 $"remove {missing.Name}");
         }
 
@@ -48,7 +48,7 @@ internal static class FalseSuccessChecks
             {
                 Warn(
                     diag.Origin, $"{name}=diag only sends a diagnostic interrupt (NMI) to the node, and the agent cannot verify that the kernel has stopped",
-                    $"write {name} = off, and use fence_kdump in an earlier fencing level to get a crash dump");
+                    $"set {name} = off, and use fence_kdump in an earlier fencing level to get a crash dump");
             }
         }
 

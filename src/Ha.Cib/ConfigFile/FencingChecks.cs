@@ -32,7 +32,7 @@ internal static class FencingChecks
             {
                 Warn(
                     "HA2136", device.Origin, $"'{device.Id}': {device.Agent!.Type} reports success without powering off or isolating the node, so two nodes could write to the same data",
-                    "use it only in a fencing level that also has a real fence device", diagnostics);
+                    "use this device only in a fencing level that also has a real fence device", diagnostics);
             }
         }
 
@@ -43,7 +43,7 @@ internal static class FencingChecks
             if (sets.FindFirst("requires") is { Value: "unfencing" } requires)
             {
                 Warn(
-                    "HA2139", requires.Origin, "requires = unfencing is treated as requires = fencing, because unfencing is not supported",
+                    "HA2139", requires.Origin, "the meta attribute requires = unfencing is treated as requires = fencing, because unfencing is not supported",
                     "write requires = fencing", diagnostics);
             }
         }
@@ -107,7 +107,7 @@ internal static class FencingChecks
         {
             Warn(
                 "HA2137", map.Origin, $"'{device.Id}': plug {same.Key} is assigned to {string.Join(" and ", same.Select(pair => pair.Key))}, "
-                + "so fencing one of these nodes would power off another", "give each node its own plug in target-map or pcmk_host_map", diagnostics);
+                + "so fencing one of these nodes would power off another", "give each node its own plug in the device's target-map (or pcmk_host_map)", diagnostics);
         }
     }
 
@@ -128,7 +128,7 @@ internal static class FencingChecks
                 Targets(first) is [var one] && Targets(other) is [var two] && one != two))
             {
                 Warn(
-                    "HA2137", other.Origin, $"'{other.Id}' has the same address as '{first.Id}', but fences a different node",
+                    "HA2137", other.Origin, $"fence device '{other.Id}' has the same address ('ip' parameter) as '{first.Id}', but fences a different node",
                     "set each device's 'ip' parameter to the BMC address of the node that it fences", diagnostics);
             }
         }

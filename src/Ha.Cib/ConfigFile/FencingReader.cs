@@ -15,7 +15,7 @@ internal static class FencingReader
 
     public static Primitive DeviceOf(string id, FileScope body)
     {
-        var agent = body.Required("agent", "write a fence agent such as fence_ipmilan");
+        var agent = body.Required("agent", "set agent to the name of a fence agent such as fence_ipmilan");
         SecretChecks.Warn(body.Object("params"));
         var device = new Primitive
         {

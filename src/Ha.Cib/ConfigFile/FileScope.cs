@@ -309,7 +309,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             if (seen.TryGetValue(name, out var before))
             {
                 Diagnostics.Warning(
-                    "HA2101", item.At, $"{before.Name} and {item.Name} in {path} are the same option, and the later one is used",
+                    "HA2101", item.At, $"{before.Name} and {item.Name} in {path} are the same option, and the value of {item.Name} is used",
                         "remove one of the two settings",
                     new RelatedPlace(before.At, $"{before.Name} is set here"));
                 values.RemoveAll(value => value.Name == name);
@@ -360,7 +360,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             Diagnostics.Error(
                 "HA2001", item.At,
                     $"{scope.Join(item.Name)} is defined in several files: {string.Join(", ", item.Files)}",
-                "rename one of the definitions, or set override = true in the last file's definition to merge the definitions");
+                "rename one of the definitions, or merge them by adding override = true to the definition in the last file listed");
         }
     }
 

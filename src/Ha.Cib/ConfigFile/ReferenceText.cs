@@ -24,7 +24,8 @@ public static class ReferenceText
             """);
         text.Append("cluster {\n  properties {\n");
         Keys(text, [.. PropertyCatalog.Cluster.Where(SupportChecks.IsSupported)], "    ", isComment: false);
-        text.Append("  }\n}\n\n# The quorum and totem sections are a copy of settings in corosync.conf, used only by 'ha rehearse' and 'ha check'.\n"
+        text.Append("  }\n}\n\n# The quorum and totem sections are a copy of settings in corosync.conf.\n"
+            + "# They are used only by 'ha rehearse' (failure simulation) and 'ha check'.\n"
             + "# They do not configure corosync, and are not needed unless the cluster uses corosync.\nquorum {\n");
         Keys(text, PropertyCatalog.Quorum, "  ", isComment: false);
         text.Append("}\n\ntotem {\n");

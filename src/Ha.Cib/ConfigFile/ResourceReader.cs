@@ -203,7 +203,7 @@ internal static class ResourceReader
             else if (!used.TryAdd(name, id))
             {
                 body.Diagnostics.Error(
-                    "HA2023", at, $"'{name}' is already in '{used[name]}', so it cannot also be in '{id}'",
+                    "HA2023", at, $"resource '{name}' is already in '{used[name]}', so it cannot also be in group '{id}'",
                         "keep the resource in only one group or clone");
             }
             else
@@ -249,7 +249,7 @@ internal static class ResourceReader
         if (!used.TryAdd(of, id))
         {
             body.Diagnostics.Error(
-                "HA2023", at, $"'{of}' is already in '{used[of]}', so it cannot also be in '{id}'", "keep the resource in only one group or clone");
+                "HA2023", at, $"resource '{of}' is already in '{used[of]}', so it cannot also be in clone '{id}'", "keep the resource in only one group or clone");
         }
 
         return new Clone { Id = id, Child = child, Meta = meta, Origin = body.At };

@@ -83,7 +83,7 @@ internal static class RuleReader
         {
             body.Diagnostics.Error(
                 "HA2043", body.Place, $"{body.Path} has no condition",
-                "add one of the keys attribute, start, end, date-spec, class, provider or type");
+                "add a condition with one of these keys: attribute, start, end, date-spec, class, provider or type");
         }
 
         return test.Operation.Length > 0 ? test : test with

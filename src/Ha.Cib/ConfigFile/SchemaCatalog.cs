@@ -56,7 +56,7 @@ public static class SchemaCatalog
         Text("id", "The node's ID (default: its ID in nodes.conf, or in corosync.conf if you use corosync)"),
         List("addresses", "One address for each cluster network (default: those in nodes.conf)"),
         new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. To change them in a running cluster, run 'ha node add NAME --votes N'"),
-        new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node that was added with 'ha node add --witness' needs no such setting"),
+        new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node added with 'ha node add --witness' is already a witness"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
         Object("attributes-sets", "Named sets of node attributes. Each set applies only while its rule matches"),
         Object("utilization", "The node's capacity, such as cpu = 8. See placement-strategy"),
@@ -73,7 +73,7 @@ public static class SchemaCatalog
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. The keys are listed under rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
         Object("limits", "Limits on the memory and the number of processes that the resource may use. Changes take effect at the resource's next start"),
-        Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or a label whose block sets name = ACTION. The settings are listed under op-defaults"),
+        Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or any label if you set the action with 'name', as in deep { name = monitor }. The settings are listed under op-defaults"),
     ]);
 
     /// <summary>The schema of the limits for a resource's processes.</summary>
@@ -110,7 +110,7 @@ public static class SchemaCatalog
 
     /// <summary>The schema of an attribute set with a rule or a score.</summary>
     public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID",
-        "A named set of settings that apply only while a rule matches. In this section's name, PLACE-sets stands for any key that ends in -sets, such as params-sets, meta-sets or properties-sets",
+        "A named set of settings that apply only while a rule matches. PLACE-sets is a placeholder for any key that ends in -sets, such as params-sets, meta-sets or properties-sets",
     [
         Object("rule", "The rule that must match for this set of settings to apply (default: the set always applies)"),
         new("score", ValueKind.Score, "0", "The priority of this set of settings. If several sets define the same setting, the value from the set with the highest score is used"),
@@ -137,9 +137,9 @@ public static class SchemaCatalog
         Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: 'always' if a password is set, otherwise 'auto')"),
         Text("from", "For ha:mail, the sender's address (default: ha@HOST)"),
         Text("user", "For ha:mail, the user name for SMTP authentication"),
-        Text("password", "For ha:mail, the SMTP password, as secret://NAME, file:///PATH or cred://NAME"),
+        Text("password", "For ha:mail, the SMTP password, as secret://NAME, file:///PATH or cred://NAME (a systemd credential)"),
         Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization"),
-        Text("secret", "For ha:webhook, the value of the HTTP header that the 'header' parameter names, as secret://NAME, file:///PATH or cred://NAME"),
+        Text("secret", "For ha:webhook, the value of the HTTP header that the 'header' parameter names, as secret://NAME, file:///PATH or cred://NAME (a systemd credential)"),
     ]);
 
     /// <summary>All sections, in the order in which reference.conf lists them.</summary>

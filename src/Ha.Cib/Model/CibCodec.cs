@@ -39,7 +39,7 @@ public static class CibCodec
         if (bytes.Length > MaxChangeBytes)
         {
             change = null;
-            error = $"the change to the CIB has {bytes.Length} bytes, but the limit is {MaxChangeBytes}";
+            error = $"the change to the CIB is {bytes.Length} bytes long, but the limit is {MaxChangeBytes} bytes";
             return false;
         }
 

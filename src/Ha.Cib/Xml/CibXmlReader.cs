@@ -109,7 +109,7 @@ public static class CibXmlReader
         if (root.Name != "cib")
         {
             diagnostics.Error("HA4003", new Position(file, root.Origin.Line, root.Origin.Column),
-                $"the document is a {root}, not a <cib>", "use the output of 'cibadmin --query'");
+                $"the root element is {root}, not a <cib>", "use the output of 'cibadmin --query'");
             return null;
         }
 
@@ -260,7 +260,7 @@ public static class CibXmlReader
         var position = message.LastIndexOf(" Line ", StringComparison.Ordinal);
         var text = position > 0 ? message[..position] : message;
         return text.Contains("DTD", StringComparison.Ordinal)
-            ? "a document type declaration (DTD) is not allowed in a CIB, because it could read files or expand without limit"
+            ? "a document type declaration (DTD) is not allowed in a CIB, because a DTD could read files or expand without limit"
             : text.Length > MaxMessageCharacters ? string.Concat(text.AsSpan(0, MaxMessageCharacters), "...") : text;
     }
 }

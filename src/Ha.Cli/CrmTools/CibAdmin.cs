@@ -165,7 +165,8 @@ internal static class CibAdmin
         if (context.FileText is null && ChangesRuntimeOverride(before, after))
         {
             return new ToolOutcome.Fail(
-                ExitCode.Refused, "cibadmin cannot change attribute sets whose ID starts with 'live-', because they store overrides made by commands such as 'ha stop'. Use 'crm_resource --meta' or crm_attribute.");
+                ExitCode.Refused,
+                "cibadmin cannot change attribute sets whose ID starts with 'live-'. Commands such as 'ha stop' use those sets to override cluster.conf. Use 'crm_resource --meta' or crm_attribute.");
         }
 
         if (s_readOnlySections.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed

@@ -135,7 +135,9 @@ internal static class ClusterTools
         if (options.Has("ban"))
         {
             return node is not null && !at.Contains(node, StringComparer.Ordinal)
-                ? new ToolOutcome.Fail(ExitCode.Unknown, $"{found.Id} is not running on {node}, and --ban only moves a resource off its current node. To ban it from {node}, add a location constraint to cluster.conf.")
+                ? new ToolOutcome.Fail(
+                    ExitCode.Unknown,
+                    $"{found.Id} is not running on {node}, and in HaCluster --ban can only move a resource off its current node. To ban it from {node}, add a location constraint to cluster.conf.")
                 : new ToolOutcome.Change(new CibChange.RequestMove(found.Id, null, "crm_resource", 0));
         }
 
@@ -156,7 +158,7 @@ internal static class ClusterTools
     public static ToolOutcome Daemon(ToolOptions options, ToolContext context) => options.Has("version") || options.Has("features")
         ? new ToolOutcome.Print($"Pacemaker {EmulatedPacemaker.Version}"
             + (options.Has("features") ? $"\n Supporting v{EmulatedPacemaker.FeatureSet}:" : ""))
-        : new ToolOutcome.Fail(ExitCode.Unknown, "This host runs HaCluster, so pacemakerd supports only --version and --features. The HaCluster daemon is started with 'ha run'.");
+        : new ToolOutcome.Fail(ExitCode.Unknown, "This host runs HaCluster, so pacemakerd supports only --version and --features. To start the HaCluster daemon, run 'systemctl start ha', or 'ha run' without systemd.");
 
     /// <summary>Returns the nodes on which a resource, or an instance of it, is running.</summary>
     public static ValueList<string> RunningOn(Cib cib, string resource) => cib.Status.Nodes

@@ -60,12 +60,12 @@ internal static class ToolFiles
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    return new ToolOutcome.Fail(ExitCode.Failed, $"Cannot write the file that the environment variable {FileVariable} names: {e.Message}");
+                    return new ToolOutcome.Fail(ExitCode.Failed, $"Cannot write the CIB file (set by the environment variable {FileVariable}): {e.Message}");
                 }
 
             case ToolOutcome.Change:
                 return new ToolOutcome.Fail(
-                    ExitCode.Unknown, $"{FileVariable} is set, and only cibadmin can modify a CIB file. Unset it to change the live cluster.");
+                    ExitCode.Unknown, $"{FileVariable} is set, and only cibadmin can modify a CIB file. Unset {FileVariable} to change the live cluster.");
             default:
                 return step;
         }

@@ -54,7 +54,8 @@ internal static class ChangeText
         { Name: "maintenance" } => Maintenance($"Resource {set.ResourceId}", set.Value),
         { Name: RestartRequests.Attribute } => $"Restarting {set.ResourceId}.",
         _ when set.Name.StartsWith(BalancerReport.DrainedPrefix, StringComparison.Ordinal) =>
-            $"Server {set.Name[BalancerReport.DrainedPrefix.Length..]} of balancer {set.ResourceId} is {(set.Value is null ? "no longer " : "")}drained.",
+            $"Server {set.Name[BalancerReport.DrainedPrefix.Length..]} of balancer {set.ResourceId} is {(set.Value is null ? "no longer " : "")}drained."
+            + (set.Value is null ? "" : " The load balancer sends it no new connections."),
         _ => $"{(set.Value is null ? "Removed" : "Set")} the meta attribute {set.Name} of {set.ResourceId}.",
     };
 

@@ -47,7 +47,7 @@ internal static class FailoverText
         var text = new StringBuilder();
         void Line(FormattableString line) => text.Append(line.ToString(CultureInfo.InvariantCulture)).Append('\n');
         Line($"{(reply.Good ? "GOOD" : reply.Acknowledged == 0 ? "NOTHING WAS ACKNOWLEDGED" : "BAD")}");
-        Line($"rows       {reply.Acknowledged} acknowledged, {reply.Unknown} unknown (may or may not be committed), {reply.Failed} failed, in {reply.LengthMs / 1000:0.0} s");
+        Line($"rows       {reply.Acknowledged} acknowledged, {reply.Unknown} unknown (may or may not be committed), {reply.Failed} failed to be written, in {reply.LengthMs / 1000:0.0} s");
         Line($"lost       {reply.Lost}");
         Line($"duplicates {reply.Duplicates}");
         Line($"unexpected {reply.Foreign} (rows that no test client wrote)");
@@ -55,7 +55,7 @@ internal static class FailoverText
         Line($"reads      {reply.Reads}, of which {reply.BackwardReads} missed rows that an earlier read had returned");
         if (reply.EarlyReads > 0)
         {
-            Line($"           {reply.EarlyReads} reads missed rows that a failover lost. Those rows had been readable, but never acknowledged. This is expected with Redis, or if PostgreSQL's postmaster is killed.");
+            Line($"           {reply.EarlyReads} reads missed rows that were readable, but not yet acknowledged, when a failover lost them. This is expected with Redis, or if PostgreSQL's postmaster is killed.");
         }
 
         Line($"longest write outage: {reply.LongestGapMs:0} ms for one client (starting at {reply.GapBeganMs / 1000:0.000} s), {reply.LongestSilenceMs:0} ms for all clients at once");

@@ -39,7 +39,7 @@ internal static class FenceText
         foreach (var level in reply.Levels)
         {
             var missing = level.Missing.Count > 0 ? $"   skipped: unknown device {string.Join(", ", level.Missing)}" : "";
-            var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   this fencing level applies to no node"
+            var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   no node matches the target of this fencing level"
                 : $"   for {string.Join(", ", level.Nodes)}";
             text.Append(CultureInfo.InvariantCulture, $"{level.Target,-16} level {level.Index}  {string.Join(" and ", level.Devices)}{nodes}{missing}\n");
         }
@@ -72,7 +72,7 @@ internal static class FenceText
             text.Append($"{symbol} {record.At}  {record.Action} {record.Node}  {record.State} {took}{by}{device}\n");
 
             // Apply/ stores this default reason, and must keep storing it.
-            var reason = record.Reason == "a person vouches that it is off" ? "confirmed as powered off" : record.Reason;
+            var reason = record.Reason == "a person vouches that it is off" ? "manually confirmed as powered off" : record.Reason;
             text.Append($"    {reason}{(record.Origin.Length == 0 ? "" : $" (requested by {record.Origin})")}\n");
             text.Append(record.Error.Length == 0 ? "" : $"    {record.Error}\n");
         }
@@ -88,7 +88,7 @@ internal static class FenceText
         text.Append(reply.Probes.Count == 0
             ? "No fence device is configured.\n"
             : reply.Good ? $"All fence devices responded when tested from {reply.From}. No node was fenced.\n"
-            : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "check")} failed on {reply.From}" : $"The fence devices were tested from {reply.From}")}. No node was fenced.\n");
+            : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "check")} failed when run from {reply.From}" : $"The fence devices were tested from {reply.From}")}. No node was fenced.\n");
         foreach (var finding in reply.Findings)
         {
             text.Append($"  ! {finding}\n");

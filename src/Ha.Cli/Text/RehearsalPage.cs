@@ -52,7 +52,7 @@ internal static class RehearsalPage
             + $"{report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours. {safety}</p>"));
         foreach (var never in report.NeverRan)
         {
-            html.AppendLine($"<p class=\"lead bad\">{Encode(never)} was not running even before the simulated failure, so its downtime was not measured.</p>");
+            html.AppendLine($"<p class=\"lead bad\">In at least one run, {Encode(never)} was not running even before the simulated failure, so its downtime was not measured in that run.</p>");
         }
 
         AppendAdvice(html, report.Advice);
@@ -94,7 +94,7 @@ internal static class RehearsalPage
             return;
         }
 
-        html.AppendLine("<h2>Runs that did not recover</h2><table><tr><th>fault</th><th class=\"n\">runs</th><th>reason</th><th>replay with</th></tr>");
+        html.AppendLine("<h2>Runs that did not recover</h2><table><tr><th>fault</th><th class=\"n\">runs</th><th>reason</th><th>replay with ha rehearse FILE</th></tr>");
         foreach (var row in lost)
         {
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
@@ -127,7 +127,7 @@ internal static class RehearsalPage
             return;
         }
 
-        html.AppendLine("<h2>Failure of two nodes</h2><table><tr><th>first</th><th>then</th><th>result</th><th>replay with</th></tr>");
+        html.AppendLine("<h2>Failure of two nodes</h2><table><tr><th>first node to fail</th><th>second node to fail</th><th>result</th><th>replay with ha rehearse FILE</th></tr>");
         foreach (var pair in pairs)
         {
             var what = pair.Down.IsEmpty

@@ -18,7 +18,7 @@ internal static class RehearsalText
         var text = new StringBuilder();
         var subject = report.Subject;
         text.AppendLine(CultureInfo.InvariantCulture,
-            $"{path}: {subject.Hosts.Count} nodes, {subject.Resources.Count} resources; {report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours, in {took.TotalSeconds:0.0} s");
+            $"{path}: {subject.Hosts.Count} nodes, {subject.Resources.Count} resources; {report.Outcomes.Count} simulation runs, {report.Hours:0.0} simulated hours, in {took.TotalSeconds:0.0} s");
         text.AppendLine(CultureInfo.InvariantCulture,
             $"Assumptions: a node failure is detected after {FormatDuration(subject.DetectionTime)}, and a normal start or stop takes up to {FormatDuration(subject.OperationTime)}.");
         text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on more nodes than allowed." : "THE SIMULATED CLUSTER BEHAVED UNSAFELY. This is a bug in HaCluster; please report it.");
@@ -33,7 +33,7 @@ internal static class RehearsalText
         }
 
         Table(text, "outage by fault", report.ByFault);
-        Table(text, "outage by resource (only runs with an outage)", report.ByResource);
+        Table(text, "outage by resource (in runs where it was down)", report.ByResource);
         AppendSecondFailures(text, report.SecondFailures);
         Advice(text, report.Advice);
         return text.ToString();

@@ -56,11 +56,13 @@ public static class JoinProtocol
             }
             catch (AuthenticationException)
             {
-                return $"The node at {endpoint} belongs to another cluster, or the cluster key was rotated. For a new join token, run 'ha node add {token.Node}' in the cluster.";
+                return $"The node at {endpoint} belongs to another cluster, or the cluster key was rotated. "
+                    + $"For a new join token (the secret in the join command), run 'ha node add {token.Node}' on a node of the cluster.";
             }
             catch (Exception e) when (e is IOException or InvalidDataException)
             {
-                return $"{endpoint} rejected the join token, because the token was already used, was revoked or is older than an hour. For a new token, run 'ha node add {token.Node}' on that node.";
+                return $"{endpoint} rejected the join token (the secret in the join command), because it was already used, was revoked or is older than an hour. "
+                    + $"For a new token, run 'ha node add {token.Node}' on {endpoint.Address}.";
             }
         }
 

@@ -23,7 +23,7 @@ internal sealed class LinkProblems
 {
     /// <summary>The advice for a key mismatch. It is the same on both sides, because a node cannot know from a failed
     /// handshake which key is the right one.</summary>
-    public const string KeyAdvice = "Copy /etc/ha/cluster.key from a node that has quorum to the node that does not, and restart ha there.";
+    public const string KeyAdvice = "Copy /etc/ha/cluster.key from a node that has quorum to the node that does not, and restart ha on the node that received the copy.";
 
     /// <summary>How long a problem must last before it is reported. A restarted peer needs up to one reconnect interval
     /// and one handshake to open all its connections.</summary>

@@ -97,7 +97,7 @@ internal sealed class DeliveryWorker
         var page = await _ports.Backlog.ReadAfter(Handled, _closed.Token);
         if (!page.IsComplete)
         {
-            RecordLoss("some alerts may not have been sent, because events are missing from this node's history. Run 'ha events' on another node to see them.");
+            RecordLoss("some alerts may not have been sent, because events are missing from this node's history. Run 'ha events' on another node to see the missing events.");
         }
 
         foreach (var entry in page.Entries)

@@ -82,7 +82,7 @@ internal static class AddressCommand
             {
                 return call.Fail(
                     ExitCode.Refused, $"{problem} Add the new address to a network interface of {node.Name} first, and keep the old one for now. "
-                        + "Alternatively, stop ha on that host, change its address, and run this command there.");
+                        + "Alternatively, stop ha on that host, change the host's address, and run this command there.");
             }
         }
 

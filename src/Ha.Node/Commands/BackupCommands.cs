@@ -85,7 +85,7 @@ internal static class BackupCommands
 
             if (Witnesses.Contains(cib.Configuration, state.Node))
             {
-                return call.Fail(ExitCode.Refused, $"{state.Node} is a witness (a node that only provides a quorum vote), which has none of the cluster's secrets. Run 'ha backup' on another node.");
+                return call.Fail(ExitCode.Refused, $"{state.Node} is a witness (a node that only provides a quorum vote), so it has none of the cluster's secrets. Run 'ha backup' on another node.");
             }
 
             if (!state.Active)
@@ -180,7 +180,7 @@ internal static class BackupCommands
             return backup;
         }
 
-        call.Note("This node is in a running cluster with quorum, so cluster.key, nodes.conf, the cluster-wide secrets and the web UI's tokens are not restored. To restore them too, stop ha first.");
+        call.Note("This node is in a running cluster with quorum, so cluster.key, nodes.conf, the cluster-wide secrets and the web UI's access tokens are not restored. To restore them too, stop ha first.");
         return backup with { Files = kept };
     }
 

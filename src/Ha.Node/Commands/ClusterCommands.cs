@@ -44,7 +44,7 @@ internal static class ClusterCommands
         {
             return allowsCorosync ? (ExitCode.Ok, settings, new NodeList()) : (call.Fail(
                 ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. To create a cluster without corosync, run 'ha cluster make'. "
-                    + "In a corosync cluster, change corosync.conf or corosync's key on all hosts instead, then run 'corosync-cfgtool -R'."),
+                    + "To change the nodes or the key of a corosync cluster, update corosync.conf or corosync's authkey on all hosts, then run 'corosync-cfgtool -R'."),
                 null, null);
         }
 
@@ -228,7 +228,7 @@ internal static class ClusterCommands
     {
         var text = new Argument<string>("token")
         {
-            Description = "The token that 'ha cluster make' or 'ha node add' printed, or - to read it from standard input",
+            Description = "The join token that 'ha cluster make' or 'ha node add' printed, or - to read it from standard input",
         };
         var (config, dryRun) = (Config(), Arguments.DryRun());
         var command = new Command("join", "Join this host to a cluster") { text, config, dryRun };
@@ -252,7 +252,7 @@ internal static class ClusterCommands
                 : SetupSteps.Refusal(settings) is { Length: > 0 } refusal ? call.Fail(ExitCode.Refused, refusal)
                 : parsed.GetValue(dryRun) ? Unchanged(
                     call, new NodeList(),
-                    $"Would join the cluster at {token.Endpoints[0]} as {token.Node}. The token was not tested, because it works only once.")
+                    $"Would join the cluster at {token.Endpoints[0]} as {token.Node}. The join token was not tested, because it works only once.")
                 : await Join(call, settings, parsed.GetValue(config) ?? NodeFile.DefaultPath, token, cancel);
         });
         return command;
@@ -303,7 +303,7 @@ internal static class ClusterCommands
 
         if (!own.Addresses.Any(address => IPAddress.IsLoopback(address) || LocalAddresses.All().Contains(address)))
         {
-            return $"The token is for {name} at {string.Join(", ", own.Addresses)}, but this host does not have that address. "
+            return $"The join token is for {name} at {string.Join(", ", own.Addresses)}, but this host does not have that address. "
                 + $"The token is now used up. Run 'ha node add {name}' on a cluster node, and use the new token on the right host.";
         }
 

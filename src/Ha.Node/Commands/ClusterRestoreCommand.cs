@@ -26,7 +26,7 @@ internal static class ClusterRestoreCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());
-        var command = new Command("restore", "Recreate a lost cluster from a backup, with this host as its first node. The host must not be in a cluster")
+        var command = new Command("restore", "Recreate a cluster from a backup after all its nodes were lost, with this host as the first node. This host must not be in a cluster")
         {
             file, nodes, config, dryRun, yes,
         };
@@ -93,7 +93,7 @@ internal static class ClusterRestoreCommand
         : await SetupSteps.IsDaemonRunning(call, settings, cancel) ? "ha is running on this host. Run 'systemctl stop ha' first."
         : await SetupSteps.Listening(list, old.Nodes.Union(list.Nodes), cancel) is { Count: > 0 } running
         ? $"ha is still running on {string.Join(", ", running)}, so a second cluster could cause split brain. "
-            + "To rebuild only this host, run 'ha node replace NAME' in that cluster."
+            + "To rebuild only this host, run 'ha node replace NAME' in the running cluster."
         : "";
 
     private static async Task<int> Restore(
@@ -138,7 +138,8 @@ internal static class ClusterRestoreCommand
         if (files.Exists(file => file is { Place: BackupLocation.Host, Name: "cluster.conf" }
             && System.Text.Encoding.UTF8.GetString(file.Bytes) != backup.Change.SourceText))
         {
-            call.Note("The backup's cluster.conf differs from the restored configuration. Before you edit /etc/ha/cluster.conf, update it with 'ha config show --out /etc/ha/cluster.conf'.");
+            call.Note("The cluster.conf file in the backup differs from the configuration that the cluster was running, which is the one that was restored. "
+                + "Before you edit /etc/ha/cluster.conf, update it with 'ha config show --out /etc/ha/cluster.conf'.");
         }
 
         call.Note("Run the join commands on the other hosts, and restore the data of your services. On those hosts, also recreate node.conf and any secrets that were set with 'ha secret set --local'. "

@@ -140,12 +140,12 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         {
             if (attempts.IsEmpty)
             {
-                findings.Add($"No fence device targets {node}. Add {node} to the targets of a device.");
+                findings.Add($"No fence device targets {node}. Add {node} to a fence device's 'targets' list in cluster.conf.");
             }
             else if (attempts.All(attempt => attempt.Any(device =>
                 broken.Contains((device.Id, "")) || broken.Contains((device.Id, node)))))
             {
-                findings.Add($"No working fence device targets {node}. If it fails, its resources cannot fail over.");
+                findings.Add($"No working fence device targets {node}. If {node} fails, its resources cannot fail over.");
             }
         }
 

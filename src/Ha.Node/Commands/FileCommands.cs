@@ -150,8 +150,8 @@ internal static class FileCommands
     {
         var file = FileArgument();
         var allow = AllowEnvironment();
-        var expected = new Option<long?>("--expect-rev") { Description = "Apply only if the cluster's configuration has this revision number; otherwise exit with status 103" };
-        var exitCode = new Option<bool>("--exit-code") { Description = "With --dry-run, exit with status 10 if there are differences" };
+        var expected = new Option<long?>("--expect-rev") { Description = "Apply only if the cluster's configuration has this revision number (see 'ha history'); otherwise exit with status 103" };
+        var exitCode = new Option<bool>("--exit-code") { Description = "With --dry-run, exit with status 10 if the file differs from the cluster's configuration" };
         var noAgents = NoAgents();
         var flags = new ChangeFlags();
         var command = new Command("apply", "Apply a configuration file to the cluster")

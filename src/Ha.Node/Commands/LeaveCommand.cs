@@ -63,11 +63,12 @@ internal static class LeaveCommand
     {
         using var client = call.Connect();
         var (state, cib, _) = await client.ReadCib(cancel);
-        var effect = $"{settings.Name} leaves the cluster permanently. Its cluster key, nodes.conf, CIB, history and shared secrets move to {settings.StateDirectory}/left-TIME.";
+        var effect = $"{settings.Name} leaves the cluster permanently. "
+            + $"Its cluster key, nodes.conf, CIB, history and shared secrets will be moved to the backup directory {settings.StateDirectory}/left-TIMESTAMP.";
         if (state is not { Active: true } || MemberList.Of(cib!.Configuration) is not { } members)
         {
             return ("", effect + (state is null
-                ? " ha is not running here, so any resources that are still running on this host are not stopped."
+                ? " ha is not running here, so this command will not stop any resources that are still running on this host."
                 : " ha first stops the resources on this host."));
         }
 
@@ -112,7 +113,7 @@ internal static class LeaveCommand
         }
 
         var isDisabled = isService && await OwnService.Disable(cancel);
-        call.Note($"This host has left the cluster{(isDisabled ? ", and ha.service is disabled" : "")}. The cluster's files are now in {directory}. "
+        call.Note($"This host has left the cluster{(isDisabled ? ", and ha.service is disabled" : "")}. This host's cluster files are now in {directory}. "
             + (IsRemoved() || !isListed
                 ? $"Delete any mention of {settings.Name} from cluster.conf before the next 'ha apply'."
                 : $"No other node confirmed the removal. If the cluster still exists, run 'ha node remove {settings.Name}' on one of its nodes."));

@@ -17,7 +17,7 @@ internal static class MembershipCommands
     /// <summary>Builds the <c>ha node add</c> command, which adds a learner and prints its join token.</summary>
     public static Command Add()
     {
-        var node = new Argument<string>("node") { Description = "The host name or NAME=ADDRESS of a new node, or the NAME of a member that needs a new join token" };
+        var node = new Argument<string>("node") { Description = "The host name or NAME=ADDRESS of a new node, or the NAME of a member that needs a new join token (the secret in its join command)" };
         var votes = new Option<int?>("--votes") { Description = "Set the node's quorum votes (default for a new node: 1)" };
         var witness = new Option<bool>("--witness") { Description = "Make the node a witness, which only votes. It runs no resources and is never fenced" };
         var command = new Command("add", "Add a node to the cluster and print its join command") { node, votes, witness };
@@ -47,7 +47,7 @@ internal static class MembershipCommands
             return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
                 ? $"Would remove {node}."
                 : $"Removed {node}. Delete any mention of it from cluster.conf before the next 'ha apply'. "
-                    + "If that host ever joined, its copy of the cluster key stays valid until you run 'ha cluster rotate-key'.");
+                    + "If the node's host ever joined, its copy of the cluster key stays valid until you run 'ha cluster rotate-key'.");
         });
     }
 
@@ -55,7 +55,7 @@ internal static class MembershipCommands
     /// gets a new ID, so the old host cannot rejoin.</summary>
     public static Command Replace()
     {
-        var text = new Argument<string>("node") { Description = "The NAME of the node, or NAME=ADDRESS if the new host has another address" };
+        var text = new Argument<string>("node") { Description = "The NAME of the node, or NAME=ADDRESS if the new host has a different address" };
         var command = new Command("replace", "Replace a stopped or fenced node with a new host, and print its join command") { text };
         return AdminRelay.Wrap(MemberSession.Run(command, async (session, parsed) =>
         {
@@ -85,7 +85,7 @@ internal static class MembershipCommands
                 one => one.Name == name && BooleanText.IsTrue(one.Attributes.EffectiveValue("standby"))))
             {
                 session.Call.Note($"Warning: {name} is drained (in standby), but its replacement host will not be. To keep resources off the new host, "
-                    + $"set 'nodes.{name}.attributes.standby = true' and run 'ha apply' before it joins.");
+                    + $"set 'nodes.{name}.attributes.standby = true' in cluster.conf and run 'ha apply' before the new host joins.");
             }
 
             var code = await Remove(session, name);
@@ -96,14 +96,14 @@ internal static class MembershipCommands
             }
 
             session.Call.Note($"Removed the old host of node {name}. Resources can move to the new host as soon as it joins. "
-                + "Before the new host joins, update its fence device and run 'ha apply', which also restores the node's attributes.");
+                + "Before the new host joins, point the node's fence device at it in cluster.conf and run 'ha apply', which also restores the node's attributes.");
             return await AddLearner(session, node, old.WantedVotes ?? old.Votes, wasWitness);
         }));
     }
 
     /// <summary>Builds the <c>ha node tokens</c> command, which lists the usable join tokens of this host.</summary>
     public static Command Tokens() => AdminRelay.Wrap(MemberSession.Run(
-        new Command("tokens", "List the unused join tokens that this node issued"),
+        new Command("tokens", "List the unused join tokens (secrets that let a host join the cluster) that this node issued"),
         (session, _) =>
         {
             var reply = new JoinTokensReply
@@ -127,7 +127,7 @@ internal static class MembershipCommands
     public static Command Revoke()
     {
         var name = Arguments.Name("node", "The node");
-        var command = new Command("revoke", "Revoke a node's join tokens, whichever node issued them") { name };
+        var command = new Command("revoke", "Revoke a node's join tokens (secrets that let its host join the cluster), whichever node issued them") { name };
         return AdminRelay.Wrap(MemberSession.Run(command, async (session, parsed) =>
         {
             var node = parsed.GetRequiredValue(name);
@@ -213,7 +213,7 @@ internal static class MembershipCommands
             return ClusterCommands.Unchanged(session.Call, session.NodeList, text);
         }
 
-        session.Call.Note($"{text} Its host has not joined yet. Nothing was changed.");
+        session.Call.Note($"{text} The join command has not been completed on its host yet. Nothing was changed.");
         return Invite(session, member.Name, isRepeat: true);
     }
 
@@ -262,7 +262,7 @@ internal static class MembershipCommands
             : new MemberDecision(null, $"{name} has been removed."));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would set the votes of {name} to {votes}."
-            : $"The quorum votes of {name} are being set to {votes}. An increase takes effect only while the node is online.");
+            : $"The quorum votes of {name} are being set to {votes}. If the node is offline, an increase takes effect once it is online.");
     }
 
     // Works without quorum too, because the invited node may be the one that is needed for it.

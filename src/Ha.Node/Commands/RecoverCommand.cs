@@ -19,7 +19,7 @@ internal static class RecoverCommand
     {
         var nodes = new Argument<string[]>("node")
         {
-            Description = "The names of all other nodes. They are removed from the cluster. Each must be powered off, or have ha and all its resources stopped",
+            Description = "The names of all other nodes. They are removed from the cluster. Each must be powered off, or run neither the ha daemon nor any cluster resource",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());
@@ -94,7 +94,7 @@ internal static class RecoverCommand
         {
             return call.Fail(
                 ExitCode.Refused, $"This node has no usable copy of the cluster state{(damage.Length > 0 ? $" ({damage})" : "")}. "
-                    + "Recover from another node, or run 'ha cluster restore' with a backup.");
+                    + "Run 'ha cluster recover' on another node instead, or run 'ha cluster restore' with a backup.");
         }
 
         var (recovered, members) = RecoveryRules.Recover(

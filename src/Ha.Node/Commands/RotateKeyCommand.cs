@@ -8,7 +8,7 @@ namespace Ha.Node.Commands;
 internal static class RotateKeyCommand
 {
     public static Command Create() => MemberSession.Run(
-        new Command("rotate-key", "Replace the cluster key on all nodes, without a restart or an outage"),
+        new Command("rotate-key", "Replace the cluster key (the shared key that authenticates the nodes) on all nodes, without a restart or an outage"),
         async (session, _) =>
         {
             var answers = await session.Ask(

@@ -31,7 +31,7 @@ internal static class SecretCommands
     }
 
     private static Option<string> State() =>
-        new("--state") { Description = "Access the secrets in this state directory directly, without the ha daemon; implies --local" };
+        new("--state") { Description = "Access the secrets directly in this ha state directory (such as /var/lib/ha), without the ha daemon; implies --local" };
 
     private static Command Change(Command command, bool isRemoval)
     {
@@ -40,7 +40,7 @@ internal static class SecretCommands
         name.CompletionSources.Clear();
         var (state, dryRun) = (State(), Arguments.DryRun());
         var local = new Option<bool>("--local") { Description = "Change the secret only on this node. A node-local value overrides the cluster-wide one" };
-        var all = new Option<bool>("--all-nodes") { Description = "Also override values that were set on individual nodes with --local" };
+        var all = new Option<bool>("--all-nodes") { Description = "Also replace or remove values that were set on individual nodes with --local" };
         command.Add(name);
         Array.ForEach<Option>([local, all, state, dryRun], command.Add);
         var yes = new Option<bool>("--yes", "-y") { Description = "Remove the secret even if the configuration uses it" };
@@ -109,7 +109,7 @@ internal static class SecretCommands
                 list() with { Changed = !request.IsDryRun && answers.Any(answer => answer.Changed), Nodes = answers },
                 ReplyJson.Default.SecretsReply, _ => "");
             call.Note(string.Join('\n', SecretText.Of(request, answers, hasDaemon: error is null).Concat(
-                failed.Select(id => $"{id} uses this secret and has failed before. To retry it, run 'ha cleanup {id}'."))));
+                failed.Select(id => $"{id} uses this secret and has failed before. To retry the resource, run 'ha cleanup {id}'."))));
             return answers.Any(answer => answer.State == HostAnswer.Failed) ? ExitCode.Failed : ExitCode.Ok;
         });
     }

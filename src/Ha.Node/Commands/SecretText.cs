@@ -23,7 +23,8 @@ internal static class SecretText
             : $"{(request.IsDryRun ? "Would store" : "Stored")} the secret {name} on {where}.";
         if (!hasDaemon && !request.IsLocal)
         {
-            yield return $"The other nodes are unchanged, because the ha daemon is stopped or is an older version. Repeat the command on each node, or run '{command} --all-nodes' when the daemon is running.";
+            yield return "The other nodes are unchanged, because this node's ha daemon is stopped or is an older version. "
+                + $"Repeat the command on each node, or run '{command} --all-nodes' when the daemon is running.";
         }
         else if (isLocal && !request.IsLocal && answers.Count == 1)
         {
@@ -32,7 +33,7 @@ internal static class SecretText
 
         if (!isLocal && Nodes(HostAnswer.KeptLocal) is { Length: > 0 } kept)
         {
-            yield return $"The secret is unchanged on {kept}, where a node-local value takes precedence. To override that value, run '{command} --all-nodes'.";
+            yield return $"The secret is unchanged on {kept}, where a node-local value takes precedence. To change the secret there too, run '{command} --all-nodes'.";
         }
 
         if (Nodes(HostAnswer.Unreachable) is { Length: > 0 } down)
@@ -42,7 +43,7 @@ internal static class SecretText
 
         if (Nodes(HostAnswer.Unsupported) is { Length: > 0 } old)
         {
-            yield return $"Repeat the command on {old}. Secrets are not copied to nodes that use corosync or an older version of ha.";
+            yield return $"Repeat the command on {old}. Secrets are not copied to nodes that communicate through corosync or run an older version of ha.";
         }
 
         foreach (var failed in answers.Where(answer => answer.State is HostAnswer.Failed or HostAnswer.NotMember))

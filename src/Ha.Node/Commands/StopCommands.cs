@@ -193,7 +193,7 @@ internal static class StopCommands
             return call.Fail(
                 ExitCode.NotAchieved,
                 $"All resources are stopped, but this node cannot stop ha on {string.Join(", ", nodes.Except(ready))}. Those nodes use corosync, run an older version of ha, or did not respond. "
-                    + $"Run 'systemctl stop ha' on {string.Join(", ", nodes)}. No resource moves or starts meanwhile.");
+                    + $"Run 'systemctl stop ha' on {string.Join(", ", nodes)}. No resource moves or starts while you stop the daemons.");
         }
 
         var answers = await session.Ask(

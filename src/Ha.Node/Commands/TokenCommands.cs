@@ -19,7 +19,7 @@ internal static class TokenCommands
         AdminRelay.Wrap(Add()), AdminRelay.Wrap(List()), AdminRelay.Wrap(Remove()),
     });
 
-    private static Option<string> State() => new("--state") { Description = "Use the tokens in this state directory of the ha daemon (default: the directory set in node.conf)" };
+    private static Option<string> State() => new("--state") { Description = "Use the tokens stored in the given directory (default: the ha daemon's state directory, as set in node.conf)" };
 
     private static Argument<string> Name(string description)
     {
@@ -66,7 +66,7 @@ internal static class TokenCommands
 
             if (token is null)
             {
-                return call.Fail(ExitCode.BadData, "Standard input contains no token. Run 'ha token add NAME --same < FILE'.");
+                return call.Fail(ExitCode.BadData, "Standard input contains no token. Run 'ha token add NAME --same < FILE', where FILE contains the token from the other node.");
             }
 
             var made = new WebToken(whose, wanted, WebTokenStore.HashOf(token), TimeProvider.System.GetUtcNow() + span);
@@ -94,7 +94,7 @@ internal static class TokenCommands
         if (!call.Json)
         {
             call.Note($"{made.Name} has the role {AccessRoles.Name(made.Role)} on this node until {made.Until:yyyy-MM-dd}. The token is not shown again. "
-                + $"To use it on another node, run 'ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same' there.");
+                + $"To use it on another node, run 'ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same' there, with the token on standard input.");
         }
 
         return ExitCode.Ok;

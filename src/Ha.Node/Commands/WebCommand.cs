@@ -57,7 +57,7 @@ internal static class WebCommand
             {
                 return call.Fail(
                     ExitCode.NoSuchObject,
-                    "This node has no certificate yet for the web UI. Set page.listen in node.conf and restart ha to create one.");
+                    "This node has no certificate yet for the web UI. To create one, set page.listen (the web UI's address) in node.conf and restart ha.");
             }
 
             call.Print(new WebReply { Fingerprint = found }, ReplyJson.Default.WebReply, reply => reply.Fingerprint + "\n");

@@ -35,7 +35,7 @@ internal static class EngineChoice
             Committed = () => MemberList.Of(node.View.Cib.Configuration),
             OnTokenUsed = (name, from) =>
             {
-                var text = $"sent the cluster key to {from}, which used the join token of node {name}";
+                var text = $"sent the cluster key to {from}, which used the join token that 'ha node add' created for node {name}";
                 log(LogLevel.InfoLevel, text);
 
                 // Committing the unchanged list records the event on every node.

@@ -15,7 +15,8 @@ namespace Ha.Node.Hosting;
 internal sealed class EngineFiles(string nodes, string key, Invitations invitations) : IEngineFiles
 {
     private const string NoCluster =
-        "This host is not in a cluster yet. Create one with 'ha cluster make NAME=ADDRESS ...', or join one with 'ha cluster join TOKEN'. To use corosync instead, remove the engine setting from node.conf.";
+        "This host is not in a cluster yet. Create one with 'ha cluster make NAME=ADDRESS ...', or join one with 'ha cluster join TOKEN' ('ha node add' prints the token). "
+        + "To use corosync instead of ha's built-in cluster communication, remove the 'engine' setting from node.conf.";
 
     /// <summary>Returns the committed member list, which decides whether a join token is still valid.</summary>
     public Func<MemberList?> Committed { get; init; } = static () => null;
@@ -51,7 +52,7 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
     {
         if (!File.Exists(key))
         {
-            error = $"{key} is missing. Copy it from another node, or rejoin by running 'ha node add NAME' on another node and 'ha cluster join TOKEN' on this one.";
+            error = $"The cluster key {key} is missing. Copy it from another node, or rejoin by running 'ha node add NAME' on another node and then, on this node, the join command that it prints.";
             return null;
         }
 

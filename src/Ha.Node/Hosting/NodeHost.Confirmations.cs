@@ -32,7 +32,7 @@ internal sealed partial class NodeHost
                 && !view.UnloggedFencing.Any(one => one.Target == name && one.State == FencingState.Succeeded))
             .ToList();
         return others.Count == 0 || NodeExplanations.SpareVotes(view) != 0 ? null
-            : $"Your confirmation that {node} is powered off is stored on this node, but to regain quorum you must also confirm this for {string.Join(", ", others)}. "
+            : $"Your confirmation that {node} is powered off is stored on this node, but to regain quorum you must also confirm the power-off of {string.Join(", ", others)}. "
                 + $"If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node.";
     }
 

@@ -86,7 +86,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
         var (directory, error) = _isClean && LeaveMachine.Remaining(node.View.Cib, settings.Name).Count == 0
             ? ClusterState.MoveAside(settings, "dissolved") : ("", "the ha daemon did not shut down cleanly");
         return error.Length == 0
-            ? $"The cluster is dissolved. This host's cluster key, node list and state are now in {directory}."
-            : $"Dissolving the cluster did not finish on this host: its cluster key, node list and state were not all moved to a backup directory ({error}). Run 'ha cluster leave' on this host.";
+            ? $"The cluster is dissolved (permanently stopped). This host's cluster key, node list and state are now in {directory}."
+            : $"'ha cluster dissolve' did not finish on this host. The cluster key, node list and state were not all moved to a backup directory ({error}). Run 'ha cluster leave' on this host.";
     }
 }

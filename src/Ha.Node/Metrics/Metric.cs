@@ -19,7 +19,7 @@ internal static class ClusterMetrics
         "ha.state", "Cluster state: 0 healthy, 1 degraded, 2 down (an enabled resource is not running), 3 unknown (this node cannot determine the state)");
 
     public static readonly Metric SpareNodes = new(
-        "ha.spare_nodes", "Number of other nodes that a resource could fail over to");
+        "ha.spare_nodes", "Number of nodes that a resource could fail over to, not counting its current node");
 
     public static readonly Metric Quorate = new("ha.quorate", "1 if this node has quorum");
     public static readonly Metric Votes = new("ha.votes", "Number of quorum votes, by the 'type' label: expected, present, or needed for quorum");
@@ -40,14 +40,14 @@ internal static class ClusterMetrics
     public static readonly Metric Failures = new("ha.resource.failures", "Number of failed resource operations", IsCounter: true);
 
     public static readonly Metric DatabaseLag = new("ha.database.lag", "Replication lag of a replica", "s");
-    public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the database server needs a restart, for example for changed settings to take effect");
+    public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the server of a database resource needs a restart, for example for changed settings to take effect");
     public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept on disk after a replica was rebuilt from the primary");
 
     public static readonly Metric BalancerServer = new(
         "ha.balancer.server_in", "1 if a load balancer sends new connections to this backend server, with the server's state as a label");
 
     public static readonly Metric Operations = new(
-        "ha.operations", "Number of resource operations (a monitor counts only when its result changes)", IsCounter: true);
+        "ha.operations", "Number of completed resource operations (a monitor counts only when its result changes)", IsCounter: true);
 
     public static readonly Metric TimeoutRatio = new(
         "ha.operation.timeout_ratio", "Duration of the last resource operation divided by its timeout; reported for one day after the operation");

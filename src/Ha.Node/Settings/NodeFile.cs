@@ -62,7 +62,7 @@ internal static class NodeFile
         new("log-level", "The log level: info or debug",
             "info", Kind.LogLevel,
             (settings, value) => settings with { Debug = value == "debug" }),
-        new("leave-timeout", "How long the ha daemon waits at shutdown for its resources to stop or move. The timer pauses while a resource operation is running",
+        new("leave-timeout", "How long the ha daemon waits at shutdown for this node's resources to stop or move. The timer pauses while a resource operation is running",
             "2m", Kind.Duration,
             (settings, value) => settings with { LeaveTimeout = DurationOf(value) }),
         new("akka", "Tuning of Akka.NET, a library inside the ha daemon. Normally left empty. The keys are those in the Akka.NET documentation, such as akka.actor.default-dispatcher.throughput",
@@ -74,7 +74,7 @@ internal static class NodeFile
         new("watchdog-timeout", "The watchdog timeout, at least 2s. A node that loses quorum has this long to stop its resources. If any still run then, the ha daemon stops feeding the watchdog, which resets the host",
             "10s", Kind.Duration,
             (settings, value) => settings with { WatchdogTimeout = DurationOf(value) }),
-        new("health.listen", "The address for load balancers' HTTP health checks, such as \"0.0.0.0:7631\"", "none", Kind.Listener,
+        new("health.listen", "The address on which this node answers HTTP health checks from load balancers, such as \"0.0.0.0:7631\"", "none", Kind.Listener,
             (settings, value) => settings with { HealthListen = value == "none" ? null : IPEndPoint.Parse(value) }),
         new("metrics.listen", "The address on which Prometheus can scrape /metrics without authentication, such as \"127.0.0.1:9664\"",
             "none", Kind.Listener,
@@ -97,7 +97,7 @@ internal static class NodeFile
         new("metrics.otlp-interval", "How often metrics are pushed, at least 1s",
             "1m", Kind.Interval,
             (settings, value) => settings with { Metrics = settings.Metrics with { Interval = DurationOf(value) } }),
-        new("page.listen", "The address on which this node serves the web UI over TLS, such as \"0.0.0.0:7630\". Users sign in with a token from 'ha token add'. 'ha web' does not need this setting",
+        new("page.listen", "The address on which this node serves the web UI over TLS, such as \"0.0.0.0:7630\". Users sign in with a token from 'ha token add'. 'ha web' (the UI on localhost) works without it",
             "none", Kind.Listener,
             (settings, value) => settings with
             {

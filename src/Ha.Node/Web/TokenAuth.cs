@@ -14,7 +14,7 @@ internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<
     public string Cookie => "__Host-ha";
 
     /// <inheritdoc/>
-    public string Help => "A valid token for this host is required. To create one, run 'ha token add NAME --role viewer' as root on the host that serves this web UI.";
+    public string Help => "A valid sign-in token is required. To create one, run 'ha token add NAME --role viewer' as root on the host that serves this web UI.";
 
     /// <inheritdoc/>
     // Accept any Host header: a host can have many names, and the browser checks the name against the certificate.
@@ -38,7 +38,7 @@ internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            warn($"Sign-in to the web UI is disabled because the tokens cannot be read: {e.Message}");
+            warn($"Sign-in to the web UI is disabled because the file with the sign-in tokens cannot be read: {e.Message}");
             return null;
         }
     }

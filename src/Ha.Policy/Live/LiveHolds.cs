@@ -270,7 +270,7 @@ internal sealed class LiveHolds
             if (endsAt > _run.Now && AttributeWaits.IsMissing(_run, resource, node, other))
             {
                 _run.Recheck(endsAt, "wait for a node attribute");
-                var text = $"its location depends on a node attribute that is not set yet, and starting {start.Resource.HistoryId} on {other.Name} may set the attribute";
+                var text = $"its location depends on a node attribute that is not set yet; {start.Resource.HistoryId} is starting on {other.Name} and might set that attribute";
                 holds.Add(new Hold(new Why(Cause.WaitsForAttribute, text), [start]));
             }
         }

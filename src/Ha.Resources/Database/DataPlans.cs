@@ -10,11 +10,11 @@ internal static class DataPlans
     /// <summary>Describes a directory with data of its own.</summary>
     /// <param name="contents">What the directory has, such as "the databases shop, blog".</param>
     public static string Filled(string directory, string contents) =>
-        $"{directory} has {contents}. If the other nodes are empty or have replicas of the same database, the cluster promotes the node with the newest "
-        + $"data. Otherwise the data in this directory stays untouched until you keep it with 'ha db adopt' or replace it with 'ha db reclone'";
+        $"{directory} has {contents}. If the other nodes have no data or have replicas of the same database, the cluster promotes the node with the newest "
+        + $"data. Otherwise the data in this directory stays untouched until you run 'ha db adopt' to make this node the primary, or 'ha db reclone' to replace the data with a copy of the primary's";
 
     /// <summary>Describes a directory with the data of a replica.</summary>
     public static string Replica(string directory, string source) =>
-        $"{directory} has a replica of {source}. If that node becomes the primary, this node keeps its data and continues to replicate. Otherwise "
+        $"{directory} has the data of a replica that replicates from {source}. If {source} becomes the primary, this node keeps its data and continues to replicate. Otherwise "
         + $"the data stays untouched until you run 'ha db reclone'";
 }

@@ -124,12 +124,12 @@ internal sealed partial class DatabaseInstance
         {
             _isRoleAssumed = found != ServerRole.Primary;
             observed = !_isRoleAssumed ? observed
-                : observed with { Failure = "this node was the last primary, but its database server was restarted as a replica, and has not been promoted again" };
+                : observed with { Failure = "this node was the most recent primary, but its database server was restarted as a replica, and has not been promoted again" };
         }
 
         if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
         {
-            var problem = SafeText.Of($"the resource agent can no longer log in to the database server, so a failover or a restart of ha can fail ({refusal}). "
+            var problem = SafeText.Of($"the resource agent can no longer log in to the database server, so a failover or a restart of the ha daemon can fail ({refusal}). "
                 + "Restore the agent's database account, or update the resource's credentials");
             observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
         }

@@ -88,8 +88,8 @@ internal sealed partial class DatabaseInstance : IDisposable
         _stopTimeout = limit > _stopTimeout ? limit : _stopTimeout;
         if (_server.Process.Find() && await Adapter.Probe(cancel) is not (ServerRole.Standby or null, ""))
         {
-            _server.Log("stopping the running server, because the resource must start as a replica. "
-                + "The running server is a primary, has another database's data, or was started outside the cluster");
+            _server.Log("stopping the database server that is already running, because the resource must start as a replica. "
+                + "That server either is a primary, has another database's data, or was started outside the cluster's control");
             if (await Adapter.Stop(limit / 2) == StopOutcome.Stuck)
             {
                 return (Failed, "a database server is already running on this node, and even SIGKILL did not stop it");
@@ -339,7 +339,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     // this one. It gets the usual time to respond.
     private async Task AttachSilent(bool isPrimary, CancellationToken cancel)
     {
-        _server.Log($"found a running server that does not respond. Based on its last known role, the cluster treats it as {(isPrimary ? "the primary" : "a replica")}");
+        _server.Log($"found a running database server that does not respond. Based on its last known role, the cluster treats it as {(isPrimary ? "the primary" : "a replica")}");
         Enter(isPrimary ? ServerRole.Primary : ServerRole.Standby);
         if (isPrimary)
         {

@@ -87,7 +87,7 @@ public static class DatabaseMachine
         server.OwnLog.Length == 0 || cluster.Record is null || cluster.IsLastPrimary
             || cluster.Accepted?.Node == cluster.Self ? server : server with
             {
-                Divergence = new Divergence("this node's server has run as a primary outside the cluster, so its data may have transactions that no other node has")
+                Divergence = new Divergence("this node's server has run as a primary outside the cluster's control, so its data may have transactions that no other node has")
                 {
                     HasOwnWrites = true,
                 },
@@ -128,7 +128,7 @@ public static class DatabaseMachine
         {
             return new DatabaseDecision(DatabaseAction.Wait)
             {
-                Failure = server.Phase == ServerPhase.Up ? "the primary was turned into a replica outside the cluster" : "",
+                Failure = server.Phase == ServerPhase.Up ? "the primary was turned into a replica, but not by the cluster" : "",
             };
         }
 

@@ -19,7 +19,7 @@ public static class PauseRules
             DatabaseAction.Clone => $"this node's data will be replaced with a copy of the primary's data {Later}",
             DatabaseAction.Seal or DatabaseAction.Kill =>
                 $"the server accepts writes although the cluster did not promote it, and will be made a replica {Later}. "
-                + $"To make its data the cluster's database instead, first stop the old primary and run 'ha db adopt {cluster.Resource} {cluster.Self}'",
+                + $"To keep this server's data and make it the primary instead, first stop the old primary and run 'ha db adopt {cluster.Resource} {cluster.Self}'",
             _ => "",
         };
 

@@ -59,7 +59,7 @@ internal static class PeerRelay
         {
             socket.Dispose();
             throw new IOException(e.SocketErrorCode is SocketError.AddressNotAvailable or SocketError.ConnectionRefused
-                ? $"no process is listening on {path}" : e.Message);
+                ? $"no process is listening on the database server's socket {path}" : e.Message);
         }
     }
 

@@ -84,7 +84,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{view.MissingData} on {cluster.Self}",
-                $"Start a node that has all of the data. To continue without the missing data, run '{cluster.AdoptCommand}'");
+                $"Start a node that has a complete copy of the database. To continue without the missing data, run '{cluster.AdoptCommand}'");
         }
 
         if (cluster.Record is not { } record)
@@ -96,7 +96,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database, not a copy of the cluster's")}",
-                $"Start a node that has the cluster's data. To make a node's current data the cluster's database instead, run '{cluster.AdoptCommand}'");
+                $"Start a node that has the database that the cluster served before. To serve a node's current data instead, run '{cluster.AdoptCommand}'");
         }
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
@@ -202,8 +202,8 @@ public static class PromotionChecks
         return awaited.Count > 0
             ? new PromotionAnswer.No($"{Names(awaited)} may have newer data than {own.Node}", $"Start the resource on {Names(awaited)}. {orAccept}")
             : new PromotionAnswer.Yes(own.Trust == DataTrust.Partial
-                ? "all servers have restarted, and this node was the last primary. Writes from the last second before the restart may be lost"
-                : "this node was the last primary, and no standby that responded has newer data")
+                ? "all database servers have restarted, and this node was the last primary. Writes from the last second before the restart may be lost"
+                : "this node was the last primary, and no standby that reported its replication position has newer data")
             {
                 Unchecked = Others(cluster).Where(node => !HasReported(cluster, node)).ToValueList(),
             };
@@ -253,7 +253,7 @@ public static class PromotionChecks
             var missing = record.SyncStandbys.Append(record.Primary).Distinct(StringComparer.Ordinal)
                 .Where(node => !voters.Exists(report => report.Node == node)).ToList();
             var advice = missing.TrueForAll(cluster.Members.Contains)
-                ? $"On at least one of the nodes {Names(missing)}, make sure that the database server runs, has its data and is not in maintenance mode"
+                ? $"On at least one of the nodes {Names(missing)}, make sure that the database server runs and still has its data, and that the resource is not in maintenance mode"
                 : $"Start at least one of the nodes {Names(missing)}";
             return new PromotionAnswer.No(
                 $"an acknowledged transaction may exist only on {Names(missing)}", $"{advice}. {orAccept}");
@@ -286,7 +286,7 @@ public static class PromotionChecks
                 $"commits did not wait for a standby. The changes that the last primary {record.Primary} wrote after position "
                 + $"{(own > record.Reached ? own : record.Reached)} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
-                $"{view.Own.Node} lacks at least {behind} bytes that {record.Primary} had, which exceeds max_loss ({bound})",
+                $"{view.Own.Node} lacks at least {behind} bytes that {record.Primary} had, more than the resource parameter max_loss allows a failover to lose ({bound} bytes)",
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
     }
 
@@ -332,7 +332,7 @@ public static class PromotionChecks
             return own.SystemId == 0
                 ? new PromotionAnswer.No($"{own.Node} has no data, but {Names(foreign)} has data", "Wait for a node that has data to be promoted")
                 : new PromotionAnswer.No(
-                    $"{own.Node} and {Names(foreign)} have different databases",
+                    $"{own.Node} and {Names(foreign)} have different databases, not copies of the same one",
                     $"To choose the database that the cluster will serve, run '{cluster.AdoptCommand}'");
         }
 

@@ -184,8 +184,8 @@ public static class ReadinessRules
     {
         if (server.MissingData.Length > 0)
         {
-            return $"{server.MissingData}, so this node is not promoted. If the data's file system is not mounted, drain the node, then mount the file system. "
-                + $"Otherwise run '{cluster.RecloneCommand}'";
+            return $"{server.MissingData}, so this node is not promoted. If the data's file system is not mounted, drain the node (put it in standby), then mount the file system. "
+                + $"Otherwise copy the primary's data to this node with '{cluster.RecloneCommand}'";
         }
 
         if (server.Problem.Length > 0 || cluster is not { Record: { } record, IsPrimaryUp: true, IsLastPrimary: false })

@@ -55,7 +55,7 @@ public static class RepairRules
         var rewinds = cause.CanRewind && !history.HasRewound;
         if (policy.Rejoin == RejoinPolicy.None || (policy.Rejoin == RejoinPolicy.Rewind && !rewinds))
         {
-            return DatabaseMachine.Hold($"{reason}. The agent does not replace this node's data with the primary's automatically, because the resource parameter 'rejoin' is not set to clone", cluster);
+            return DatabaseMachine.Hold($"{reason}. The agent does not replace this node's data with the primary's automatically, because the resource parameter 'rejoin' is not set to 'clone' (full copy)", cluster);
         }
 
         if (rewinds)
@@ -66,7 +66,7 @@ public static class RepairRules
 
         return !cause.IsRoutine
             && (history.Recloned.Count >= MaxAttempts || history.Recloned.Any(earlier => IsSame(earlier, reason)))
-                ? DatabaseMachine.Hold($"{reason}. Copying the primary's data did not fix this problem, so correct the cause before you copy the data again", cluster)
+                ? DatabaseMachine.Hold($"{reason}. Copying the primary's data did not fix this problem earlier, so correct the cause before you copy the data again", cluster)
                 : Copy(state, cluster, server, now) with { Cause = state.IsRecloning ? null : cause };
     }
 

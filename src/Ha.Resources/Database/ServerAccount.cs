@@ -122,7 +122,7 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
             if (Libc.geteuid() != 0 || !FileStatus.IsRootControlled(Path.GetDirectoryName(path)!))
             {
                 throw new IOException(
-                    $"{path} does not exist, and {Name} may not create it. Run 'install -d -o {Name} -m 700 {path}'");
+                    $"{path} does not exist, and the user {Name} has no permission to create it. Run 'install -d -o {Name} -m 700 {path}'");
             }
 
             Directory.CreateDirectory(path, mode);

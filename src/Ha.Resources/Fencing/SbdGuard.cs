@@ -20,7 +20,7 @@ internal sealed class SbdGuard(IResourceAgents agents, IHostReader host, Func<Co
         request.Action is OperationName.Start or OperationName.Promote or OperationName.MigrateFrom
         && !request.Agent.IsFencing
         && Problem(FencingDevices.SbdDevicesFor(configuration(), request.Node)) is { Length: > 0 } problem
-            ? Task.FromResult(AgentResult.NotRun(1, $"this node may not start or promote resources: fence_sbd would be unable to reset it, because {problem}"))
+            ? Task.FromResult(AgentResult.NotRun(1, $"this node is not allowed to start or promote resources: fence_sbd would be unable to reset the node, because {problem}"))
             : agents.Run(request, cancel);
 
     /// <summary>Returns why one of the devices could not reset this host, or an empty string if all could.</summary>

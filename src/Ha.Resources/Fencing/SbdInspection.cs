@@ -57,7 +57,7 @@ internal static class SbdInspection
         {
             yield return new HostFinding(
                 "HA2179", $"{problem}, so this node cannot be fenced and starts no resources",
-                "list the disks in SBD_DEVICE in /etc/default/sbd or /etc/sysconfig/sbd, then run 'systemctl enable sbd' and reboot");
+                "add the disks to SBD_DEVICE in /etc/default/sbd or /etc/sysconfig/sbd, then run 'systemctl enable sbd' and reboot");
         }
 
         if (daemon?.HasWatchdog(host) is false)
@@ -84,7 +84,7 @@ internal static class SbdInspection
         if (power > 0 && power <= wait)
         {
             yield return new HostFinding(
-                "HA2191", $"power_timeout is {power} s, so the fence agent gives up before the msgwait of {wait} s on {disk} has passed",
+                "HA2191", $"the fence device's power_timeout is {power} s, so the fence agent gives up before the msgwait of {wait} s on {disk} has passed",
                 $"write params.power_timeout = {needed}");
         }
 

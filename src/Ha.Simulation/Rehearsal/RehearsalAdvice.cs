@@ -66,7 +66,7 @@ public static class RehearsalAdvice
                 && attempts.All(attempt => attempt.Any(device => UsesAddressOf(subject, device, host))))
             {
                 yield return new Advice(
-                    "fencing-on-target", host, $"The fence device {own[0].Id} connects to {host}'s own address, so the device is unreachable when {host} fails",
+                    "fencing-on-target", host, $"The fence device {own[0].Id} connects to {host}'s own address (not to a BMC or PDU), so the device is unreachable when {host} fails",
                     "Use a fence device that does not run on the node itself");
             }
             else if (attempts[0].FirstOrDefault(device => attempts.All(attempt =>
@@ -218,7 +218,7 @@ public static class RehearsalAdvice
             yield return new Advice(
                 "stop-timeout-dominates", resource.Id,
                 $"The stop timeout of {resource.Id} is {resource.StopTimeout.TotalSeconds:0} s. If a stop hangs, fencing and failover are delayed by that long",
-                "Reduce the stop timeout to 1.5 times the longest stop that you have measured");
+                "Reduce the stop timeout to 1.5 times the longest time that you have seen the resource take to stop");
         }
 
         if (subject.DetectionTime > s_longDetection)

@@ -117,13 +117,13 @@ public sealed record RehearsalSchedule(
         RehearsalFault.LoseNode when Length > TimeSpan.Zero =>
             $"{Nodes[0]} loses all power for {Length.TotalSeconds:0} s",
         RehearsalFault.LoseNode => $"{Nodes[0]} loses all power",
-        RehearsalFault.LoseTwo => $"{Nodes[0]} loses all power, followed by {Nodes[^1]} {Gap.TotalSeconds:0} s later",
+        RehearsalFault.LoseTwo => $"{Nodes[0]} loses all power, and {Gap.TotalSeconds:0} s later so does {Nodes[^1]}",
         RehearsalFault.Split => $"a network partition separates {string.Join(", ", Nodes)} from the other nodes for {Length.TotalSeconds:0} s",
         RehearsalFault.SlowFencing => $"{Nodes[0]} crashes, and fencing takes almost its full timeout",
         RehearsalFault.FencingDeviceDead => $"fence device {Device} stops responding, and then one of its target nodes crashes",
         RehearsalFault.AgentHangs => $"the {Action} operation of {Resource} hangs"
             + (Length > TimeSpan.Zero ? $" for {Length.TotalSeconds:0} s" : "")
-            + (Action == "monitor" ? "" : " after the resource fails"),
+            + (Action == "monitor" ? "" : " during the recovery from a failure of that resource"),
         RehearsalFault.ResourceDies => $"{Resource} crashes",
         RehearsalFault.RollingRestart => "each node in turn is drained, rebooted and undrained",
         RehearsalFault.NodeCrashes => $"{Nodes[0]} crashes",

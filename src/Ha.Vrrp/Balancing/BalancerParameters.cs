@@ -12,7 +12,7 @@ internal static class BalancerParameters
     public static AgentMetadata Metadata { get; } = new()
     {
         Agent = BalancerReport.Agent,
-        ShortDescription = "A load balancer that uses nftables. Define it in the 'balancers' section of the configuration, which creates this resource",
+        ShortDescription = "A load balancer that uses nftables. Define it in the 'balancers' section of the configuration. The cluster creates one resource for each entry in that section",
         Parameters = BalancerSchema.Balancer.Keys.Select(key => new AgentParameter
         {
             Name = NameOf(key.Name),
@@ -65,7 +65,7 @@ internal static class BalancerParameters
             if ((key.Kind == ValueKind.Object ? HoconDocument.ParseText(text).Root : HoconWriter.Text(text))
                 is not { } value)
             {
-                return (null, $"the parameter {NameOf(key.Name)} is not valid HOCON; define the balancer in the balancers section instead");
+                return (null, $"the parameter {NameOf(key.Name)} is not valid HOCON (the syntax of cluster.conf); define the balancer in the balancers section instead");
             }
 
             fields.Add((key.Name, value));

@@ -125,7 +125,7 @@ internal static class BalancerReader
         if (balancer.Servers.IsEmpty == (balancer.ServersOf.Length == 0))
         {
             scope.Diagnostics.Error(
-                "HA2180", scope.Place, $"{scope.Path} must have either servers or servers-of, but not both",
+                "HA2180", scope.Place, $"{scope.Path} must have either servers or servers-of, but not both. 'servers' lists the backend servers, and 'servers-of' names a resource whose nodes are the backend servers",
                 "write servers { a { address = 192.0.2.21 } }");
         }
 
@@ -136,12 +136,12 @@ internal static class BalancerReader
 
         if (balancer.Fallback is not null && balancer.Servers.Any(server => server.Name == Balancer.FallbackName))
         {
-            Refuse(scope, "servers", $"{scope.Path} has a fallback server and a server named {Balancer.FallbackName}, but that name is reserved for the fallback server", "rename the backend server");
+            Refuse(scope, "servers", $"{scope.Path} has a server named {Balancer.FallbackName}, but that name is reserved for the fallback server that its setting 'fallback' defines", "rename the backend server");
         }
 
         if (balancer is { Forward: Forwarding.Direct, Listen.Port: > 0 } && balancer.Port != balancer.Listen.Port)
         {
-            Refuse(scope, "port", $"{scope.Path} uses direct routing, which cannot change the port", "remove the setting 'port', or set forward to nat or full-nat");
+            Refuse(scope, "port", $"{scope.Path} uses direct routing, which cannot change the port", "remove the setting 'port', or set 'forward' to nat or full-nat");
         }
     }
 
@@ -176,7 +176,7 @@ internal static class BalancerReader
             : target.Equals(balancer.Listen) ? ("is the balancer's own listen address and port", "use the backend server's own address")
             : balancer.Forward == Forwarding.Direct && target.Port != balancer.Listen.Port
                 && target.Port != balancer.Port
-                ? ("has a port that differs from the balancer's listen port, but direct routing cannot change the port", "remove the port, or set forward to nat or full-nat")
+                ? ("has a port that differs from the balancer's listen port, but direct routing cannot change the port", "remove the port, or set 'forward' to nat or full-nat")
             : balancer.Forward != Forwarding.Direct && IPAddress.IsLoopback(target.Address)
                 ? ("is a loopback address, to which the kernel does not forward client connections", "use an address of a network interface")
             : !targets.Add(target) ? ("is listed twice", "list the server only once; to send it more connections, raise its weight")
@@ -212,7 +212,7 @@ internal static class BalancerReader
 
         if (!command.IsEmpty && check.Http is not null)
         {
-            Refuse(scope, "command", $"{scope.Path} has both http and command", "remove either 'http' or 'command' from the check");
+            Refuse(scope, "command", $"{scope.Path} has both http and command, but a health check can use only one of these settings", "remove either 'http' or 'command' from the check");
         }
         else if (!command.IsEmpty && (!command[0].StartsWith('/') || command.Any(word => word.Contains('\0'))))
         {
@@ -232,7 +232,7 @@ internal static class BalancerReader
         {
             if (host.Length > 0 || isTls || !statuses.IsEmpty)
             {
-                Refuse(scope, "http", $"{scope.Path} sets tls, host or status, which apply only to an HTTP check", "add http = \"/\"");
+                Refuse(scope, "http", $"{scope.Path} sets 'tls', 'host' or 'status', which apply only to an HTTP check", "add http = \"/\"");
             }
 
             return null;

@@ -18,10 +18,10 @@ internal static class BalancerSchema
         Of("persistence", ValueKind.Duration, "0", "Keep sending a client to the same backend server for this long after its last new connection, up to 1d; 0 disables persistence"),
         Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every load balancer host selects the same one"),
         Of("fallback", ValueKind.Text, "", "Backend server to use while no other one is available, as ADDRESS or ADDRESS:PORT; it has no health check"),
-        Of("stop-delay", ValueKind.Duration, "2s", "Delay between the end of new connections to a node and the stop of the 'servers-of' resource on that node, so that open requests can finish; up to 30s"),
+        Of("stop-delay", ValueKind.Duration, "2s", "How long to delay stopping the 'servers-of' resource on a node while that node gets no new connections, so that open requests can finish; up to 30s"),
     ]);
 
-    public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A server of a load balancer",
+    public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A backend server of a load balancer",
     [
         Of("address", ValueKind.Text, "", "The server's address, as ADDRESS or ADDRESS:PORT; required"),
         Of("weight", ValueKind.Integer, "1", "The server's share of new connections, 0 to 65535; with 0 it gets none"),
@@ -35,7 +35,8 @@ internal static class BalancerSchema
         Of("tls", ValueKind.Boolean, "false", "Use HTTPS for an HTTP health check; the certificate is not verified"),
         Of("host", ValueKind.Text, "", "Host header and TLS server name of an HTTP health check; by default the server's address"),
         Of("status", ValueKind.List, "", "Status codes that mean success in an HTTP health check, such as [200, 300-399]; by default 200-299"),
-        Of("command", ValueKind.List, "", "Script and its arguments, run without a shell; it gets HA_BALANCER, HA_SERVER, HA_SERVER_ADDRESS and HA_SERVER_PORT, and exit status 0 means success"),
+        Of("command", ValueKind.List, "",
+            "Script and its arguments, run without a shell; exit status 0 means success. It gets the environment variables HA_BALANCER, HA_SERVER, HA_SERVER_ADDRESS and HA_SERVER_PORT"),
         Of("user", ValueKind.Text, "", "Account that runs the script, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
         Of("address", ValueKind.Text, "", "Address that the health check connects to, if it differs from the backend server's address"),
         Of("port", ValueKind.Integer, "", "Port that the health check connects to, if it differs from the backend server's port"),

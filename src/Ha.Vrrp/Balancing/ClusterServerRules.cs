@@ -30,7 +30,7 @@ internal static class ClusterServerRules
             var known = previous.FirstOrDefault(one => one.Server.Name == node.Name && one.Server.Target is not null);
             var (state, reason) = StateOn(cib.Status.Find(node.Name), parts, balancer.ServersOf)
                 ?? (IsNeverProbed(cib, node.Name, parts)
-                    ? (ServerState.Stopped, $"{balancer.ServersOf} is assumed to be stopped on this node, because resource-discovery in a location constraint disables its probe")
+                    ? (ServerState.Stopped, $"{balancer.ServersOf} is assumed to be stopped on the server's node, because resource-discovery in a location constraint disables its probe")
                     : (known?.State ?? ServerState.In, known?.Reason ?? ""));
             var status = new ServerStatus(new Server(node.Name, target, 1, balancer.Check), state, reason);
             servers.Add(target is null && state == ServerState.In
@@ -107,14 +107,14 @@ internal static class ClusterServerRules
             if (last is not null && !IsServing(last))
             {
                 var isClean = last.Interval == TimeSpan.Zero && ActivityChecks.After(last) == Activity.Stopped;
-                return (ServerState.Stopped, $"{part} {(isClean ? "is not running" : "has failed")} on this node");
+                return (ServerState.Stopped, $"{part} {(isClean ? "is not running" : "has failed")} on the server's node");
             }
 
             (isKnown, isStopping) = (isKnown && last is not null, isStopping || IsPending(OperationName.Stop));
         }
 
         return parts.Count == 0 ? (ServerState.Stopped, $"there is no resource {resource}")
-            : isStopping ? (ServerState.Stopping, $"the cluster is stopping {resource} on this node")
+            : isStopping ? (ServerState.Stopping, $"the cluster is stopping {resource} on the server's node")
             : isKnown ? (ServerState.In, "") : null;
     }
 

@@ -88,7 +88,7 @@ public sealed class AddressSightings(VrrpAddress? address)
         _claims[shown] = claim;
         return news switch
         {
-            ClaimChange.First => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: is at {mac} (learned from {how})")],
+            ClaimChange.First => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: held by the host with MAC address {mac} (learned from {how})")],
             ClaimChange.Moved => [new Sighting(
                 now, "moved", $"{shown}", mac, string.Create(
                     CultureInfo.InvariantCulture,

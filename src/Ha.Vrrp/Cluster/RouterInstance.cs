@@ -98,12 +98,12 @@ internal sealed class RouterInstance : IDisposable
         {
             if (!_facts.IsFencingEnabled)
             {
-                return (OcfExit.Failed, "the router's parameter class = fenced requires fencing, but fencing is disabled in the cluster");
+                return (OcfExit.Failed, "the router's parameter class = fenced (only the promoted node may become master) requires fencing, but fencing is disabled in the cluster");
             }
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "only the scheduler may promote a router with class = fenced, and the CIB does not show that the scheduler ordered this promotion");
+                return (OcfExit.Failed, "the router's parameter class = fenced lets it become master only when the scheduler promotes it, but the CIB does not show that the scheduler ordered this promotion");
             }
         }
 

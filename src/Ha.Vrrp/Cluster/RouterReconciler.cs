@@ -66,7 +66,7 @@ internal sealed class RouterReconciler(
     public RouterOrder BeginGrant(ClusterRouter router, ulong grantNumber)
     {
         (_grantNumber, _renewedAt) = (grantNumber, Now);
-        log($"The cluster promoted the router on this node, so the router is allowed to become VRRP master (promotion ID {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
+        log($"The cluster promoted the router on this node, so the router is allowed to become VRRP master (internal sequence number of this promotion: {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
         return new RouterOrder(RouterOrderKind.Grant, GrantNumber: grantNumber, Length: router.GrantLength);
     }
 

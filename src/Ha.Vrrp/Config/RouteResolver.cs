@@ -37,7 +37,7 @@ internal sealed class RouteResolver
             var (rule, problem) = RuleText.Read(text.Text);
             if (rule is null)
             {
-                errors.Add($"{text.Origin}: the rule '{SafeText.Of(text.Text)}' is invalid: {SafeText.Of(problem)}");
+                errors.Add($"{text.Origin}: the routing policy rule '{SafeText.Of(text.Text)}' is invalid: {SafeText.Of(problem)}");
                 continue;
             }
 

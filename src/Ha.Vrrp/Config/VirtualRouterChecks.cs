@@ -81,7 +81,7 @@ public static class VirtualRouterChecks
         if (router.Class == "fenced" && (!configuration.IsFencingEnabled || !hasDevice))
         {
             diagnostics.Error(
-                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced requires fencing, because the addresses of an "
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the parameter class = fenced (only the promoted node may become master) requires fencing, because the addresses of an "
                 + "unreachable node can fail over only after that node has been fenced",
                 "configure fence devices for all nodes, or set the router's parameter 'class' to free (any node may become master) or bound (only a node that runs a given resource)");
         }
@@ -89,7 +89,7 @@ public static class VirtualRouterChecks
         if (router.Class == "fenced" && configuration.Property("no-quorum-policy") is "ignore" or "freeze")
         {
             diagnostics.Error(
-                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': class = fenced cannot be used with a no-quorum-policy that keeps "
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the parameter class = fenced (only the promoted node may become master) cannot be used with a no-quorum-policy that keeps "
                 + "resources running without quorum", "set no-quorum-policy = stop");
         }
     }

@@ -46,7 +46,7 @@ public static class VirtualRouterParameters
             Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto matches the peer routers", "auto", "auto", "rfc9568", "rfc5798"),
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
-            Select("without_quorum", "With class = free, whether the active node keeps the virtual IPs (keep) or releases them (yield) when it loses quorum", "keep", "keep", "yield"),
+            Select("without_quorum", "With class = free, whether an active node that loses quorum keeps the virtual IPs (keep) or releases them (yield)", "keep", "keep", "yield"),
             new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long the promoted node stays VRRP master after its ha daemon hangs or exits, 1s to 120s" },
             new AgentParameter
             {
@@ -181,13 +181,14 @@ public static class VirtualRouterParameters
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
             from.AddError(
-                "bound_to", "bound_to cannot be used with class = free", "set class = bound, so that only a node that runs the bound_to resource can become master, or list that resource in track_resources");
+                "bound_to", "bound_to cannot be used with class = free (any node may become master)",
+                "set class = bound, so that only a node that runs the bound_to resource can become master, or list that resource in track_resources");
         }
 
         if (router.HasForeignPeers && router.Class != "free")
         {
             from.AddError(
-                "foreign", $"routers outside the cluster are supported only with class = free, but the class is {router.Class}",
+                "foreign", $"routers outside the cluster are supported only with class = free (any node may become master), but the parameter 'class' is {router.Class}",
                 "remove the parameter 'foreign', or set class = free");
         }
 

@@ -45,8 +45,8 @@ public static class VrrpConfigResolver
         {
             var known = section.Routers.SelectMany(router => router.Members).Select(member => member.Node)
                 .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
-            errors.Add($"this host ('{node}') is not a member of any virtual router; the members are "
-                + $"{string.Join(", ", known)}; use --name to run as one of these members");
+            errors.Add($"this host ('{node}') is not a member of any virtual router; the hosts listed under 'members' are "
+                + $"{string.Join(", ", known)}; use the option --name to run as one of these hosts");
         }
 
         CheckDuplicateVrids(routers, errors);
@@ -181,7 +181,7 @@ public static class VrrpConfigResolver
         if (router.IsUnicast && settings.IsIpv6 && member.Address.Length == 0
             && settings.Addresses.Any(address => address.IsPreferred))
         {
-            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address', because the "
+            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' (that host's own IP address), because the "
                 + "transport is unicast and a virtual IP with preferred_lft could otherwise become the source of advertisements");
         }
     }
@@ -283,7 +283,7 @@ public static class VrrpConfigResolver
             }
             else
             {
-                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address', because the "
+                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' (that host's own IP address), because the "
                     + "transport is unicast");
             }
         }
@@ -311,7 +311,7 @@ public static class VrrpConfigResolver
             // used.
             if (router.IsUnicast && (router.Peers.IsEmpty || router.Members.Count > 1))
             {
-                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address', because the "
+                errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' (that host's own IP address), because the "
                     + "transport is unicast");
             }
 

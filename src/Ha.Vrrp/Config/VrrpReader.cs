@@ -141,7 +141,7 @@ public static class VrrpReader
         {
             scope.Diagnostics.Error(
                 "HA2003", scope.Place, $"{scope.Path} must have exactly one of the settings command, interface, process, file, tcp, http",
-                "for a track script, set command = [/path, argument]");
+                "for a track script, list the program and its arguments, such as command = [/usr/local/bin/check-web, --quiet]");
         }
         else if (!check.Command.IsEmpty && !check.Command[0].StartsWith('/'))
         {
@@ -254,7 +254,7 @@ public static class VrrpReader
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            ReportError(scope, "password", $"{scope.Path} has a password, which VRRP version 3 does not support", "set version = 2, or replace 'password' with the setting 'key'");
+            ReportError(scope, "password", $"{scope.Path} has a password, which VRRP version 3 does not support", "set version = 2, or replace 'password' with the setting 'key' (a shared key that signs advertisements)");
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > MaxPassword)
         {

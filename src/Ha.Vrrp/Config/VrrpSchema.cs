@@ -11,9 +11,9 @@ public static class VrrpSchema
     [
         Of("checks", ValueKind.Object, "", "Health checks (track scripts, interfaces, processes, files, ports and URLs), by ID"),
         Of("routers", ValueKind.Object, "", "Virtual routers, by ID"),
-        Of("sync-groups", ValueKind.Object, "", "Groups of routers that fail over together, by ID"),
+        Of("sync-groups", ValueKind.Object, "", "Sync groups (virtual routers that fail over together), by ID"),
         Of("alerts", ValueKind.Object, "", "Where to send an alert when a router changes its role"),
-        Of("script-user", ValueKind.Text, "", "Account for track and notify scripts, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
+        Of("script-user", ValueKind.Text, "", "Account for track and notify scripts, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (the script must then be writable only by root)"),
     ]);
 
     /// <summary>The schema of a check (track script, interface, process or file).</summary>
@@ -33,7 +33,7 @@ public static class VrrpSchema
         Of("fall", ValueKind.Integer, "1", "Number of consecutive failures after which the check fails"),
         new("on-fail", ValueKind.Word, "fault", "Whether a failed check puts the router in the fault state", ["fault", "nothing"]),
         Of("weight", ValueKind.Integer, "",
-            "Amount by which the check changes the priority, instead of causing the fault state, -253 to 253; a negative weight applies while the check fails, a positive one while it passes"),
+            "Amount (-253 to 253) by which the check changes the priority, instead of causing the fault state; a negative weight applies while the check fails, a positive one while it passes"),
         Of("reverse", ValueKind.Boolean, "false", "Invert the result of the check"),
     ]);
 
@@ -56,19 +56,19 @@ public static class VrrpSchema
         Of("virtual-mac-prefix", ValueKind.Boolean, "false", "With virtual-mac, add each virtual IP with its prefix length, which adds a route to its subnet; needed if the interface has no address in that subnet"),
         Of("accept", ValueKind.Boolean, "true", "Accept packets addressed to the virtual IPs; set to false on a router that only forwards; the address owner (priority 255) always accepts them"),
         new("transport", ValueKind.Word, "multicast", "Whether advertisements are sent by multicast, or by unicast to each peer", ["multicast", "unicast"]),
-        Of("peers", ValueKind.List, "", "With unicast, the addresses of peer routers that are not listed in members"),
+        Of("peers", ValueKind.List, "", "With unicast, the addresses of peer routers that are not listed under the key 'members'"),
         Of("min-ttl", ValueKind.Integer, "0", "With unicast, the minimum TTL of received advertisements; 255 allows only peers on the same link"),
         new("checksum", ValueKind.Word, "auto", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto matches the peer routers", ["auto", "rfc9568", "rfc5798"]),
         Of("password", ValueKind.Text, "", "VRRP version 2 password, at most 8 characters; sent in plain text, so it protects only against misconfiguration"),
-        Of("key", ValueKind.Text, "", "Shared key that signs advertisements, at least 16 characters; only routers that run ha support it"),
+        Of("key", ValueKind.Text, "", "Shared key that signs advertisements, at least 16 characters; only routers that run ha support signed advertisements"),
         new("key-mode", ValueKind.Word, "enforce",
             "How the shared key is used. receive: only verify signed advertisements; permissive: also sign outgoing advertisements; enforce: also drop unsigned advertisements", ["receive", "permissive", "enforce"]),
         Of("members", ValueKind.Object, "", "Settings for each node, as members.NODE { priority = ... }; required"),
         Of("track", ValueKind.Object, "", "Checks and interfaces that the router tracks"),
         Of("garp", ValueKind.Object, "", "Gratuitous ARP and unsolicited neighbor advertisement settings"),
-        Of("notify", ValueKind.List, "", "Script to run on each role change, with the router, old role, new role and priority as arguments; each run of the script waits for the previous run"),
+        Of("notify", ValueKind.List, "", "Script to run on each role change, with the router's name, old role, new role and priority as arguments; each run of the script waits for the previous run"),
         new("notify-form", ValueKind.Word, "ha",
-            "Argument format of the notify script; with the value keepalived, the arguments are the word INSTANCE, the router's ID, the state (MASTER, BACKUP, FAULT or STOP) and the priority", ["ha", "keepalived"]),
+            "Argument format of the notify script; with the value keepalived, the arguments are the word INSTANCE, the router's name, the state (MASTER, BACKUP, FAULT or STOP) and the priority", ["ha", "keepalived"]),
         Of("notify-active", ValueKind.List, "", "Script to run when the router becomes active; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-backup", ValueKind.List, "", "Script to run when the router becomes backup; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-fault", ValueKind.List, "", "Script to run when the router enters the fault state; gets no added arguments, and runs before the general 'notify' script"),
@@ -105,7 +105,7 @@ public static class VrrpSchema
     /// <summary>The schema of a sync group.</summary>
     public static SchemaSection SyncGroup { get; } =
         new("vrrp.sync-groups.ID", "A group of routers that fail over together",
-        [Of("routers", ValueKind.List, "", "IDs of the routers in the group; required")]);
+        [Of("routers", ValueKind.List, "", "IDs of the routers in the group (their names under 'routers', not their VRIDs); required")]);
 
     /// <summary>The schema of the alerts for role changes.</summary>
     public static SchemaSection Alerts { get; } = new("vrrp.alerts", "Where to send an alert when a router changes its role",

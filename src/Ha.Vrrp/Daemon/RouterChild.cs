@@ -138,7 +138,7 @@ internal sealed class RouterChild : IRouterProcess
         {
             if (_time.GetElapsedTime(began) > s_leaseTimeout)
             {
-                return "the VRRP process exited, but one of its addresses is still configured on this host";
+                return "the VRRP process exited, but one of its virtual IP addresses is still configured on this host";
             }
 
             await Task.Delay(s_beginInterval, _time);

@@ -396,7 +396,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
         VirtualRouterNote.ActiveBesideGrant => "another host also advertises as VRRP master, although the cluster promoted the router on this node",
         VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; "
-            + "check whether this node has quorum, runs the resource in the router's bound_to parameter (if set), and is promoted (if the router has class = fenced)",
+            + "check whether this node has quorum, runs the resource named in the router's bound_to parameter (if set), and has the router's promoted instance (if the router has the parameter class = fenced)",
         VirtualRouterNote.OldGrant => "ignored an outdated request from the cluster to promote this router; the cluster has since revoked that promotion or sent a newer one, or the promotion has expired",
         VirtualRouterNote.PriorityChanged => "this router's priority changed, because the result of a tracked check changed",
         VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",

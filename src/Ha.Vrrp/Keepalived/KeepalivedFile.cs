@@ -110,7 +110,7 @@ internal sealed class KeepalivedFile(
         foreach (var same in Checks.Where(check => check.Source is not null).GroupBy(check => check.Source!)
             .Where(same => !same.Any(check => Tracked.Contains(check.Name))))
         {
-            Note(same.Key, $"{same.Key.Value} was skipped, because no router tracks it");
+            Note(same.Key, $"{same.Key.Value} was skipped, because no vrrp_instance or sync group tracks it");
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class KeepalivedFile(
         }
         else if (statement.Name.StartsWith("lvs_sync_daemon", StringComparison.Ordinal))
         {
-            Lose(statement, "was skipped, so IPVS connections are no longer synchronized, and NAT connections end at a failover; remove it");
+            Lose(statement, "was skipped, so IPVS connections are no longer synchronized, and NAT connections end at a failover; remove this setting");
         }
         else if (KeepalivedImport.IsMinor(statement.Name))
         {

@@ -203,7 +203,7 @@ public static class KeepalivedImport
                     break;
                 case "enable_script_security":
                     file.HasScriptSecurity = true;
-                    file.Note(statement, "is always in effect, because ha runs a script as root only if no other user can modify the script");
+                    file.Note(statement, "is always in effect: even without this setting, ha runs a script as root only if no other user can modify the script");
                     break;
                 case "notify_fifo" or "vrrp_notify_fifo":
                     file.Fifo = statement.Value;

@@ -56,7 +56,7 @@ internal sealed class KeepalivedInstance
         };
         if (hasIpv6 && version?.Value == "2")
         {
-            file.Note(version, "was changed to 3, because VRRP version 2 does not support IPv6; set version 3 on the other routers too");
+            file.Note(version, "was changed to 3, because VRRP version 2 does not support IPv6; set version 3 on the other hosts of this vrrp_instance too");
         }
 
         // As in keepalived, an instance with state MASTER ignores nopreempt and preempt_delay.
@@ -123,7 +123,7 @@ internal sealed class KeepalivedInstance
                 break;
             case "down_timer_adverts" when statement.Value == "1":
                 Add("down-after", HoconWriter.Text("2"));
-                _file.Lose(statement, "was changed to 2, because with 1 a single lost advertisement would make two routers active");
+                _file.Lose(statement, "was changed to 2, because with a value of 1, a single lost advertisement would make two routers active");
                 break;
             case "down_timer_adverts":
                 Add("down-after", _file.Number(statement, statement.Value, 2, 255));
@@ -323,7 +323,7 @@ internal sealed class KeepalivedInstance
         {
             if (number > least.Min())
             {
-                _file.Lose(peer, $"now uses min_ttl {least.Min()}, because ha applies the lowest min_ttl to all peers of a router");
+                _file.Lose(peer, $"was imported with min_ttl {least.Min()}, because ha applies the lowest min_ttl to all peers of a router");
             }
 
             if (peer.Words.Contains("max_ttl") && !peer.Words.Contains("255"))

@@ -37,13 +37,13 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (_entries.Exists(entry => entry.Key == key))
         {
-            file.Lose(statement, "was skipped, because a router can have only one script for each role; write one script that calls this script and the one that was imported");
+            file.Lose(statement, "was skipped, because a router can have only one script for each role, and already has one for this role; write one script that calls both");
             return;
         }
 
         if (_entries.Count > 0 && user != _user)
         {
-            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "the default account for scripts (setting script-user)")}, because all notify scripts of a router use one account");
+            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "the default account for scripts (setting script-user)")}, because ha runs all notify scripts of a router as the user of the first one");
         }
         else
         {
@@ -52,7 +52,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (key == "notify" && kind == "GROUP")
         {
-            file.Lose(statement, "script now gets the arguments INSTANCE and the first router's name, instead of GROUP and the group's name");
+            file.Lose(statement, "script now gets the arguments INSTANCE and the name of the group's first vrrp_instance, instead of GROUP and the group's name");
         }
 
         _entries.Add((key, KeepalivedFile.Texts(KeepalivedFile.Command(statement.Value))));

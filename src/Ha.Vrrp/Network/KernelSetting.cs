@@ -45,12 +45,12 @@ public static class RequiredSysctls
         settings.AddRange(isIpv6
             ?
             [
-                new(v6 + "addr_gen_mode", "1", "all members share the virtual MAC, so the kernel must not generate an IPv6 link-local address from that MAC"),
+                new(v6 + "addr_gen_mode", "1", "all hosts of the virtual router share the virtual MAC, so the kernel must not generate an IPv6 link-local address from that MAC"),
                 new(v6 + "accept_dad", "0", "duplicate address detection must not reject an address that fails over"),
                 new(v6 + "dad_transmits", "0", "duplicate address detection must not reject an address that fails over"),
                 new(v6 + "accept_ra", "0", "the virtual MAC device must not configure itself from router advertisements"),
                 new(v6 + "autoconf", "0", "the virtual MAC device must not configure itself from router advertisements"),
-                new(v6 + "router_solicitations", "0", "a backup router must not send from the virtual MAC"),
+                new(v6 + "router_solicitations", "0", "a backup router must not send router solicitations from the virtual MAC"),
                 new(v6 + "forwarding", isRouter ? "1" : "0", "the router flag in neighbor advertisements must show whether this host forwards packets"),
             ]
             : [new(v6 + "disable_ipv6", "1", "an IPv4 virtual MAC device must not send IPv6 packets")]);

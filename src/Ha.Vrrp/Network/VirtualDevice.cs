@@ -46,7 +46,7 @@ internal static class VirtualDevice
         if (device is null)
         {
             throw new LinkException(
-                $"Cannot create the virtual MAC device {name} for '{settings.Id}' on {parent.Name}: {(error == 0 ? "the new device was not found" : Marshal.GetPInvokeErrorMessage(error))}.");
+                $"Cannot create the virtual MAC device {name} for router '{settings.Id}' on {parent.Name}: {(error == 0 ? "the new device was not found" : Marshal.GetPInvokeErrorMessage(error))}.");
         }
 
         _ = kernel.Apply(

@@ -10,7 +10,7 @@ internal static class DiscardText
         VrrpDiscard.Length => "it is truncated",
         VrrpDiscard.Version => "its VRRP version differs from this router's",
         VrrpDiscard.Type => "its message type is unknown",
-        VrrpDiscard.Vrid => "no router on this interface has the advertisement's VRID",
+        VrrpDiscard.Vrid => "none of this host's virtual routers on this interface has the advertisement's VRID",
         VrrpDiscard.Ttl => "its TTL is outside the allowed range, as when a packet was routed from another network",
         VrrpDiscard.Checksum => "its checksum is wrong",
         VrrpDiscard.AuthType => "its authentication type differs from this router's",

@@ -67,7 +67,7 @@ public sealed class EventCommandTests : IAsyncLifetime
         var (code, text, error) = await CommandLine.Run(_node, "events");
         Assert.Equal(0, code);
         Assert.Contains("b is new", text, StringComparison.Ordinal);
-        Assert.Equal("Older events are not available: disk I/O error\n", error);
+        Assert.Equal("This list may lack older events: disk I/O error\n", error);
     }
 
     private static PastEvent Kept(

@@ -154,7 +154,7 @@ public sealed class SafeApplyTests : IAsyncLifetime
         Assert.Matches("(?m)^- resources.c ", (await Run("restore", path, "--dry-run")).Out);
         _node.Become(_node.View.Cib, new Ha.Actors.Replication.EpochState.Inactive("forming", IsQuorate: true, TimeSpan.Zero));
         var (_, _, error) = await Run("rollback", "1", "--dry-run");
-        Assert.Contains("may therefore start, stop or fence more than this preview shows", error, StringComparison.Ordinal);
+        Assert.Contains("may therefore start or stop more resources, or fence more nodes, than this preview shows", error, StringComparison.Ordinal);
     }
 
     private Task<(int Code, string Out, string Error)> Run(params string[] words) => CommandLine.Run(_node, words);

@@ -24,7 +24,7 @@ public sealed class BuiltInCallsTests : IDisposable
         Assert.Equal(
             "Timeout monitor timed out after 0.1 s: the resource agent is hung; check for an unresponsive disk or mount", await Run("a", "monitor"));
         Assert.Equal(
-            "Timeout stop timed out after 0.1 s: an earlier operation of this resource is still hung; check for an unresponsive disk or mount",
+            "Timeout stop timed out after 0.1 s: it could not begin, because an earlier operation of this resource is still hung; check for an unresponsive disk or mount",
             await Run("a", "stop"));
         Assert.Equal("Done", await Run("b", "stop", TimeSpan.FromMinutes(1)));
         Assert.Equal(["monitor a", "stop b"], agent.Begun);

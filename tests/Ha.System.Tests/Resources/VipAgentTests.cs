@@ -194,7 +194,7 @@ public sealed class VipAgentTests
         // Another node's: that one is not here, and must not come here.
         var other = await Run(agent, "start", "ip=10.66.0.4");
         Assert.Equal(6, other.ExitCode);
-        Assert.Contains("the cluster communication address of a node", other.ExitReason, StringComparison.Ordinal);
+        Assert.Contains("the address that a node uses for cluster communication", other.ExitReason, StringComparison.Ordinal);
         Assert.Equal("", await Ip("addr show to 10.66.0.4"));
 
         // The host's own: its only one on an interface, or one that the cluster speaks from.

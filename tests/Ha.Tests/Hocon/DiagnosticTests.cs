@@ -24,7 +24,7 @@ public sealed class DiagnosticTests
     [InlineData(
         "opts = rw,noatime\nx = 1",
         "1:11 'noatime' has no value: expected '=' or '{' after the key",
-        "if the preceding comma is part of a value, put that whole value in quotes")]
+        "the preceding comma starts a new key; if that comma is part of a value, put the whole value in quotes")]
     [InlineData("é😀 = a:b", "1:7 unquoted text may not contain ':'", "put the text in quotes: \"a:b\"")]
     [InlineData(
         "a = 1\n\tb = ${x.y}",

@@ -81,7 +81,7 @@ public sealed class ClusterFileTests
     [InlineData(
         "resources.vip.op.monitor { interval = 10 }",
         "1:39 HA2011 resources.vip.op.monitor.interval has the invalid value '10': a duration needs a unit; write 10s for seconds "
-        + "(Pacemaker's default) or 10ms for milliseconds (HOCON's default)")]
+        + "(Pacemaker's default unit) or 10ms for milliseconds (HOCON's default unit)")]
     [InlineData(
         "resources.vip.meta { migration-treshold = 3 }",
         "1:22 HA2009 unknown key migration-treshold in resources.vip.meta; did you mean migration-threshold?")]
@@ -108,7 +108,7 @@ public sealed class ClusterFileTests
         "1:22 HA2022 group 'g': there is no resource 'wbe'; did you mean web?")]
     [InlineData(
         "groups { g { members = [vip] }, h { members = [vip] } }",
-        "1:47 HA2023 'vip' is already in 'g', so it cannot also be in 'h'; keep the resource in only one group or clone")]
+        "1:47 HA2023 resource 'vip' is already in 'g', so it cannot also be in group 'h'; keep the resource in only one group or clone")]
     [InlineData("groups.g { members = [] }", "1:22 HA2021 group 'g' has no members; list the ids of the group's resources, as in members = [first, second]")]
     [InlineData("groups.vip { members = [web] }", "1:12 HA2030 the id 'vip' is used twice; give one of the two definitions a different id")]
     [InlineData("clones.c { of = nothing }", "1:17 HA2022 clone 'c': there is no resource or group 'nothing'")]

@@ -58,7 +58,7 @@ public sealed class NodeFileTests
     [InlineData("history-database = \"/var/db\"", "node.conf:1:20", "is not a database URL", "postgresql://USER@HOST/DATABASE")]
     [InlineData("history-database = \"mysql://ha@db/x\"", "node.conf:1:20", "is not a database URL", "mariadb://USER@HOST/DATABASE")]
     [InlineData("history-database = \"postgresql://ha:pw@db/x\"", "node.conf:1:20", "must not contain a password", "ha secret set NAME")]
-    [InlineData("history-database = \"postgresql://ha@db/x?a=b\"", "node.conf:1:20", "has the unsupported query '?a=b'", "verify-full")]
+    [InlineData("history-database = \"postgresql://ha@db/x?a=b\"", "node.conf:1:20", "has the unsupported URL query string '?a=b'", "verify-full")]
     [InlineData("history-password = hunter2", "node.conf:1:20", "must be a reference to a secret", "secret://NAME")]
     [InlineData("engine = heartbeat", "node.conf:1:10", "'engine' is 'heartbeat'", "auto, embedded or corosync")]
     [InlineData("log-level = loud", "node.conf:1:13", "'log-level' is 'loud'", "info or debug")]

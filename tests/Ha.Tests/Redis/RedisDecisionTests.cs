@@ -34,7 +34,7 @@ public sealed class RedisDecisionTests
     // After all servers have restarted, only the last primary continues from its disk, and only with its own data.
     [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:100 7", "", "no the server on n1 has restarted, and n2")]
     [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?", "", "no n3 may have newer data")]
-    [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?", "n3", "yes all servers have restarted")]
+    [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?", "n3", "yes all database servers have restarted")]
     [InlineData("n1 0:0 0", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n1 has no data")]
     [InlineData("n1 2:0 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n2 has newer data")]
     [InlineData("n1 1:500 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n2 has newer data")]

@@ -33,7 +33,7 @@ public sealed class UnitAdviceTests
         + "backup.path starts backup.service when a file changes, outside the cluster's control. "
         + "Run 'systemctl disable --now backup.path' on every node")]
     [InlineData("postgresql disabled; empty; part postgresql@15-main.service; part postgresql@13-old.service",
-        "postgresql.service runs no process of its own, so it stays active even if its services fail. Use the unit that "
+        "postgresql.service runs no process of its own, so it stays active even if the services that it starts fail. Use the unit that "
         + "runs the service instead: systemd:postgresql@13-old, systemd:postgresql@15-main")]
     public void Each_thing_to_change_is_a_sentence(string situation, string expected)
     {

@@ -17,7 +17,7 @@ public sealed class HostileSimulationTests : IDisposable
     [InlineData("tag", "cib.xml:1:1052673: a start tag is longer than 1048576 bytes")]
     [InlineData("entity", "cib.xml:1:1: a document type declaration (DTD) is not allowed in a CIB")]
     [InlineData("cut", "cib.xml:1:")]
-    [InlineData("cluster", "cib.xml:1:1: the document is a <cluster>, not a <cib>")]
+    [InlineData("cluster", "cib.xml:1:1: the root element is <cluster>, not a <cib>")]
     public async Task What_cannot_be_read_is_one_error_with_its_place(string kind, string expected)
     {
         var (code, output, error) = await Simulate(kind switch

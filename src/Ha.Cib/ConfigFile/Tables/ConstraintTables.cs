@@ -33,7 +33,7 @@ internal static class ConstraintTables
             .Key("kind", new WordForm(s_kinds, "kind"), "How strictly the set's members are ordered among themselves: Mandatory, Optional or Serialize",
                 one => one.Kind, (one, kind) => one with { Kind = kind })
             .Key("ordering", new WordForm(["group", "listed"], "ordering"),
-                "In a colocation constraint, whether each member of the set is placed with the previous member (value 'group') or with the next member (value 'listed')",
+                "In a colocation constraint, whether each member of the set depends on the previous member, as in a resource group (value 'group'), or on the next member (value 'listed')",
                 one => one.Ordering, (one, ordering) => one with { Ordering = ordering }, "group", before: "action");
 
     private static readonly SetsForm s_sets = new(ResourceSet);
@@ -42,7 +42,7 @@ internal static class ConstraintTables
         "location", "rsc_location", "Constraints that place resources on nodes or ban them from nodes",
         (id, at) => new LocationConstraint { Id = id, Origin = at },
         new ElementTable<LocationConstraint>("constraints.location.ID", "Makes a resource prefer or avoid a node")
-            .Key("rsc", new TargetForm("name the constraint's resource with rsc = NAME", "rsc-pattern"), "The id of the resource or tag",
+            .Key("rsc", new TargetForm("set rsc to the resource that the constraint applies to", "rsc-pattern"), "The id of the resource or tag",
                 one => one.Resource, (one, name) => one with { Resource = name })
             .Key("rsc-pattern", s_text, "Instead of rsc, a regular expression that matches resource ids. A leading ! inverts the match",
                 one => one.ResourcePattern, (one, pattern) => one with { ResourcePattern = pattern })
@@ -53,7 +53,7 @@ internal static class ConstraintTables
             .Key("role", s_role, "Apply the constraint only to this role of the resource, such as Promoted",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
-                "Whether to probe the resource on the node. 'never' applies only with a negative score. 'exclusive' restricts the resource, and its probes, to the nodes marked 'exclusive' in its location constraints",
+                "Whether to probe the resource on the node. 'never' is ignored if the score is 0 or more. 'exclusive' restricts the resource, and its probes, to the nodes marked 'exclusive' in its location constraints",
                 one => one.ResourceDiscovery, (one, word) => one with { ResourceDiscovery = word }, "always")
             .SchemaOnly("rule", "Instead of node, a rule that gives a score to the nodes that match it", ValueKind.Object)
             .Key("rules", new RulesForm("rule", "rule"), "Instead of a single node, a list of rules, each of which gives a score to the nodes that match it",

@@ -71,7 +71,8 @@ internal static class RuleTables
 
     /// <summary>The keys of a resource expression, which matches a resource's agent.</summary>
     public static ElementTable<ResourceExpression> AgentTest { get; } =
-        new ElementTable<ResourceExpression>("expressions[] with class, provider or type", "A rule condition that matches resources by their agent, for use in rsc-defaults-sets and op-defaults-sets")
+        new ElementTable<ResourceExpression>("expressions[] with class, provider or type",
+                "A rule condition that matches resources by their agent, for use in resource defaults (rsc-defaults-sets) and operation defaults (op-defaults-sets)")
             .SchemaOnly("id", "An optional id")
             .Key("class", s_text, "The agent's class, such as ocf or systemd", one => one.Class, (one, name) => one with { Class = name })
             .Key("provider", s_text, "The agent's OCF provider, such as heartbeat",
@@ -80,7 +81,7 @@ internal static class RuleTables
 
     /// <summary>The keys of an operation expression.</summary>
     public static ElementTable<OperationExpression> OperationTest { get; } =
-        new ElementTable<OperationExpression>("expressions[] with name", "A rule condition that matches operations by name and interval, for use in op-defaults-sets")
+        new ElementTable<OperationExpression>("expressions[] with name", "A rule condition that matches operations by name and interval, for use in operation defaults (op-defaults-sets)")
             .SchemaOnly("id", "An optional id")
             .Key("name", new RequiredForm("set the key 'name' to the operation to match, such as start or monitor"), "The operation's action, such as start or monitor",
                 one => one.Name, (one, name) => one with { Name = name ?? "" })

@@ -121,7 +121,7 @@ public static class CibImport
             if (!areNumbers)
             {
                 notes.Add("HA4102", node.Origin,
-                    $"node '{node.Name}' was given the id {nodes.Count + 1} because the CIB's node IDs are not usable as numbers; change this id in the imported file to the node's ID in nodes.conf or corosync.conf");
+                    $"node '{node.Name}' was given the id {nodes.Count + 1} because not all node IDs in the CIB are positive integers; in the imported file, use the node's ID from ha's nodes.conf or corosync.conf");
             }
 
             nodes.Add(node with
@@ -173,7 +173,7 @@ public static class CibImport
             if (missing.Count > 0 && missing.Count < level.Devices.Count)
             {
                 notes.Add("HA4104", level.Origin,
-                    $"fencing level '{level.Id}' {(hasComplete ? "is not imported" : "cannot work")}, because it needs the missing device {missing[0]}");
+                    $"fencing level '{level.Id}' {(hasComplete ? "is not imported" : "cannot work")}, because its device {missing[0]} is not among the imported fence devices");
             }
 
             if (missing.Count == level.Devices.Count

@@ -127,7 +127,7 @@ internal static class ImportedResources
         foreach (var device in members.Where(member => member.IsFencingDevice))
         {
             notes.Add("HA4113", device.Origin,
-                $"fence device '{device.Id}' was moved out of '{owner.Id}' into the fencing section");
+                $"fence device '{device.Id}' was moved out of '{owner.Id}' into the fencing section of the imported file");
         }
     }
 
@@ -153,7 +153,7 @@ internal static class ImportedResources
         if (written.FindFirst(SupportChecks.GuestNode) is { } guest)
         {
             notes.Add("HA4127", guest.Origin,
-                $"'{resource.Id}' no longer provides the guest node {guest.Value}, because guest nodes are not supported",
+                $"the guest node {guest.Value} of resource '{resource.Id}' is not imported, because guest nodes are not supported",
                 SupportChecks.InsteadOfRemoteNodes);
             written = written.Select(set => set with
             {

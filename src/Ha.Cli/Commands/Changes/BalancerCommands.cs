@@ -19,7 +19,7 @@ internal static class BalancerCommands
 
     private static Command Drain(string verb, string description, string? value)
     {
-        var (balancer, server) = (Arguments.Name("balancer", "The load balancer"), Arguments.Name("server", "The backend server's name, or a node name if the backends are the nodes that run a resource (servers-of)"));
+        var (balancer, server) = (Arguments.Name("balancer", "The load balancer"), Arguments.Name("server", "The backend server's name, or a node name if the balancer uses nodes as backends (its servers-of setting)"));
         var flags = new ChangeFlags();
         var command = new Command(verb, description) { balancer, server };
         flags.AddTo(command);

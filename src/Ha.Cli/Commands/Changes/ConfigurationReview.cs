@@ -38,7 +38,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
 
         if (!state.Active || cib.Status.Nodes.Any(node => node is { IsMember: true, Join: "pending" }))
         {
-            warnings.Add("A node is still joining, or the cluster is waiting for quorum or fencing. The cluster may therefore start, stop or fence more than this preview shows.");
+            warnings.Add("A node is still joining, or the cluster is waiting for quorum or fencing. The cluster may therefore start or stop more resources, or fence more nodes, than this preview shows.");
         }
 
         if (FeasibilityView.WhyNotStartedAgain(cib, set, now) is { } unfenced)

@@ -12,12 +12,12 @@ internal static class DatabaseCommands
 {
     public static void AddTo(RootCommand root) => root.Add(new Command("db", "Manage the servers of a PostgreSQL, MariaDB or Redis resource")
     {
-        Request(DatabaseNames.RecloneRequest, "Rebuild a replica from the primary. Its old data is kept in a separate directory"),
+        Request(DatabaseNames.RecloneRequest, "Rebuild a replica from the primary. The replica's old data is kept in a separate directory"),
         Request(DatabaseNames.PurgeRequest, "Delete the old data that was kept on a node when its replica was rebuilt"),
         RollingRestart.Make(),
         AcceptLoss("accept-loss", "Accept data loss: promote the available server with the most recent data, even if it lacks committed transactions", null),
         AcceptLoss(
-            "adopt", "Make the database on a given node the primary with its current data, for example after you restored a backup on that node",
+            "adopt", "Promote the database server on a given node with the data that it has now, for example after you restored a backup on that node",
             Arguments.Name("node", "The node whose database becomes the primary")),
         Mark(),
     });
@@ -81,7 +81,7 @@ internal static class DatabaseCommands
             var isPurge = request == DatabaseNames.PurgeRequest;
             if (isPurge && database.Published(node, DatabaseNames.Request) == DatabaseNames.RecloneRequest)
             {
-                call.Note($"The replica on {node} is about to be rebuilt ('ha db reclone'), which keeps a copy of its current data. To delete that copy too, run this command again after the rebuild.");
+                call.Note($"The replica on {node} is about to be rebuilt ('ha db reclone'), which keeps a copy of its current data. To delete that copy too, run 'ha db purge' again after the rebuild.");
             }
 
             // A replica whose server does not start is banned from its node. The agent can re-clone it only after a
@@ -129,7 +129,7 @@ internal static class DatabaseCommands
             if (database.Primary is not null || (database.Record is null && node is null))
             {
                 return call.Fail(ExitCode.Refused, database.Primary is { } primary
-                    ? $"{database.Id} has a primary on {primary}. This command is only for a database without a primary. To replace the primary's data, run 'ha stop {database.CloneId}' first."
+                    ? $"{database.Id} has a primary on {primary}. This command is only for a database without a primary. To replace the primary's data, for example with a backup, run 'ha stop {database.CloneId}' first."
                     : $"{database.Id} has never had a primary. Run 'ha db adopt {database.Id} NODE', where NODE is the node whose data the first primary should use.");
             }
 

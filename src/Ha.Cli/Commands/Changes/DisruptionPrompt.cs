@@ -27,7 +27,7 @@ internal static class DisruptionPrompt
         {
             if (TimeProvider.System.GetElapsedTime(began).TotalSeconds >= PolicyEngine.DaemonGraceSeconds)
             {
-                return $"This command would get {node} fenced, because ha is not running there. Run 'systemctl start ha' on that host first, or add --yes.";
+                return $"This command would get {node} fenced, because ha is not running there. Run 'systemctl start ha' on that host first, or add --yes to proceed anyway.";
             }
 
             await Task.Delay(s_pollInterval, TimeProvider.System, cancel);
@@ -79,7 +79,7 @@ internal static class DisruptionPrompt
             .SelectMany(ResourceTree.Of).FirstOrDefault(one => ResourceTree.Of(one).Any(part => part.Id == name)
                 && BooleanText.IsTrue(one.Meta.EffectiveValue("maintenance")));
         return holder is null ? null
-            : holder.Id == name ? $"{name} stays in maintenance mode, because the configuration file sets 'maintenance' for it."
+            : holder.Id == name ? $"{name} stays in maintenance mode, because the configuration file sets 'maintenance' for it. To end maintenance mode, remove that setting and run 'ha apply'."
             : $"{name} stays in maintenance mode, because it is part of {holder.Id}. To end that, run 'ha resume {holder.Id}'.";
     }
 

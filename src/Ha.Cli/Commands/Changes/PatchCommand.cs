@@ -33,8 +33,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained. Put -- before it", Arity = ArgumentArity.ZeroOrMore };
         var reboot = new Option<bool>("--reboot") { Description = "Reboot the host while it is drained, after the given command (if any) has succeeded" };
-        var unlock = new Option<bool>("--unlock") { Description = "Release the cluster-wide lock that a failed or interrupted 'ha node patch' left behind, so that the command can run on other nodes" };
-        var within = Arguments.DurationOption("--within", "Time limit from the start of the drain until the cluster is healthy again. After that, 'ha node patch' counts as failed (default: 1h)");
+        var unlock = new Option<bool>("--unlock") { Description = "Release the cluster-wide lock that a failed or interrupted 'ha node patch' left behind, so that other nodes can be patched" };
+        var within = Arguments.DurationOption("--within", "Time limit from the start of the drain until the cluster is healthy again. If the limit is exceeded, 'ha node patch' counts as failed (default: 1h)");
         var dryRun = Arguments.DryRun();
         var command = new Command("patch", "Drain this node, run a command such as a package upgrade, and undrain the node. Only one node at a time can run 'ha node patch'")
         {
@@ -253,7 +253,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the command given to 'ha node patch' on {Self}") : null)
-            ? null : "'ha node patch' could not record its progress: the cluster did not accept the update, or the command's cluster-wide lock was released in the meantime";
+            ? null : "'ha node patch' could not record its progress: the cluster did not accept the update, or the cluster-wide patch lock was released in the meantime";
     }
 
     private async Task<int> WaitForRelease()

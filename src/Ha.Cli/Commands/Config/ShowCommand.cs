@@ -44,7 +44,7 @@ internal static class ShowCommand
         var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
         if (cib.SourceText.Length == 0)
         {
-            call.Note("This output was generated from the cluster's configuration, because the applied file is not stored or only admins may read it. Secrets are shown only to admins.");
+            call.Note("This is the cluster's configuration without the comments and layout of the applied file, because that file is not stored or only admins may read it. Secrets are shown only to admins.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {
@@ -62,7 +62,7 @@ internal static class ShowCommand
             var dropIns = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(output))!, "conf.d");
             if (Directory.Exists(dropIns) && Directory.EnumerateFiles(dropIns, "*.conf", new EnumerationOptions()).Any())
             {
-                call.Note($"Warning: The files in {dropIns} were not updated, but 'ha apply' also reads them. Run 'ha diff' to check that they agree with the cluster.");
+                call.Note($"Warning: This command does not update the files in {dropIns}, which 'ha apply' reads together with {output}. Run 'ha diff' to check that those files agree with the cluster.");
             }
             else
             {

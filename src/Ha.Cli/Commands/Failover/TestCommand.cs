@@ -38,11 +38,11 @@ internal sealed class TestCommand(CommandRoot root)
     private readonly Option<int> _readers = Clients("--readers", "The number of concurrent database clients that read rows", s_default.Readers, 0);
     private readonly Option<string> _pause = Arguments.DurationOption("--pause", "Pause this long between requests (default: 1ms for a database, otherwise 50ms)");
     private readonly Option<string> _attempt = Arguments.DurationOption("--attempt", "Count a request as failed after this long (default: 1s)");
-    private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait this long for the service to recover (default: 60s)");
+    private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait at most this long for the service to recover (default: 60s)");
     private readonly Option<string> _run = new("--run") { Description = "Run this shell command during the test to cause the failover", HelpName = "COMMAND" };
     private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Start the --run command after this long (default: a third of --for)");
     private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test this long after the --run command exits");
-    private readonly Option<bool> _keep = new("--keep") { Description = "Do not drop the table ha_test_failover at the end of the test" };
+    private readonly Option<bool> _keep = new("--keep") { Description = "Keep the table that the test writes to (ha_test_failover), instead of dropping it at the end" };
 
     // This is a property, not a field, so that the agents are loaded only when this command runs and not on every start
     // of ha. The first kind is the default.
@@ -123,7 +123,7 @@ internal sealed class TestCommand(CommandRoot root)
 
         if (ServiceProbe.TargetOf(kind, host, parsed.GetValue(_port)) is not { } target)
         {
-            return call.Fail(ExitCode.Usage, "Specify a URL such as http://10.0.0.100/, or a host with --kind tcp and a --port from 1 to 65535.");
+            return call.Fail(ExitCode.Usage, "Specify a URL such as http://10.0.0.100/. To test a TCP service, specify a host and add '--kind tcp --port PORT', where PORT is from 1 to 65535.");
         }
 
         var interval = TimeSpan.FromMilliseconds(

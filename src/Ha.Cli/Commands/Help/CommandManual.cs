@@ -25,13 +25,13 @@ internal static class CommandManual
     [
         ("0", "Success"),
         ("1", "The command failed"),
-        ("10", "There are differences ('ha diff', or 'ha apply --dry-run --exit-code')"),
+        ("10", "The file differs from the cluster's active configuration ('ha diff', or 'ha apply --dry-run --exit-code')"),
         ("20", "The cluster is degraded ('ha status --exit-code'), or the failure simulation found a risk in the configuration, such as a node that cannot be fenced ('ha rehearse --exit-code')"),
         ("21", "A resource is down ('ha status --exit-code')"),
         ("22", "The change was accepted, but a resource did not reach the requested state"),
         ("64", "The command line is invalid"),
         ("65", "An input file is unreadable or invalid"),
-        ("69", "The ha daemon, or the service under test, is not reachable"),
+        ("69", "The ha daemon, or the service that 'ha test failover' tests, is not reachable"),
         ("77", "Permission denied"),
         ("78", "The configuration has errors"),
         ("102", "The connection to the ha daemon was lost"),
@@ -39,7 +39,7 @@ internal static class CommandManual
         ("105", "The resource, node or other object does not exist"),
         ("106", "This node has no quorum"),
         ("107", "The command was refused, because it is unsafe or was not confirmed"),
-        ("108", "The object to be created already exists in the CIB"),
+        ("108", "The object to be created already exists in the CIB (only from the Pacemaker-compatible cibadmin)"),
         ("113", "The scheduler predicts that the requested state cannot be reached, so the change was not submitted"),
         ("114", "The cluster has quorum, but no coordinator (DC) yet"),
         ("124", "The wait timed out. The change may still take effect"),
@@ -65,8 +65,8 @@ internal static class CommandManual
             """,
             ("Create a cluster of two nodes", "ha cluster make n1=10.0.0.11 n2=10.0.0.12"),
             ("Join the second host to the cluster, with the token that 'ha cluster make' printed", "ha cluster join TOKEN"),
-            ("Stop all resources and all nodes, as before a planned power outage", "ha cluster stop"),
-            ("Replace the cluster key", "ha cluster rotate-key")),
+            ("Stop all resources and then the ha daemon on every node, for example before a planned power outage", "ha cluster stop"),
+            ("Replace the cluster key, with which the nodes authenticate each other", "ha cluster rotate-key")),
         new("init", Setup, """
             Writes a commented cluster.conf with this cluster's node names, and lists the steps that remain. It does not
             change the cluster. An existing file is saved as cluster.conf.old1, or with the next free number.
@@ -181,7 +181,7 @@ internal static class CommandManual
             ("Put n1 in maintenance mode", "ha node maintenance n1"),
             ("Add a node", "ha node add n3=10.0.0.13"),
             ("Add a witness, a host that votes for quorum but runs no resources", "ha node add w=10.0.0.19 --witness"),
-            ("Upgrade this host's packages and reboot it, after waiting for 'ha node patch' to finish on any other node", "ha node patch --reboot -- apt-get -y upgrade"),
+            ("Upgrade this host's packages and reboot it. If another node is being patched, the command waits for its turn", "ha node patch --reboot -- apt-get -y upgrade"),
             ("Replace a failed host with a new one of the same name", "ha node replace n3"),
             ("Allow a failover after fencing failed and you powered n2 off yourself", "ha node confirm-off n2")),
         new("db", Resources, """
@@ -263,9 +263,9 @@ internal static class CommandManual
             acknowledged row survived. The exit status is 1 if the service did not recover, data was lost, or the --run
             command failed.
             """,
-            ("Measure the outage of a web service when n1 is fenced", "ha test failover http://10.0.0.100/ --run 'ha node fence n1 --yes'"),
+            ("Fence n1, and measure the resulting outage of a web service", "ha test failover http://10.0.0.100/ --run 'ha node fence n1 --yes'"),
             ("Measure the outages of a TCP service for two minutes", "ha test failover 10.0.0.100 --kind tcp --port 25 --for 2m"),
-            ("Verify that PostgreSQL loses no writes", "ha test failover 10.0.0.200 --user app --run 'ha node fence n1 --yes'")),
+            ("Fence n1, and verify that PostgreSQL loses no acknowledged writes", "ha test failover 10.0.0.200 --user app --run 'ha node fence n1 --yes'")),
         new("fence", Verify, """
             Shows which devices fence each node, checks that they respond, and lists past fencing. To fence a node, use
             'ha node fence'.
@@ -281,7 +281,7 @@ internal static class CommandManual
             Runs the scheduler once on a configuration file or a Pacemaker CIB, and prints the planned actions. It does
             not contact the cluster. To simulate from the current state, save it first with 'ha config export'.
             """,
-            ("Show where the resources would start", "ha simulate cluster.conf"),
+            ("Show on which nodes the resources in cluster.conf would start", "ha simulate cluster.conf"),
             ("Show what would happen if n1 failed", "ha simulate cib.xml --node-fail n1")),
         new("rehearse", Verify, """
             Runs a configuration through many simulated failures, and reports the outages and the risks. It runs no
@@ -306,7 +306,7 @@ internal static class CommandManual
             Listens to ARP and IPv6 neighbor discovery on a network interface. Use it to see which MAC address has a
             virtual IP, and to find address conflicts.
             """,
-            ("Watch which MAC address answers for one IP address", "ha arp watch eth0 10.0.0.100")),
+            ("Watch which MAC address answers ARP requests for one IP address", "ha arp watch eth0 10.0.0.100")),
         new("run", Other, """
             Runs the ha daemon. Normally systemd does this, so use 'systemctl start ha' instead.
             """,

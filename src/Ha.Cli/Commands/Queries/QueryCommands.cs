@@ -187,7 +187,7 @@ internal static class QueryCommands
         var now = TimeProvider.System.GetUtcNow();
         if (events.Trouble is { } historyError && isFirst && !call.Json)
         {
-            call.Note($"Older events are not available: {historyError}");
+            call.Note($"This list may lack older events: {historyError}");
         }
 
         if (!isFollowing)

@@ -59,7 +59,7 @@ internal static partial class ReportCommand
         var from = new Option<string>("--from") { HelpName = "TIME", Description = "Include events and journal entries from this time, such as 2h, 03:12 or 2026-02-28T03:12 (UTC)" };
         var to = new Option<string>("--to") { HelpName = "TIME", Description = "Include events and journal entries up to this time (default: now)" };
         var local = new Option<bool>("--local") { Description = "Collect from this node only" };
-        var command = new Command("report", "Create a support bundle for all nodes, with secrets removed") { file, from, to, local };
+        var command = new Command("report", "Create a support bundle (an archive of diagnostic data) for all nodes, with secrets removed") { file, from, to, local };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
@@ -155,12 +155,12 @@ internal static partial class ReportCommand
             Words = [.. range.Select(time => time?.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) ?? "")],
         };
         var (answers, error) = await HostRequests.Send(call, request, cancel);
-        var notes = error is null ? "" : $"The bundle has no data from the other nodes. Run 'ha report --local' on each of them. The local daemon reported: {error.Text}\n";
+        var notes = error is null ? "" : $"The support bundle has no data from the other nodes. Run 'ha report --local' on each of them. The local daemon reported: {error.Text}\n";
         foreach (var answer in answers ?? [])
         {
             if (answer.Data is null)
             {
-                notes += $"The bundle has no data from {answer.Node}. {answer.Problem()} Run 'ha report --local' there.\n";
+                notes += $"The support bundle has no data from {answer.Node}. {answer.Problem()} Run 'ha report --local' there.\n";
                 continue;
             }
 

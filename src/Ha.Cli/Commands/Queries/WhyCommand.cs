@@ -19,7 +19,7 @@ internal static class WhyCommand
 
     private static readonly Option<string?> s_cib = new("--cib", "-x")
     {
-        Description = "Use this Pacemaker CIB or configuration file instead of the running cluster",
+        Description = "Use this HaCluster configuration file or Pacemaker CIB instead of the running cluster",
     };
 
     private static readonly Option<string?> s_at = new("--at", "-t")
@@ -29,7 +29,7 @@ internal static class WhyCommand
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
-        Description = "Allow the --cib file to use this environment variable",
+        Description = "Allow the --cib file to read the environment variable with this name, as ${NAME}",
     };
 
     public static Command Create()

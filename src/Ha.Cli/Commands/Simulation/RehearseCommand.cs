@@ -42,11 +42,11 @@ internal static class RehearseCommand
         "--operation-time", "Assume that a normal start or stop takes at most this long (default: 2s)");
 
     private static readonly Option<string> s_detection = Arguments.DurationOption(
-        "--detection-time", "Assume that a failed node is detected after this long (default: the running cluster's detection time if the file's nodes belong to it, otherwise corosync's token plus consensus timeout)");
+        "--detection-time", "Assume that a failed node is detected after this long (default: the running cluster's detection time if FILE lists that cluster's nodes, otherwise corosync's token plus consensus timeout)");
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Replay the simulation run with this number, as printed in the report, and show its timeline. Without FILE, replay a scenario of HaCluster's own test suite",
+        Description = "Replay the failure scenario with this seed number, which an earlier 'ha rehearse' printed, and show its timeline. Without FILE, replay a scenario of HaCluster's own test suite",
     };
 
     private static readonly Option<int> s_lines = new("--lines")
@@ -64,7 +64,7 @@ internal static class RehearseCommand
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
-        Description = "Allow the configuration file to use these environment variables",
+        Description = "Allow the configuration file to read the environment variables with these names, as ${NAME}",
         AllowMultipleArgumentsPerToken = true,
     };
 

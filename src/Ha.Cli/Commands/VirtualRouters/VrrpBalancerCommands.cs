@@ -13,8 +13,8 @@ internal static class VrrpBalancerCommands
     public static void AddTo(Command vrrp)
     {
         vrrp.Add(List());
-        vrrp.Add(Drain("drain", "Send no new connections from this host to a backend server of a load balancer", "is drained"));
-        vrrp.Add(Drain("undrain", "Send new connections from this host to a drained backend server again", "is no longer drained"));
+        vrrp.Add(Drain("drain", "Stop a load balancer on this host from forwarding new connections to one backend server", "is drained"));
+        vrrp.Add(Drain("undrain", "Let a load balancer on this host forward new connections to a drained backend server again", "is no longer drained"));
     }
 
     private static Command List()

@@ -21,7 +21,7 @@ internal static class VrrpCommands
         var file = new Argument<string>("file") { Description = "Packet capture file (pcap or pcapng), for example from tcpdump" };
         var config = new Option<string?>("--config")
         {
-            Description = "Show whether the routers in this file's vrrp section would accept each frame, and the reason for each rejection",
+            Description = "Show whether the virtual routers in this configuration file would accept each frame, and the reason for each rejection",
         };
         var name = Arguments.NameOption("--name", "The name of the host whose settings in the --config file are used to check the frames (default: the local hostname)");
         var command = new Command("decode", "Decode a packet capture and print one JSON object per frame")

@@ -258,7 +258,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             .Where(routers => routers.TrueForAll(HasInterface)).SelectMany(routers => routers)
             .Select(router => router.Source.Id).Where(reloaded.Waiting.ContainsKey).Distinct().ToList();
         lost.ForEach(id => log.Write(
-            LogLevel.ErrorLevel, "guard", $"Router '{id}' keeps its current configuration, because a reload would stop it. {reloaded.Waiting[id]}"));
+            LogLevel.ErrorLevel, "guard", $"Router '{id}' keeps its current configuration, because a reload would stop it until this problem is fixed: {reloaded.Waiting[id]}"));
         return lost.Count == 0;
 
         static bool HasInterface(ResolvedRouter router) => InterfaceAddresses.Of(router.Settings.Interface)

@@ -77,7 +77,7 @@ internal static class BootActivation
         [
             new HostFinding(
                 Code, $"LVM activates {group}/{volumes[0]} at boot, outside the cluster's control",
-                $"run 'vgchange --setautoactivation n {group}', or leave the group out of auto_activation_volume_list in lvm.conf on every node"),
+                $"run 'vgchange --setautoactivation n {group}', or leave the volume group out of auto_activation_volume_list in lvm.conf on every node"),
         ];
     }
 

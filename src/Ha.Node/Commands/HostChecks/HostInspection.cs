@@ -66,8 +66,8 @@ internal static partial class HostInspection
         host.Read(file).Split('\n').Index().Where(line => DeviceSection().IsMatch(line.Item)).Take(1)
             .Select(line => new Diagnostic(
                 Severity.Warning, "HA2196", new Position(file, line.Index + 1, 1),
-                "ha does not count the vote of corosync's quorum device, so if half of the nodes fail, the rest can continue only after a fence device has fenced the failed ones",
-                "replace the quorum device with a third corosync node that runs ha, and set nodes.NAME.witness = true for it"))
+                "the ha daemon does not count the vote of corosync's quorum device, so if half of the nodes fail, the rest can continue only after a fence device has fenced the failed ones",
+                "replace the quorum device with a third corosync node that runs ha, and set nodes.NAME.witness = true in cluster.conf, so that this node only votes"))
             .ToList();
 
     /// <summary>Returns a warning if corosync.conf has this node's name only in another letter case or with another

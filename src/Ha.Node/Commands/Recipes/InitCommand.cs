@@ -21,13 +21,13 @@ internal sealed class InitCommand
 
     private readonly Argument<string?> _recipe = new("recipe")
     {
-        Description = $"The kind of service: {string.Join(", ", Recipe.All.Select(one => one.Name))} (default: list these templates, called recipes)",
+        Description = $"The recipe (configuration template) for the kind of service: {string.Join(", ", Recipe.All.Select(one => one.Name))}. Omit it to list the recipes",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> _address = new("--address") { Description = "Use this virtual IP, such as 10.0.0.100 or 10.0.0.100/24", HelpName = "IP" };
     private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (only for the recipes service, haproxy and container)" };
-    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a parameter of the database or virtual machine (repeatable)", HelpName = "NAME=VALUE" };
+    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a resource agent parameter for the database or virtual machine (repeatable)", HelpName = "NAME=VALUE" };
     private readonly Option<string?> _fence = new("--fence")
     {
         Description = $"Use this fence agent, or 'watchdog' for watchdog fencing, or 'none' to disable fencing in a test cluster (default: {RecipeFencing.DefaultAgent})",
@@ -143,7 +143,7 @@ internal sealed class InitCommand
         var texts = (parsed.GetValue(_parameters) ?? []).Concat(parsed.GetValue(_fenceParameters) ?? []);
         return request switch
         {
-            { Nodes.Count: 0 } => "The cluster has no nodes yet. Run 'ha status' to see why.",
+            { Nodes.Count: 0 } => "The ha daemon does not know of any nodes that can run resources yet. Run 'ha status' to see why.",
             _ when texts.FirstOrDefault(text => RecipeParameter.Parse(text) is null) is { } text =>
                 $"'{UserText.Printable(text)}' is not a parameter. Use the form NAME=VALUE.",
             _ when request.Parameters.Any(one => one.Node is not null) => "--param cannot be limited to one node. Use the form NAME=VALUE.",
@@ -183,13 +183,14 @@ internal sealed class InitCommand
         var argument = path == ClusterFileInput.DefaultPath ? "" : $" {path}";
         var test = request.Recipe.Test.Replace("ADDRESS", request.Address?.Split('/')[0] ?? "ADDRESS", StringComparison.Ordinal);
         draft.Steps.Add($"Run 'ha apply{argument}'. It checks the file and shows the changes."
-            + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources."));
+            + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources with those in the file."));
         if (request.Fence is not ("none" or "watchdog"))
         {
             draft.Steps.Add("Run 'ha fence test' on every node. It checks the fence devices and switches nothing off.");
         }
 
-        draft.Steps.Add($"Run 'ha test failover {test}', and meanwhile drain ('ha node drain') or power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}.");
+        draft.Steps.Add($"Run 'ha test failover {test}' to measure the outage of a failover. "
+            + $"While it runs, power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}, or put that node in standby with 'ha node drain'.");
         string? old = null;
         if (!isDryRun)
         {

@@ -16,7 +16,7 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
             "service", "A virtual IP and a systemd service that run together on one node", "ADDRESS --kind tcp --port PORT",
             ["On every node, install UNIT and run 'systemctl disable --now UNIT', so that only the cluster starts it."]),
         new(
-            "haproxy", "HAProxy on every node, and a virtual IP on a node where it is running", "ADDRESS --kind tcp --port PORT",
+            "haproxy", "HAProxy on every node, and a virtual IP on a node where HAProxy is running", "ADDRESS --kind tcp --port PORT",
             [
                 "On every node, install haproxy and run 'systemctl disable --now UNIT', so that only the cluster starts it.",
                 "Use the same /etc/haproxy/haproxy.cfg on every node. Bind to all addresses ('bind :80'), because only one node has the virtual IP.",
@@ -25,7 +25,7 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
             "postgresql", "PostgreSQL with synchronous standbys, and a virtual IP on the primary", "ADDRESS --user USER",
             [
                 "On every node, install PostgreSQL and run 'systemctl disable --now postgresql', so that only the cluster starts it.",
-                $"On one node, create the role 'replicator' with the password that you also store with 'ha secret set', and grant the role EXECUTE on the functions listed in {Manual}/postgresql.md.",
+                $"On one node, create the role 'replicator' with the replication password (the one that you give to 'ha secret set'). Grant the role EXECUTE on the functions listed in {Manual}/postgresql.md.",
                 "On every node, set listen_addresses = '*' in postgresql.conf, and allow 'replicator' from all nodes in pg_hba.conf, for the databases 'all' and 'replication'.",
                 "On the other nodes, move everything out of the data directory. The cluster fills it with a copy of the primary's data.",
             ]),
@@ -38,8 +38,9 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
         new(
             "redis", "Redis with replicas, and a virtual IP on the primary", "ADDRESS --kind redis",
             [
-                $"On every node, install Redis and disable its unit ('systemctl disable --now redis-server' on Debian), so that only the cluster starts it. To adopt a running primary, follow {Manual}/redis.md instead.",
-                "On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass' in redis.conf. Use the password that you also store with 'ha secret set'.",
+                "On every node, install Redis and disable its unit ('systemctl disable --now redis-server' on Debian), so that only the cluster starts it. "
+                    + $"If a Redis primary is already running and the cluster is to take it over, follow {Manual}/redis.md instead.",
+                "On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass PASSWORD' in redis.conf. PASSWORD must be the Redis password that you give to 'ha secret set'.",
             ]),
         new(
             "container", "A virtual IP and a Podman container that run together on one node", "ADDRESS --kind tcp --port PORT",

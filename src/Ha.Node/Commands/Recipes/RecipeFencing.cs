@@ -25,7 +25,7 @@ internal static class RecipeFencing
                 return "# A node that loses quorum is reset by its own watchdog. The other nodes wait this long before they take over its resources.\n"
                     + "cluster.properties.fencing-watchdog-timeout = 20s\n";
             case null:
-                draft.Steps.Add($"Choose a fence agent. The file assumes IPMI ({DefaultAgent}). Run 'ha agent list fence_' to see the others, and select one with --fence.");
+                draft.Steps.Add($"Choose a fence agent. The file assumes IPMI ({DefaultAgent}). Run 'ha agent list fence_' to see the others, and run 'ha init' again with --fence AGENT to select one.");
                 break;
         }
 
@@ -40,7 +40,7 @@ internal static class RecipeFencing
         var isPerNode = isBmc || request.FenceParameters.Any(one => one is { Node: not null, Name: not Plug });
         if (!isPerNode && !request.Nodes.All(node => request.FenceParameters.Any(one => one.Node == node)))
         {
-            draft.Steps.Add("Check target-map in the generated file. The map assumes that the fence device knows each host by its node name.");
+            draft.Steps.Add("Check target-map (node name to plug or virtual machine name) in the generated file. The map assumes that the fence device knows each host by its node name.");
         }
 
         var shared = Shared(request, agent, isBmc, isPerNode, draft);
@@ -104,7 +104,7 @@ internal static class RecipeFencing
             return $"  {HoconWriter.Key($"fence-{node}")} = ${{_fence}} {{ {target}, params {{ {string.Join(", ", parameters)} }} }}\n";
         }
 
-        return "# A name that starts with _ is a template. Each node has its own device, which extends this one.\n"
+        return "# A name that starts with _ is a template. Each node has its own device, which inherits the settings of _fence.\n"
             + $"_fence {{ agent = {RecipeDraft.Quoted(agent)}, params {{ {shared} }} }}\n\n"
             + $"fencing {{\n{string.Concat(request.Nodes.Select(Device))}}}\n";
     }

@@ -44,7 +44,7 @@ internal static class FailureTexts
                 (Cause.HostUnfit, $"the node lacks something that the resource needs{exitReason}"),
             (OperationStatus.NotInstalled, _) => (Cause.AgentMissing, exitReason.Length > 0
                 ? $"its agent or service is not installed{exitReason}" : "its agent is not installed"),
-            (_, 2) => (Cause.BadConfiguration, $"its agent rejected the parameters with exit code 2{exitReason}"),
+            (_, 2) => (Cause.BadConfiguration, $"its agent rejected the parameters and returned exit code 2{exitReason}"),
             (_, 3) => (Cause.ActionMissing, $"its agent does not implement the {entry.Operation} action{exitReason}"),
             (_, 4) => (Cause.NotPermitted, $"its agent reported insufficient privileges with exit code 4{exitReason}"),
             (_, 5) => (Cause.BinaryMissing,

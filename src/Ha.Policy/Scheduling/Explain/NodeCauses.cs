@@ -82,7 +82,7 @@ internal static class NodeCauses
         }
 
         return WatchdogPromise.Of(node.State) is { } promise
-            ? $"; its watchdog will reset it, so the cluster treats the node as fenced once it has been unreachable for {HoconUnits.Show(promise)}"
+            ? $"; its watchdog will reset the node, so the cluster treats the node as fenced once it has been unreachable for {HoconUnits.Show(promise)}"
             : $"; it is not known to have a working watchdog and there is no fence device, so verify that it is powered off and then run 'ha node confirm-off {node.Name}'";
     }
 
@@ -100,7 +100,7 @@ internal static class NodeCauses
         PacemakerReasons.PeerProcessGone or PacemakerReasons.PeerDown => GoneText(run, node),
         PacemakerReasons.NoQuorum => "its partition lost quorum",
         PacemakerReasons.FencingRequested => "fencing was requested for it",
-        PacemakerReasons.PeerRejected => "it is not allowed to join the cluster",
+        PacemakerReasons.PeerRejected => "its request to join the cluster was rejected",
         PacemakerReasons.JoinTimeout => "it did not join within node-pending-timeout",
         PacemakerReasons.PeerUnknown => "the cluster cannot determine whether the node has joined or left",
         PacemakerReasons.StopUnrunnable => "a resource on the node cannot be stopped",

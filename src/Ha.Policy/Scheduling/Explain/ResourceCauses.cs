@@ -79,7 +79,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     private Why OfOther(PolicyAction action) =>
         action.Is(Tasks.Fence) && action.Node is { } node
             ? action.Meta?.GetValueOrDefault("stonith_action") == "on"
-                ? new Why(Cause.None, "the node must be unfenced before it can use shared storage")
+                ? new Why(Cause.None, "the node must be unfenced before it can run resources that require unfencing")
                 : new Why(Cause.NodeUnclean, NodeCauses.UncleanText(run, node))
             : action.Is(Tasks.Shutdown) ? new Why(Cause.NodeShuttingDown, "a shutdown of the node was requested")
             : new Why(Cause.None, "");

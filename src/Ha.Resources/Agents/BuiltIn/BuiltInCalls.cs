@@ -45,7 +45,7 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
         {
             if (!await CompletesWithin(earlier, request.Timeout))
             {
-                return TimedOut(request, "an earlier operation of this resource is still hung");
+                return TimedOut(request, "it could not begin, because an earlier operation of this resource is still hung");
             }
 
             _hanging.TryRemove(request.ResourceId, out _);

@@ -34,7 +34,7 @@ public static class DatabaseFileChecks
         {
             Warn(
                 "HA2134", primitive.Origin, $"'{primitive.Id}': {primitive.Agent} must run as a promotable clone",
-                "define it in the clones section, with meta { promotable = true }", diagnostics);
+                "define the resource in the clones section, with meta { promotable = true }", diagnostics);
         }
 
         var threshold = primitive.Meta.FindFirst(Threshold) ?? clone?.Meta.FindFirst(Threshold)
@@ -45,7 +45,7 @@ public static class DatabaseFileChecks
             Warn(
                 "HA2119", limit.Origin,
                 $"'{primitive.Id}': with migration-threshold = {count}, a healthy replica can be banned from its node, because each promotion that the agent refuses counts as a failure. "
-                + "Without that replica, commits on the primary can block",
+                + "The agent refuses any promotion that could lose data. Without the banned replica, commits on the primary can block",
                 $"set meta.migration-threshold = INFINITY for '{primitive.Id}'", diagnostics);
         }
     }

@@ -23,7 +23,7 @@ internal static class UnitAdvice
         if (around.IsEmpty)
         {
             var parts = unit.Parts.Order(StringComparer.Ordinal).ToList();
-            advice.Add($"{unit.Name} runs no process of its own, so it stays active even if its services fail. "
+            advice.Add($"{unit.Name} runs no process of its own, so it stays active even if the services that it starts fail. "
                 + (parts.Count > 0
                     ? $"Use the unit that runs the service instead: systemd:{string.Join(", systemd:", parts.Select(Short))}"
                     : "Configure the resource with the systemd unit that runs the service instead"));

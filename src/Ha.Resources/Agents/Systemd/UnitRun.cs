@@ -114,7 +114,7 @@ internal sealed class UnitRun(
             if (method == "StopUnit" ? isUp : !isUp && state.FileState == "enabled")
             {
                 _ = await bus.Submit(connection, method, trigger, "ignore-dependencies", limit);
-                _note = method == "StopUnit" ? $"the cluster also stopped {trigger}, because that unit would start {_unit} again" : _note;
+                _note = method == "StopUnit" ? $"the cluster stopped {trigger} together with {_unit}, because {trigger} would start {_unit} again" : _note;
             }
         }
     }

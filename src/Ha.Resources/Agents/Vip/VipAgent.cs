@@ -34,13 +34,13 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         [
             new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, ShortDescription = "The IPv4 or IPv6 address" },
             new AgentParameter { Name = "cidr_netmask", Type = "integer", ShortDescription = "The prefix length of the IP address, such as 24. Defaults to the prefix length of the interface's subnet" },
-            new AgentParameter { Name = "nic", ShortDescription = "The network interface. Defaults to the one whose subnet contains the address, or to ha0 with announce = bgp" },
+            new AgentParameter { Name = "nic", ShortDescription = "The network interface. Defaults to the one whose subnet contains the address. With announce = bgp, defaults to the dummy interface ha0" },
             new AgentParameter
             {
                 Name = "announce", Type = "select", Default = "arp", Words = ["arp", "bgp"],
                 ShortDescription = "How the IP address is announced: 'arp' sends gratuitous ARP or IPv6 neighbor advertisements, 'bgp' has the host's FRR or BIRD advertise a route",
             },
-            new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long the IP address stays on the interface if the ha daemon hangs or is down, from 5s to 120s" },
+            new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long (5s to 120s) the IP address stays on the interface if the ha daemon hangs or is down" },
         ],
         Actions =
         [
@@ -207,7 +207,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         if (place.RingAddresses().Contains(place.Address))
         {
             // Taking over another node's cluster address would cut that node off from the cluster.
-            return (6, $"{place.Address} is the cluster communication address of a node; set parameter ip to an unused address");
+            return (6, $"{place.Address} is the address that a node uses for cluster communication; set parameter ip to an unused address");
         }
 
         var (device, connected, error) = DeviceFor(place, nic);

@@ -251,7 +251,7 @@ public sealed class ResourceCgroups : IDisposable
         if (!Cgroup.TryLimit(group, "memory.max", limits.MemoryBytes)
             | !Cgroup.TryLimit(group, "pids.max", limits.Tasks))
         {
-            Warn($"The memory and process limits of {resource} are not enforced, because the memory or pids cgroup controller is not available on this host.");
+            Warn($"The limits on the memory use and number of processes of {resource} are not enforced, because the memory or pids cgroup controller is not available on this host.");
         }
 
         return group;

@@ -184,7 +184,7 @@ internal sealed class DbusConnection : IDisposable
     private async Task ReadAll()
     {
         var prefix = new byte[DbusCodec.PrefixBytes];
-        var reason = "the peer closed the D-Bus connection";
+        var reason = "the D-Bus server closed the connection";
         try
         {
             while (await Fill(_socket, prefix, CancellationToken.None))
@@ -196,7 +196,7 @@ internal sealed class DbusConnection : IDisposable
 
                 var bytes = new byte[length];
                 prefix.CopyTo(bytes, 0);
-                reason = "the peer closed the D-Bus connection in the middle of a message";
+                reason = "the D-Bus server closed the connection in the middle of a message";
                 if (!await Fill(_socket, bytes.AsMemory(prefix.Length), CancellationToken.None)
                     || !DbusCodec.TryDecode(bytes, out var message, out reason, UnreadSignal))
                 {
@@ -204,7 +204,7 @@ internal sealed class DbusConnection : IDisposable
                 }
 
                 Dispatch(message!);
-                reason = "the peer closed the D-Bus connection";
+                reason = "the D-Bus server closed the connection";
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)

@@ -232,7 +232,7 @@ public sealed partial class AlertTakeoverTests
         Commit([.. Enumerable.Repeat(Failure(1), AlertBacklog.Limit + 3)]);
         _receivers.Dead.Clear();
         Pass(TimeSpan.FromSeconds(10), () => _receivers.Count("http://x") == 2 + AlertBacklog.Limit);
-        Assert.Contains("alert chat: some alerts may not have been sent, because events are missing from this node's history. Run 'ha events' on another node to see them.", Log());
+        Assert.Contains("alert chat: some alerts may not have been sent, because events are missing from this node's history. Run 'ha events' on another node to see the missing events.", Log());
     }
 
     [Fact]

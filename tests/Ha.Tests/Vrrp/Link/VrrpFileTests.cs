@@ -22,7 +22,7 @@ public sealed class VrrpFileTests
     [InlineData(
         "version = 2, password = longer-than-8",
         "vrrp.routers.web.password is longer than 8 bytes; shorten the password on all members of the virtual router")]
-    [InlineData("password = x", "vrrp.routers.web has a password, which VRRP version 3 does not support; set version = 2, or replace 'password' with the setting 'key'")]
+    [InlineData("password = x", "vrrp.routers.web has a password, which VRRP version 3 does not support; set version = 2, or replace 'password' with the setting 'key' (a shared key that signs advertisements)")]
     [InlineData("key = short", "vrrp.routers.web.key is shorter than 16 bytes; use a long random string as the key")]
     [InlineData("peers = [10.0.0.9]", "vrrp.routers.web has peers, but its transport is multicast; set transport = unicast")]
     [InlineData("notify = [tell]", "vrrp.routers.web.notify starts with 'tell', which is not an absolute path; use the program's absolute path")]
