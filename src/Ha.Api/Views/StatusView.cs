@@ -147,7 +147,7 @@ internal static class StatusView
             var isOnlyCause = running.Count > 0 && !view.Cib.Configuration.Nodes.IsEmpty && view.Cib.Configuration.Nodes
                 .All(one => one.Name == view.Self || view.LinkMembers.Contains(one.Name) || running.Contains(one.Name));
             yield return new AttentionReply(
-                isOnlyCause ? $"No quorum until that is repaired. Do not confirm {string.Join(" or ", running)} as powered off, because ha is running there." : inactive.Reason, "");
+                isOnlyCause ? $"No quorum until the nodes can connect to each other. Do not confirm {string.Join(" or ", running)} as powered off, because ha is running there." : inactive.Reason, "");
         }
     }
 

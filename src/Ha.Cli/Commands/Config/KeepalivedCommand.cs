@@ -75,8 +75,8 @@ internal static class KeepalivedCommand
             call.Note(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{path}: {reply.Notes.Length} note{(reply.Notes.Length == 1 ? "" : "s")}, {reply.Problems.Length} problem{(reply.Problems.Length == 1 ? "" : "s")}. "
-                + (reply.Problems.Length > 0 ? "Resolve every problem before you use the converted file. " : "")
-                + (reply.Notes.Length > 0 ? "Notes need no action. " : "")
+                + $"{(reply.Problems.Length > 0 ? "Resolve every problem before you use the converted file. " : "")}"
+                + $"{(reply.Notes.Length > 0 ? "Notes need no action. " : "")}"
                 + $"Next, run 'ha vrrp check {output ?? "FILE"} --name {node}'."));
         }
 

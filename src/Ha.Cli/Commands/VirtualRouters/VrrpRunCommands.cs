@@ -251,13 +251,15 @@ internal static class VrrpRunCommands
         code = ExitCode.Ok;
         try
         {
+            // The server waits only briefly for the request, and the first serialization is slow on a busy host.
+            var text = JsonSerializer.Serialize(request, VrrpJson.Default.VrrpRequest);
             using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
             socket.ReceiveTimeout = (int)(call.Timeout ?? TimeSpan.FromSeconds(10)).TotalMilliseconds;
             socket.Connect(new UnixDomainSocketEndPoint(control));
             using var stream = new NetworkStream(socket);
             using var writer = new StreamWriter(stream) { AutoFlush = true, NewLine = "\n" };
             using var reader = new StreamReader(stream);
-            writer.WriteLine(JsonSerializer.Serialize(request, VrrpJson.Default.VrrpRequest));
+            writer.WriteLine(text);
             if (reader.ReadLine() is { } line)
             {
                 return line;
@@ -268,7 +270,7 @@ internal static class VrrpRunCommands
         catch (Exception e) when (e is SocketException or IOException or ArgumentException)
         {
             code = call.Fail(
-                ExitCode.Unreachable, $"Cannot reach the VRRP process at {control}{(Path.Exists(control) ? $" ({e.Message})" : "")}. Start it with 'systemctl start ha-vrrp' or 'ha vrrp run FILE'.");
+                ExitCode.Unreachable, $"Cannot reach the VRRP process at {control}{(Path.Exists(control) ? $" ({e.Message})" : "")}. If ha-vrrp.service has just been started, try again in a moment. Otherwise run 'systemctl start ha-vrrp'.");
         }
 
         return null;
