@@ -85,6 +85,7 @@ public sealed class NodeActor : UntypedActor
         }
 
         Context.ActorOf(Props.Create(() => new SbdActor(replica, actorPorts)), "sbd");
+        Context.ActorOf(Props.Create(() => new UnfencingActor(replica, actorPorts)), "unfencing");
         if (ports is { Disk: { } disk, Config: var config })
         {
             Context.ActorOf(Props.Create(() => new DiskActor(replica, config, disk)), "disk");

@@ -48,6 +48,16 @@ internal static class NodeBuild
             ? $"{old.Name} runs a version of ha that does not support witnesses (nodes that only vote), or has just joined and not yet reported its version. Upgrade {old.Name} if necessary, and try again."
             : null;
 
+    /// <summary>Returns an error if a change adds a storage fence device while a member runs a release that would
+    /// neither unfence itself nor wait for the watchdog; otherwise null.</summary>
+    public static string? UnfencingError(Cib before, Cib after) =>
+        DeviceTargets.Enabled(after.Configuration).Any(StorageFencing.IsDevice)
+        && !DeviceTargets.Enabled(before.Configuration).Any(StorageFencing.IsDevice)
+        && before.Status.Nodes.FirstOrDefault(node => node is { IsProcessUp: true, Join: "member" }
+            && node.Attributes.FindFirst(RestartAttribute) is null) is { } old
+            ? $"{old.Name} has only just joined, or runs a version of ha that does not support unfencing. Upgrade it if necessary, and try again."
+            : null;
+
     /// <summary>Returns the name of a member that has published no version, or null if there is none. Such a member
     /// either runs the first release of ha, which never publishes one, or has only just joined.</summary>
     public static string? FirstReleaseMember(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>

@@ -146,6 +146,9 @@ public static class Cause
     /// <summary>The node has reported that fencing it would have no effect.</summary>
     public const string NodeUnfenceable = "node-unfenceable";
 
+    /// <summary>The node has no access to the shared storage, because it has not been unfenced.</summary>
+    public const string NodeNotUnfenced = "node-not-unfenced";
+
     /// <summary>The node has rejoined, but a fence agent that was started earlier may still reset it.</summary>
     public const string NodeAboutToReset = "node-about-to-reset";
 

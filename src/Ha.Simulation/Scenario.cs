@@ -6,6 +6,9 @@ namespace Ha.Simulation;
 /// chosen at random.</summary>
 public static class Scenario
 {
+    /// <summary>The ID of the <c>fence_scsi</c> device of <see cref="WithStorageFencing"/>.</summary>
+    public const string StorageDevice = "disks";
+
     private static readonly TimeSpan s_rareMonitor = TimeSpan.FromMinutes(5);
 
     /// <summary>Returns the host names n1, n2, and so on.</summary>
@@ -159,6 +162,23 @@ public static class Scenario
             Nodes = all.Nodes.SetItem(nodes - 1, Witnesses.Mark(all.Nodes[^1])),
             Constraints = others.Constraints,
         };
+    }
+
+    /// <summary>Returns a configuration for at least three nodes that is fenced by <c>fence_scsi</c> and watchdogs. The
+    /// device's disks are chosen at random, so a new configuration often needs unfencing.</summary>
+    public static Configuration WithStorageFencing(Random random, int nodes, bool hasWitness, bool hasStore)
+    {
+        var all = hasWitness ? WithWitness(random, nodes, hasDevice: false) : WithWatchdogs(random, nodes);
+        var disks = ((string[])["/dev/sda", "/dev/sda,/dev/sdb", "/dev/sdb,/dev/sdc"])[random.Next(3)];
+        var device = new Primitive
+        {
+            Id = StorageDevice,
+            Agent = new AgentName(AgentName.FencingClass, null, StorageFencing.ScsiAgent),
+            Parameters = [AttributeSet.Of("disks-parameters", [new NameValue(StorageFencing.DisksParameter, disks)])],
+            Meta = random.Next(2) == 0 ? [] : [AttributeSet.Of("disks-meta", [new NameValue("provides", "unfencing")])],
+        };
+        all = all with { Resources = all.Resources.Add(device) };
+        return hasStore ? WithStore(all, random, nodes, hasNotify: true) : all;
     }
 
     /// <summary>Returns the base configuration plus two virtual routers, one of class "free" and one of class

@@ -392,7 +392,8 @@ public sealed class SeedRun : IDisposable
     {
         if (!ReferenceEquals(_planned.Cib, cib) || _planned.Now != now)
         {
-            _planned = (cib, now, PolicyEngine.Plan(cib, now, withReasons: false).IsSettled);
+            _planned = (cib, now, PolicyEngine.Plan(cib, now, withReasons: false).IsSettled
+                && cib.Status.Nodes.All(node => UnfencingReport.Of(cib, node.Name).State == UnfencingState.Ready));
         }
 
         return _planned.IsSettled;

@@ -40,6 +40,7 @@ public sealed partial class SimulatedCluster : IDisposable
         Scheduler = new SimulatedScheduler(seed);
         Streams = new SeedStreams(seed);
         World = new SimulatedWorld(hosts);
+        Reservations = new SimulatedReservations(World);
         Network = knobs.IsEmbedded
             ? new EmbeddedNetwork(
                 () => Scheduler.Now, (delay, then) => Scheduler.After(delay, then), Streams.Of("network"), hosts,
@@ -60,7 +61,7 @@ public sealed partial class SimulatedCluster : IDisposable
         Witnesses = isQuick ? [new PlacementWitness(this)] :
         [
             new PlacementWitness(this), new LogWitness(this), new AnswerWitness(this), new ExecutionWitness(this),
-            new RateWitness(this),
+            new RateWitness(this), new StorageWitness(this),
             new FencingWitness(this), new OrderWitness(this), new ReportingWitness(this),
         ];
     }
@@ -79,6 +80,9 @@ public sealed partial class SimulatedCluster : IDisposable
 
     /// <summary>The ground truth: which hosts have power and which resources really run.</summary>
     public SimulatedWorld World { get; }
+
+    /// <summary>The keys on the shared disks.</summary>
+    public SimulatedReservations Reservations { get; }
 
     /// <summary>For tests only: if true, demoting or stopping a virtual router of class "fenced" reports success but
     /// does nothing.</summary>

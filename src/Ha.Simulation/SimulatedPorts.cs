@@ -109,7 +109,24 @@ public sealed partial class SimulatedCluster
 
         public void Cut(string by, FenceRequest request) => cluster.Cut(by, request);
 
+        public void UnfencingBegins(string by, FenceRequest request) =>
+            cluster.NotifyWitnesses(witness => witness.UnfencingBegins(cluster[by], request));
+
+        public FenceResult UseDisks(string by, FenceRequest request, bool isInterrupted)
+        {
+            var result = cluster.Reservations.Run(by, request, isInterrupted);
+            if (request.Action is "on" or "off")
+            {
+                cluster.Record(by, $"key of {request.Target} {request.Action}: {(result.Succeeded ? "done" : result.Text)}");
+                cluster.NotifyWitnesses(witness => witness.StorageChanged(cluster[by], request, result));
+            }
+
+            return result;
+        }
+
         public void On(string target) => cluster.Boot(target);
+
+        public int BootOf(string host) => IsOn(host) ? cluster[host].Truth.Boots : 0;
 
         public bool IsOn(string target) => cluster[target].Truth.IsPowered;
 

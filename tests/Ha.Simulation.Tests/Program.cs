@@ -48,6 +48,13 @@ internal static class Program
             return WitnessSeedTests.Print(int.Parse(firstSeed, null), int.Parse(seedCount, null));
         }
 
+        if (arguments is ["storage", var storageSeed, var storageCount, .. var storageLines])
+        {
+            return StorageSeedTests.Print(
+                int.Parse(storageSeed, null), int.Parse(storageCount, null),
+                storageLines is [var n] ? int.Parse(n, null) : 0);
+        }
+
         if (arguments is ["watchdogs", var dog, var dogs])
         {
             return WatchdogSeedTests.Print(int.Parse(dog, null), int.Parse(dogs, null));

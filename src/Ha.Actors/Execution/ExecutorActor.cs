@@ -256,20 +256,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
     }
 
-    // Drops queued operations, except monitors, whose resource is in maintenance mode. The next ReportNode change then
-    // removes their pending entries from the CIB.
-    private void DropUnmanaged(Cib cib)
-    {
-        bool IsVoid(QueuedOperation queued) => queued.Epoch > 0
-            && queued.Intent.Entry.Operation != OperationName.Monitor
-            && MaintenanceRules.IsUnmanaged(cib, queued.Intent.ResourceId, _self);
-        foreach (var (resource, queue) in _queued.Where(pair => pair.Value.Any(IsVoid)).ToList())
-        {
-            _queued[resource] = new Queue<QueuedOperation>(queue.Where(queued => !IsVoid(queued)));
-            _reportedEpoch = 0;
-        }
-    }
-
     // Proposes this node's ReportNode change, normally once per epoch. It lists the running, queued and recurring
     // operations and the uncommitted results. The CIB drops this node's pending entries that are not listed.
     private void ProposeNodeReport()
@@ -303,6 +289,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         if (_running.ContainsKey(intent.Id) || _results.ContainsKey(intent.Id))
         {
+            return;
+        }
+
+        if (MustBeUnfencedFirst(intent))
+        {
+            _reportedEpoch = 0;
             return;
         }
 

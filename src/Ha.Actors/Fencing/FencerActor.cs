@@ -349,7 +349,16 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             return;
         }
 
-        var parameters = FencingDevices.ParametersOf(step.Device);
+        // The level could not succeed, so removing the key would only break the resources of a node that may be alive.
+        if (StorageFencing.IsDevice(step.Device)
+            && work.Progress.Steps.Any(one => one.Attempt == step.Attempt && FencingDevices.IsWatchdog(one.Device))
+            && WatchdogWait.Next(_view!, work.Target, _absences, Context.Now) is WatchdogNext.Never never)
+        {
+            Advance(work, FencingMachine.After(work.Progress, succeeded: false, never.Why, isTimeOver: true));
+            return;
+        }
+
+        var parameters = StorageFencing.ParametersFor(_view!.Cib.Configuration, step.Device, work.Target);
         if (work.Progress.Tries == 0)
         {
             var whole = FencingDevices.TimeoutOf(step.Action, parameters, _view!.Cib.Configuration);

@@ -46,6 +46,8 @@ public abstract record FencingNext
 /// <para>A reboot with several devices first turns all of them off and then all of them on. Rebooting them one after
 /// another would never cut the power completely.</para>
 /// <para>A failure to turn the power back on does not fail the level, because the node is already fenced.</para>
+/// <para>Storage devices come first in their level, and are only turned off. The target must unfence itself; see
+/// <see cref="UnfencingRules"/>.</para>
 /// <para>A device is retried until its retries or its timeout are used up, and then the next level is tried, so one
 /// broken device does not block a failover.</para>
 /// <para>If no level succeeds, or no device can reach the target, the request fails. Fencing is never assumed to have
@@ -70,14 +72,25 @@ public static class FencingMachine
                 continue;
             }
 
-            if (devices.Count > 1 && action == "reboot")
+            var others = devices.Where(device => !StorageFencing.IsDevice(device)).ToList();
+            if (others.Count < devices.Count && action is "on" or "status")
             {
-                steps.AddRange(devices.Select(device => new FencingStep(device, "off", attempt, MayFail: false)));
-                steps.AddRange(devices.Select(device => new FencingStep(device, "on", attempt, MayFail: true)));
+                others.RemoveAll(FencingDevices.IsWatchdog);
             }
             else
             {
-                steps.AddRange(devices.Select(device => new FencingStep(device, action, attempt, MayFail: false)));
+                steps.AddRange(devices.Where(StorageFencing.IsDevice)
+                    .Select(device => new FencingStep(device, "off", attempt, MayFail: false)));
+            }
+
+            if (others.Count > 1 && action == "reboot")
+            {
+                steps.AddRange(others.Select(device => new FencingStep(device, "off", attempt, MayFail: false)));
+                steps.AddRange(others.Select(device => new FencingStep(device, "on", attempt, MayFail: true)));
+            }
+            else
+            {
+                steps.AddRange(others.Select(device => new FencingStep(device, action, attempt, MayFail: false)));
             }
         }
 

@@ -18,9 +18,9 @@ public static class FencingNodes
     public static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(60);
 
     /// <summary>Returns the node that should fence the target. Nodes with the fewest recent fencing failures come
-    /// first. Ties go to a node that monitors a suitable device, then to the node that last used such a device, then to
-    /// the coordinator. If the target is the only member, it is assigned its own request, which makes it stop all
-    /// resources and restart.</summary>
+    /// first. Ties go to an unfenced node, then to a node that monitors a suitable device, then to the node that last
+    /// used such a device, then to the coordinator. If the target is the only member, it is assigned its own request,
+    /// which makes it stop all resources and restart.</summary>
     /// <param name="cib">The committed state.</param>
     /// <param name="target">The node to fence.</param>
     /// <param name="self">The name of the coordinator.</param>
@@ -37,6 +37,7 @@ public static class FencingNodes
         return EligibleExecutors(cib, target, now)
             .OrderBy(node => node == interrupted ? 0 : 1)
             .ThenBy(node => failures.Count(record => record.Executor == node))
+            .ThenBy(node => HasKey(cib, node) ? 0 : 1)
             .ThenBy(node => MonitorsDevice(cib, node, devices) ? 0 : 1)
             .ThenBy(node => node == last ? 0 : 1)
             .ThenBy(node => node == self ? 0 : 1)
@@ -110,6 +111,10 @@ public static class FencingNodes
             .SelectMany(devices => devices)
             .Select(device => device.Id)
             .ToHashSet(StringComparer.Ordinal);
+
+    // Only a node that is registered with a disk can remove another node's key from it.
+    private static bool HasKey(Cib cib, string node) =>
+        UnfencingReport.Of(cib, node) is { State: UnfencingState.Ready, Digest.Length: > 0 };
 
     // Returns true if the node monitors one of the devices and its last start or monitor succeeded.
     private static bool MonitorsDevice(Cib cib, string node, HashSet<string> devices) =>

@@ -16,6 +16,15 @@ internal static class FenceReadinessView
                     $"{state.Name} starts no resources and cannot be fenced by fence_sbd, because {problem} on that node.",
                     $"ha check  (on {state.Name})");
             }
+
+            if (UnfencingReport.Of(cib, state.Name) is { Problem.Length: > 0 } report)
+            {
+                yield return new AttentionReply(
+                    report.State == UnfencingState.CutOff
+                        ? $"{state.Name} cannot write to the shared storage, because {report.Problem}. It will be unfenced once its resources have stopped."
+                        : $"{state.Name} is not unfenced and starts no resources, because {report.Problem}.",
+                    $"ha fence test  (on {state.Name})");
+            }
         }
 
         foreach (var (target, executor) in LateFencing.ImminentResets(cib.Status)

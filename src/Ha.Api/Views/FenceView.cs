@@ -121,7 +121,7 @@ internal static class FenceView
             }
 
             return new FenceDeviceReply(
-                device.Id, device.Agent?.Type ?? "", FencingDevices.PlugOf(node, parameters),
+                device.Id, device.Agent?.Type ?? "", FencingDevices.PlugOf(configuration, device, node),
                 FencingDevices.TimeoutOf(action, parameters, configuration).TotalSeconds,
                 FencingDevices.RetriesOf(action, parameters), FencingDevices.DelayOf(parameters, node, 1).TotalSeconds);
         }).ToList();

@@ -7,24 +7,19 @@ namespace Ha.InformationBase.ConfigFile;
 /// running. Source: the agents and manual pages of fence-agents 4.12.1.</summary>
 internal static class FalseSuccessChecks
 {
-    // These agents disable a switch port. The host keeps running, with whatever does not use that port.
-    private static readonly string[] s_fabricAgents = ["fence_brocade", "fence_cisco_mds", "fence_ifmib", "fence_sanbox2"];
-
     public static void Check(Primitive device, DiagnosticList diagnostics)
     {
         var agent = device.Agent?.Type;
-        if (s_fabricAgents.Contains(agent))
+        if (StorageFencing.FabricAgents.Contains(agent ?? "") && !StorageFencing.IsDevice(device))
         {
             Warn(
                 device.Origin, $"{agent} only disables a switch port, so the node keeps running and can still use any IP addresses and disks that do not depend on that port",
-                "add a power fence device to the fencing level of this device, unless disabling the switch port cuts the node off from all shared disks and networks");
+                "add a power fence device to the fencing level of this device, or set meta.provides = unfencing and use watchdog fencing");
         }
 
-        if (agent == "fence_rcd_serial")
+        if (WeaknessOf(agent) is var (weakness, remedy))
         {
-            Warn(
-                device.Origin, $"{agent} cannot verify that the node was reset, and reports success even if its serial cable is unplugged",
-                "use a fence device that can report whether the node is powered off");
+            Warn(device.Origin, $"{agent} {weakness}", remedy);
         }
 
         if (Enabled(device, "missing_as_off") is { } missing)
@@ -63,6 +58,20 @@ internal static class FalseSuccessChecks
         void Warn(Origin at, string text, string fix) =>
             diagnostics.Warning("HA2192", PlaceOf(at), $"'{device.Id}': {text}", fix);
     }
+
+    private static (string Text, string Fix)? WeaknessOf(string? agent) => agent switch
+    {
+        "fence_rcd_serial" => (
+            "cannot verify that the node was reset, and reports success even if its serial cable is unplugged",
+            "use a fence device that can report whether the node is powered off"),
+        "fence_zvmip" => (
+            "cannot tell a guest that is logged off from one that does not exist, so a node with a wrong guest name counts as fenced while it still runs",
+            "run 'ha fence test' after each change of a guest's name or z/VM host"),
+        "fence_skalar" => (
+            "counts a virtual machine as off if it is suspended or in an error state, or if its hypervisor is offline",
+            "put a second fence device in the same fencing level"),
+        _ => null,
+    };
 
     // The agents accept a dash in place of an underscore.
     private static NameValue? Enabled(Primitive device, string name) =>

@@ -3,18 +3,10 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Detects fencing configurations that can report success while the target node is still running. Most
-/// findings are warnings; a device that needs unfencing is an error.</summary>
+/// <summary>Detects fencing configurations that can report success while the target node is still running.
+/// </summary>
 internal static class FencingChecks
 {
-    // Fence agents that report success without powering anything off. They are safe only in a fencing level that also
-    // has a real device.
-    private static readonly string[] s_noOpAgents = ["fence_heuristics_ping", "fence_dummy", "fence_compute", "fence_evacuate"];
-
-    // These agents remove a node's reservation key from the shared disks, so each node must have registered its key
-    // first (unfencing).
-    private static readonly string[] s_unfencing = ["fence_scsi", "fence_mpath"];
-
     private static readonly string[] s_powerActions = ["off", "reboot", "cycle", "diag"];
 
     /// <summary>Checks all fence devices, and all uses of requires = unfencing.</summary>
@@ -24,11 +16,10 @@ internal static class FencingChecks
             .OfType<Primitive>().Where(primitive => primitive.IsFencingDevice).ToList();
         foreach (var device in devices)
         {
-            CheckUnfencing(device, diagnostics);
             CheckActions(device, diagnostics);
             CheckSharedPlugs(device, diagnostics);
             FalseSuccessChecks.Check(device, diagnostics);
-            if (s_noOpAgents.Contains(device.Agent?.Type) && LacksRealDevice(configuration, device))
+            if (StorageFencing.NoOpAgents.Contains(device.Agent?.Type ?? "") && LacksRealDevice(configuration, device))
             {
                 Warn(
                     "HA2136", device.Origin, $"'{device.Id}': {device.Agent!.Type} reports success without powering off or isolating the node, so two nodes could write to the same data",
@@ -37,39 +28,7 @@ internal static class FencingChecks
         }
 
         CheckSharedAddresses(devices, diagnostics);
-        foreach (var sets in configuration.Resources.SelectMany(ResourceTree.Of).Select(resource => resource.Meta)
-            .Append(configuration.ResourceDefaults))
-        {
-            if (sets.FindFirst("requires") is { Value: "unfencing" } requires)
-            {
-                Warn(
-                    "HA2139", requires.Origin, "the meta attribute requires = unfencing is treated as requires = fencing, because unfencing is not supported",
-                    "write requires = fencing", diagnostics);
-            }
-        }
-    }
-
-    /// <summary>True if the device works only after unfencing, that is, after each node has registered with
-    /// it.</summary>
-    public static bool NeedsUnfencing(Primitive device) => device.IsFencingDevice
-        && (s_unfencing.Contains(device.Agent?.Type)
-            || (device.Parameters.FindFirst("provides") ?? device.Meta.FindFirst("provides")) is { Value: "unfencing" });
-
-    /// <summary>Returns the error message for a fence device that needs unfencing. HaCluster does not support
-    /// unfencing.</summary>
-    public static string CannotUnfence(Primitive device) =>
-        $"'{device.Id}': {device.Agent?.Type} cannot be used because it needs unfencing (each node registers its key with the shared "
-        + "disks before it uses them), which is not supported";
-
-    /// <summary>The suggested fix that accompanies <see cref="CannotUnfence"/>.</summary>
-    public const string InsteadOfUnfencing = "use a power fence device, or watchdog fencing with three or more nodes";
-
-    private static void CheckUnfencing(Primitive device, DiagnosticList diagnostics)
-    {
-        if (NeedsUnfencing(device))
-        {
-            diagnostics.Error("HA2138", PlaceOf(device.Origin), CannotUnfence(device), InsteadOfUnfencing);
-        }
+        StorageFencingChecks.Check(configuration, diagnostics);
     }
 
     private static void CheckActions(Primitive device, DiagnosticList diagnostics)
@@ -97,7 +56,8 @@ internal static class FencingChecks
     // Warns if two nodes map to the same plug, because fencing one node would also fence the other.
     private static void CheckSharedPlugs(Primitive device, DiagnosticList diagnostics)
     {
-        if (device.Parameters.FindFirst("pcmk_host_map") is not { Value: { } text } map)
+        if (StorageFencing.UsesKeys(device)
+            || device.Parameters.FindFirst("pcmk_host_map") is not { Value: { } text } map)
         {
             return;
         }
@@ -138,7 +98,7 @@ internal static class FencingChecks
     {
         var levels = configuration.FencingLevels.Where(level => level.Devices.Contains(device.Id)).ToList();
         bool IsNoOpDevice(string id) => configuration.Resources.OfType<Primitive>().Any(one =>
-            one.Id == id && s_noOpAgents.Contains(one.Agent?.Type));
+            one.Id == id && StorageFencing.NoOpAgents.Contains(one.Agent?.Type ?? ""));
         return levels.Count == 0 || levels.Any(level => level.Devices.All(IsNoOpDevice));
     }
 

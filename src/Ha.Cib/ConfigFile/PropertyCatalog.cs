@@ -160,6 +160,8 @@ public static class PropertyCatalog
         new("requires", ValueKind.Word, "fencing",
             "What is needed before the resource can start: nothing, quorum, or quorum and the fencing of failed nodes (fencing). The value unfencing has the same effect as fencing",
             ["nothing", "quorum", "fencing", "unfencing"]),
+        new("provides", ValueKind.Word, "", "For a fence device, unfencing means that each node must turn its own access on before it starts resources. fence_scsi and fence_mpath imply it",
+            ["unfencing"]),
         new("migration-threshold", ValueKind.Score, "INFINITY", "Number of failures on a node after which the resource is banned from that node"),
         new("failure-timeout", ValueKind.Duration, "0", "Time after the last failure at which the fail count is reset; 0 for never"),
         new("flapping-window", ValueKind.Duration, "30s",

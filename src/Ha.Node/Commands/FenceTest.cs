@@ -45,7 +45,8 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         foreach (var chunk in devices.Chunk(MaxConcurrentDevices))
         {
             var answers = await Task.WhenAll(chunk.Select(device => ProbeDevice(
-                device, [.. nodes.Where(name => uses[name].Any(attempt => attempt.Any(one => one.Id == device.Id)))],
+                configuration, device,
+                [.. nodes.Where(name => uses[name].Any(attempt => attempt.Any(one => one.Id == device.Id)))],
                 cancel)));
             probes.AddRange(answers.SelectMany(answer => answer));
         }
@@ -71,7 +72,8 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         };
     }
 
-    private async Task<List<FenceProbeReply>> ProbeDevice(Primitive device, string[] nodes, CancellationToken cancel)
+    private async Task<List<FenceProbeReply>> ProbeDevice(
+        Configuration configuration, Primitive device, string[] nodes, CancellationToken cancel)
     {
         if (FencingDevices.IsWatchdog(device))
         {
@@ -79,14 +81,14 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
                 device, node, "unasked", TimeSpan.Zero, "not tested; the node resets itself through its watchdog"))];
         }
 
-        var probes = new List<FenceProbeReply> { await RunAction(device, "monitor", "", cancel) };
+        var probes = new List<FenceProbeReply> { await RunAction(configuration, device, "monitor", "", cancel) };
         var description = await descriptions.Describe(device.Agent!, AgentDescriptions.DefaultTimeout, cancel);
         var supportsStatus = description is not AgentDescription.Known { Metadata.Actions: { IsEmpty: false } actions }
             || actions.Any(action => action.Name == "status");
         foreach (var node in nodes)
         {
             probes.Add(supportsStatus
-                ? await RunAction(device, "status", node, cancel)
+                ? await RunAction(configuration, device, "status", node, cancel)
                 : Reply(device, node, "unasked", TimeSpan.Zero, "the fence agent has no status action"));
         }
 
@@ -94,9 +96,10 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
     }
 
     private async Task<FenceProbeReply> RunAction(
-        Primitive device, string action, string node, CancellationToken cancel)
+        Configuration configuration, Primitive device, string action, string node, CancellationToken cancel)
     {
-        var parameters = FencingDevices.ParametersOf(device);
+        var parameters = node.Length == 0
+            ? FencingDevices.ParametersOf(device) : StorageFencing.ParametersFor(configuration, device, node);
         var result = await agents.Run(
             new FenceRequest
             {
@@ -109,7 +112,8 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
             },
             cancel);
         var state = !result.Succeeded ? "failed" : node.Length == 0 ? "ok" : result.Text == "off" ? "off" : "on";
-        return Reply(device, node, state, result.Took, result.Text);
+        var reply = Reply(device, node, state, result.Took, result.Text);
+        return node.Length == 0 ? reply : reply with { Plug = FencingDevices.PlugOf(configuration, device, node) };
     }
 
     private static FenceProbeReply Reply(
@@ -151,8 +155,10 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
 
         findings.AddRange(probes
             .Where(probe => probe.State == "off" && online.Contains(probe.Node, StringComparer.Ordinal))
-            .Select(probe => $"{probe.Device} reports that {probe.Node} is off, but the node is running. "
-                + $"The device's address or plug ({probe.Plug}) belongs to another machine."));
+            .Select(probe => StorageFencing.DevicesOf(configuration, probe.Node).Any(one => one.Id == probe.Device)
+                ? $"{probe.Node} is running, but is not registered with {probe.Device}. Run 'ha status' to see why it is not unfenced."
+                : $"{probe.Device} reports that {probe.Node} is off, but the node is running. "
+                    + $"The device's address or plug ({probe.Plug}) belongs to another machine."));
         return findings;
     }
 }

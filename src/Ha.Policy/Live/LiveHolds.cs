@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy.Live;
 
@@ -24,6 +25,7 @@ internal sealed class LiveHolds
     private readonly HashSet<string> _probingRemoved = new(StringComparer.Ordinal);
     private readonly List<PolicyAction> _cloneStarts = [];
     private readonly List<FailureStreak> _streaks;
+    private readonly Dictionary<PolicyNode, UnfencingReport> _unfencing;
     private readonly PolicyNode? _uncleanNode;
     private readonly PolicyRun _run;
     private RelatedProbes? _related;
@@ -34,6 +36,7 @@ internal sealed class LiveHolds
     public LiveHolds(PolicyRun run, Status status, List<FailureStreak> streaks)
     {
         _run = run;
+        _unfencing = UnfenceableNodes.ReportsOf(run);
         _streaks = streaks.FindAll(streak => streak.RetryAt > run.Now && streak.Count > 1);
         _streaks.ForEach(streak => run.Recheck(streak.RetryAt, "back-off after repeated failures"));
         Migrations = LiveMigrations.Of(status.Nodes);
@@ -108,6 +111,7 @@ internal sealed class LiveHolds
 
         AddMigrationHolds(action, resource, node, holds);
         AddBackOff(action, resource, node, holds);
+        AddUnfencingHold(action, node, holds);
         if (action.Is(Tasks.Stop) || action.Is(Tasks.Demote))
         {
             AddStopHolds(resource, node, holds);
@@ -130,6 +134,24 @@ internal sealed class LiveHolds
         }
 
         return holds;
+    }
+
+    // A probe waits only for the first attempt. Otherwise one node without storage would block every start.
+    private void AddUnfencingHold(PolicyAction action, PolicyNode node, List<Hold> holds)
+    {
+        if (_unfencing.Count == 0)
+        {
+            return;
+        }
+
+        var user = action.Is(Tasks.MigrateTo)
+            ? _run.FindNode(action.Meta?.GetValueOrDefault("migrate_target") ?? "") ?? node : node;
+        var state = _unfencing.GetValueOrDefault(user)?.State ?? UnfencingState.Ready;
+        if (action.Task is Tasks.Start or Tasks.Promote or Tasks.MigrateTo ? state != UnfencingState.Ready
+            : action is { Task: Tasks.Monitor, IntervalMs: 0 } && state == UnfencingState.Pending)
+        {
+            holds.Add(new Hold(new Why(Cause.NodeNotUnfenced, $"{user.Name} has not been unfenced yet"), null));
+        }
     }
 
     private void AddStopHolds(PolicyResource resource, PolicyNode node, List<Hold> holds)

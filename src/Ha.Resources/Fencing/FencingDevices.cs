@@ -36,11 +36,17 @@ public static class FencingDevices
     /// must all succeed.</summary>
     /// <remarks>If the target has fencing levels, only those are used, in index order. A level with a missing device is
     /// skipped, because part of a level would not isolate the node. Without levels, each device that can fence the
-    /// target is a separate alternative. If watchdog fencing is enabled, the node's watchdog comes last.</remarks>
+    /// target is a separate alternative. If watchdog fencing is enabled, the node's watchdog comes last.
+    /// <para>Storage devices leave the target running, so a level that has nothing else ends with the watchdog, and is
+    /// skipped if watchdog fencing is unavailable. Without levels, all storage devices form one alternative.</para>
+    /// </remarks>
     public static ValueList<ValueList<Primitive>> Attempts(Configuration configuration, string target)
     {
-        var attempts = DeviceAttempts(configuration, target);
         var watchdog = WatchdogOf(configuration, target);
+        var attempts = DeviceAttempts(configuration, target)
+            .Select(devices => !StorageFencing.NeedsWatchdog(devices) ? devices
+                : watchdog is null ? [] : devices.Add(watchdog))
+            .Where(devices => !devices.IsEmpty).ToValueList();
         return watchdog is null || attempts.Any(devices => devices.Any(IsWatchdog))
             ? attempts : attempts.Add([watchdog]);
     }
@@ -94,7 +100,8 @@ public static class FencingDevices
             : devices.Values
                 .Where(device => !IsWatchdog(device) && CanFence(device, target))
                 .OrderBy(device => device.Id, StringComparer.Ordinal)
-                .Select(device => (ValueList<Primitive>)[device])
+                .GroupBy(device => StorageFencing.IsDevice(device) ? "" : device.Id, StringComparer.Ordinal)
+                .Select(group => group.ToValueList())
                 .ToValueList();
     }
 
@@ -126,39 +133,23 @@ public static class FencingDevices
 
     /// <summary>Returns all fence devices, including those in groups, whose <c>target-role</c> is not
     /// Stopped.</summary>
-    public static IEnumerable<Primitive> All(Configuration configuration) =>
-        configuration.Resources
-            .SelectMany(resource => resource is Group group ? group.Members : (IEnumerable<Resource>)[resource])
-            .OfType<Primitive>()
-            .Where(device => device.IsFencingDevice && !device.Meta.Any(set => set.Values.Any(pair =>
-                pair.Name == "target-role" && string.Equals(pair.Value, "Stopped", StringComparison.OrdinalIgnoreCase))));
+    public static IEnumerable<Primitive> All(Configuration configuration) => DeviceTargets.Enabled(configuration);
 
     /// <summary>Returns a device's parameters, merged from all of its attribute sets.</summary>
     public static ValueMap<string> ParametersOf(Primitive device) => device.Parameters.EffectiveValues();
 
-    /// <summary>True if a device lists the node as a target, or does not restrict its targets. If
-    /// <c>pcmk_host_check</c> is dynamic-list or status, the result is true without querying the device, because its
-    /// agent rejects unknown hosts anyway.</summary>
-    public static bool CanFence(Primitive device, string target)
-    {
-        var parameters = ParametersOf(device);
-        var check = parameters.GetValueOrDefault("pcmk_host_check");
-        if (check is "none" or "dynamic-list" or "status")
-        {
-            return true;
-        }
-
-        var map = MapOf(parameters);
-        var list = (parameters.GetValueOrDefault("pcmk_host_list") ?? "")
-            .Split([' ', ',', ';', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        return map.Keys.Concat(list).Contains(target, StringComparer.OrdinalIgnoreCase)
-            || (map.IsEmpty && list.Length == 0 && check != "static-list");
-    }
+    /// <summary>True if a device lists the node as a target, or does not restrict its targets.</summary>
+    public static bool CanFence(Primitive device, string target) => DeviceTargets.Contains(device, target);
 
     /// <summary>Returns the plug value for a target: the fixed plug in the device's parameters if there is one, or else
     /// the node's entry in <c>pcmk_host_map</c>, or else the node name.</summary>
     public static string PlugOf(string target, ValueMap<string> parameters) =>
-        GivenPlug(parameters) ?? EntryOf(MapOf(parameters), target) ?? target;
+        GivenPlug(parameters) ?? DeviceTargets.MappedValue(parameters, target) ?? target;
+
+    /// <summary>Returns what identifies a target on a device, for display: its reservation key or its plug.</summary>
+    public static string PlugOf(Configuration configuration, Primitive device, string target) =>
+        (StorageFencing.UsesKeys(device) ? StorageFencing.KeyOf(configuration, device, target) : null)
+        ?? PlugOf(target, ParametersOf(device));
 
     /// <summary>Returns the name of the parameter that passes the target to the agent, or null if none should be added
     /// because the plug is fixed or the argument is disabled. Source: Pacemaker Explained,
@@ -241,9 +232,6 @@ public static class FencingDevices
             return false;
         }
     }
-
-    private static ValueMap<string> MapOf(ValueMap<string> parameters) =>
-        ValueMap<string>.Of(HostMap.Read(parameters.GetValueOrDefault("pcmk_host_map") ?? ""));
 
     private static string? EntryOf(ValueMap<string> map, string target) =>
         NodeNameMatch.Find(map.Keys, target) is { } name ? map[name] : null;

@@ -14,6 +14,11 @@ internal sealed class SimulatedFencing(
     public async Task<FenceResult> Run(FenceRequest request, CancellationToken cancel)
     {
         var now = faults(request);
+        if (SimulatedReservations.IsUsedBy(request))
+        {
+            return await RunOnDisks(request, now, cancel);
+        }
+
         if (request.Action == "status")
         {
             await scheduler.Delay(s_statusTime, CancellationToken.None);
@@ -50,6 +55,34 @@ internal sealed class SimulatedFencing(
 
         return result;
     }
+
+    // The agent runs on this host, so it outlives the daemon but not the host's power.
+    private async Task<FenceResult> RunOnDisks(FenceRequest request, FencingFaults now, CancellationToken cancel)
+    {
+        if (request.Action == "off")
+        {
+            power.FencingBegins(host, request);
+        }
+        else if (request.Action == "on")
+        {
+            power.UnfencingBegins(host, request);
+        }
+
+        var boot = power.BootOf(host);
+        var fails = random.Next(100) < now.FailPercent;
+        await scheduler.Delay(TimeSpan.FromMilliseconds(50 + random.Next(100)) + now.Delay, CancellationToken.None);
+        var result = now.IsDead || power.BootOf(host) != boot
+            ? new FenceResult(false, "the device is not responding", "", now.Delay)
+            : power.UseDisks(host, request, fails) with { Took = now.Delay };
+        await scheduler.Delay(now.LateReport * random.NextDouble(), CancellationToken.None);
+        result = cancel.IsCancellationRequested ? new FenceResult(false, "cancelled", "", now.Delay) : result;
+        if (request.Action == "off")
+        {
+            power.FencingEnds(host, request, result);
+        }
+
+        return result;
+    }
 }
 
 /// <summary>Lets simulated fence agents switch the power of any host and report their progress.</summary>
@@ -58,6 +91,13 @@ internal interface IPowerSwitch
     void FencingBegins(string by, FenceRequest request);
 
     void Cut(string by, FenceRequest request);
+
+    void UnfencingBegins(string by, FenceRequest request);
+
+    FenceResult UseDisks(string by, FenceRequest request, bool isInterrupted);
+
+    /// <summary>Returns the number of the host's current boot, or 0 if it is off.</summary>
+    int BootOf(string host);
 
     void On(string target);
 

@@ -38,6 +38,9 @@ public static class InvariantTable
         ("S27", "a change that was reported as failed is never applied", nameof(AnswerWitness)),
         ("S28", "a node whose log differs from the majority stops acting", "FaultKind.Alter: an entry that differs at one replica"),
         ("S29", "every actor message is handled by its recipient", nameof(SimulatedCluster)),
+        ("S30", "a node is unfenced only by itself, in an active epoch, while it runs nothing and is not being fenced", nameof(StorageWitness)),
+        ("S31", "a resource starts only on a node that was unfenced for every disk, and since its last boot and fencing", nameof(StorageWitness)),
+        ("S32", "a node counts as fenced by a storage device only after its key was removed from every disk", nameof(StorageWitness)),
         ("S50", "a resource's operations and log entries on a node stay below a limit per minute", nameof(RateWitness)),
         ("M1", "adding a node stops no resource", nameof(MembershipRun)),
         ("M2", "a node that has never joined is not fenced", nameof(MembershipRun)),
@@ -58,5 +61,6 @@ public static class InvariantTable
         ("L11", "fencing starts without delay", nameof(FencingWitness)),
         ("L12", "the cluster recovers from any state without an administrator", nameof(SeedRun)),
         ("L13", "the majority keeps a stable epoch although one node cannot receive the log", nameof(AvailabilityRun)),
+        ("L14", "every node ends up unfenced", nameof(StorageWitness)),
     ];
 }

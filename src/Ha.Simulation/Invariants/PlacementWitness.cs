@@ -84,7 +84,7 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
 
     public override void FencingEnds(SimulatedHost by, int incarnation, FenceRequest request, FenceResult result)
     {
-        if (result.Succeeded)
+        if (result.Succeeded && !Fakes.SimulatedReservations.IsUsedBy(request))
         {
             Clear(request.Target, _cutBoots.GetValueOrDefault(request.Target));
         }

@@ -83,6 +83,16 @@ public abstract class Witness(SimulatedCluster cluster)
     {
     }
 
+    /// <summary>Called when <c>fence_scsi</c> starts an on action.</summary>
+    public virtual void UnfencingBegins(SimulatedHost by, FenceRequest request)
+    {
+    }
+
+    /// <summary>Called when an on or off action of <c>fence_scsi</c> has acted on the disks.</summary>
+    public virtual void StorageChanged(SimulatedHost by, FenceRequest request, FenceResult result)
+    {
+    }
+
     /// <summary>Called when a fault is injected.</summary>
     public virtual void FaultInjected(Ha.Simulation.Faults.Fault fault)
     {

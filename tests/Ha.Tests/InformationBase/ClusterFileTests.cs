@@ -206,18 +206,6 @@ public sealed class ClusterFileTests
             ClusterFileReader.ReadText(Start + text).Diagnostics, item => $"{item.Message}; {item.Fix}" == expected);
 
     [Theory]
-    [InlineData("fencing.g { agent = fence_scsi, params.devices = /dev/sdb }")]
-    [InlineData("fencing.g { agent = fence_mpath }")]
-    [InlineData("fencing.g { agent = fence_x, params.provides = unfencing }")]
-    public void A_device_that_could_fence_nobody_is_refused_in_one_sentence(string text)
-    {
-        var read = ClusterFileReader.ReadText(Start + text);
-        Assert.Null(read.Configuration);
-        Assert.Contains("cannot be used because it needs unfencing", Assert.Single(read.Diagnostics).Message,
-            StringComparison.Ordinal);
-    }
-
-    [Theory]
     [InlineData("cluster.properties.fencing-enabled = false", "HA2105")]
     [InlineData("cluster.properties { fencing-enabled = true, stonith-enabled = true }", "HA2101")]
     [InlineData("fencing.f.params.password = topsecret", "HA2104")]

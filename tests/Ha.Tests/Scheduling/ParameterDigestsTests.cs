@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Actions;
 
 namespace Ha.Tests.Scheduling;

@@ -11,7 +11,10 @@ public sealed class ReasonScriptTests : IDisposable
 {
     // What only a running cluster knows of, or what this program does not do.
     private static readonly string[] s_elsewhere =
-        [Cause.Move, Cause.Flapping, Cause.WaitsForAttribute, Cause.NodeAboutToReset, Cause.NotSupported, Cause.None];
+    [
+        Cause.Move, Cause.Flapping, Cause.WaitsForAttribute, Cause.NodeAboutToReset, Cause.NodeNotUnfenced,
+        Cause.NotSupported, Cause.None,
+    ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("ha-reasons-").FullName;
 

@@ -152,19 +152,6 @@ public sealed class CibImportTests
         Import(Old).Notes.Select(note => note.ToString()));
 
     [Theory]
-    [InlineData("fence_scsi", "")]
-    [InlineData("fence_x", "<meta_attributes id='m'><nvpair id='p' name='provides' value='unfencing'/></meta_attributes>")]
-    public void A_device_that_needs_unfencing_is_left_out_and_told(string agent, string meta)
-    {
-        var result = Import("<cib><configuration><nodes><node id='1' uname='alpha'/></nodes><resources>"
-            + $"<primitive id='disks' class='stonith' type='{agent}'>{meta}</primitive></resources></configuration></cib>");
-        Assert.Empty(result.Problems);
-        Assert.Empty(result.Configuration.Resources);
-        Assert.Contains("'disks': " + agent + " cannot be used because it needs unfencing", Assert.Single(result.Notes).ToString(),
-            StringComparison.Ordinal);
-    }
-
-    [Theory]
     [InlineData("stonith_enabled", "0", "fencing-enabled=false")]
     [InlineData("no_quorum_policy", "ignore", "no-quorum-policy=ignore")]
     [InlineData("crmd-transition-delay", "2", "transition-delay=2s")]
@@ -190,6 +177,13 @@ public sealed class CibImportTests
         foreach (var file in GivenCases.Files)
         {
             var result = Import(File.ReadAllText(file));
+            if (result.Configuration.Resources.OfType<Primitive>().Any(StorageFencing.IsDevice))
+            {
+                // These cases have no watchdog, and their fence_scsi devices list no disks.
+                Assert.Equal(["HA2138"], result.Problems.Select(one => one.Code).Except(["HA2210"]));
+                continue;
+            }
+
             Assert.Equal("", string.Join('\n', result.Problems.Select(problem => $"{file}: {problem}")));
             Assert.Equal(result.Configuration, ClusterFileReader.ReadText(result.Text).Configuration);
         }

@@ -31,15 +31,6 @@ public sealed class ImportSafetyTests
         "alpha", Import($"<{parent} id='p'>{Parameter("pcmk_host_list", "alpha")}{Device("")}</{parent}>")
             .Resources.Single().Parameters.EffectiveValue("pcmk_host_list"));
 
-    [Theory]
-    [InlineData("clone")]
-    [InlineData("group")]
-    public void A_device_that_needs_unfencing_is_left_out_of_a_parent_too(string parent)
-    {
-        var device = Device("<meta_attributes id='m'><nvpair id='v' name='provides' value='unfencing'/></meta_attributes>");
-        Assert.Empty(Import($"<{parent} id='p'>{device}</{parent}>").Resources);
-    }
-
     [Fact]
     public void A_ban_names_its_node_in_any_case()
     {

@@ -57,6 +57,7 @@ public static class CibImport
             Tags = tags,
             Alerts = imported.Alerts,
         };
+        configuration = ImportedKeys.AddTo(configuration, original, notes);
         var text = ClusterFileWriter.Write(configuration);
         var problems = ClusterFileReader.ReadText(text, agents: agents).Diagnostics
             .Where(item => item.Severity == Severity.Error).ToList();

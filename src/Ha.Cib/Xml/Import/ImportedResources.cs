@@ -197,10 +197,11 @@ internal static class ImportedResources
             return null;
         }
 
-        if (FencingChecks.NeedsUnfencing(whole))
+        // OpenStack's fence_compute uses unfencing to enable a compute service, and isolates nothing.
+        if (StorageFencing.IsDevice(whole) && StorageFencing.NoOpAgents.Contains(agent.Type))
         {
-            notes.Add("HA4125", whole.Origin,
-                $"{FencingChecks.CannotUnfence(whole)}. The device is not imported; {FencingChecks.InsteadOfUnfencing}");
+            notes.Add("HA4116", whole.Origin,
+                $"'{whole.Id}' is not imported: unfencing with its agent ({agent.Type}) is not supported");
             return null;
         }
 

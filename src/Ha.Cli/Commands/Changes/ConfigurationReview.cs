@@ -46,6 +46,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
             warnings.Add($"{unfenced}.");
         }
 
+        warnings.AddRange(UnfencingWarnings(cib, set.Configuration));
         if (IsDryRun)
         {
             Call.Print(change.Plan, ReplyJson.Default.PlanReply, plan => Heading(cib, plan) + PreviewText.Of(plan));
@@ -79,4 +80,16 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
 
     private static string Text(PlanReply plan) => string.Concat(plan.Changes.Select(line => line + "\n"))
         + (plan.Actions.Count == 0 ? "" : $"Planned actions:\n{string.Concat(plan.Actions.Select(line => $"  {line}\n"))}");
+
+    // Only the node itself can find out whether its key is on the disks, so the preview cannot show these stops.
+    private static IEnumerable<string> UnfencingWarnings(Cib cib, Configuration next)
+    {
+        var nodes = cib.Status.Nodes
+            .Where(node => ActivityChecks.PossiblyRunning(node).Any()
+                && UnfencingReport.Of(cib with { Configuration = next }, node.Name) is { Digest.Length: > 0 } after
+                && after.Digest != UnfencingReport.Of(cib, node.Name).Digest)
+            .Select(node => node.Name).ToList();
+        return nodes.Count == 0 ? []
+            : [$"All resources on {string.Join(", ", nodes)} will be stopped for unfencing and started again, unless the node is already registered with every disk."];
+    }
 }

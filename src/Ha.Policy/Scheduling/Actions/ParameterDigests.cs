@@ -1,4 +1,5 @@
 using System.Text;
+using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
 

@@ -259,7 +259,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         Cause.BadConfiguration or Cause.OnFailStop or Cause.TicketLost or Cause.ShutdownLock => 0,
         Cause.StartFailed or Cause.ThresholdReached or Cause.OperationTimeout or Cause.BinaryMissing
             or Cause.AgentMissing or Cause.HostUnfit or Cause.NotPermitted or Cause.ActionMissing or Cause.OnFailBan
-            or Cause.StopFailedBlocked or Cause.NodeUnfenceable or Cause.NodeAboutToReset => 1,
+            or Cause.StopFailedBlocked or Cause.NodeUnfenceable or Cause.NodeAboutToReset or Cause.NodeNotUnfenced => 1,
         Cause.ColocationWith or Cause.GroupPredecessor or Cause.AntiColocation or Cause.ContainerMissing
             or Cause.UtilizationLacking => 2,
         Cause.Location or Cause.OptIn or Cause.Move or Cause.DiscoveryExclusive or Cause.NodeUnhealthy

@@ -21,7 +21,9 @@ internal static class UnpackStages
             PromotionReasons = withReasons ? [] : null,
         };
         OptionReading.Read(run);
-        run.HasUnfencing = AsksForUnfencing(cib.Configuration);
+
+        // In a running cluster, each node unfences itself; see UnfencingReport.
+        run.HasUnfencing = !isLive && AsksForUnfencing(cib.Configuration);
         var guests = GuestConnections.GuestsOf(cib.Configuration);
         var resources = new ResourceReading(run, NodeReading.Read(run, guests));
         resources.ReadAll(guests);

@@ -2,13 +2,13 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
 
-namespace Ha.Policy.Scheduling.Actions;
+namespace Ha.InformationBase.Model;
 
 /// <summary>Computes the MD5 hashes used as parameter digests. It replaces .NET's MD5 for two reasons. Loading the
 /// cryptography library takes a fifth of the time needed to plan a small cluster, and that library refuses MD5 on hosts
 /// in FIPS mode.</summary>
 /// <remarks>Source: RFC 1321.</remarks>
-internal static class Md5Text
+public static class Md5Text
 {
     private const int BlockBytes = 64;
     private const int LengthBytes = 8;

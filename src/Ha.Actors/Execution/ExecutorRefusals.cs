@@ -1,0 +1,28 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Execution;
+
+/// <summary>The part of the executor that drops committed operations which may no longer begin.</summary>
+public sealed partial class ExecutorActor
+{
+    // Drops queued operations, except monitors, whose resource is in maintenance mode or that need unfencing. The next
+    // ReportNode change then removes their pending entries from the CIB.
+    private void DropUnmanaged(Cib cib)
+    {
+        bool IsVoid(QueuedOperation queued) => queued.Epoch > 0
+            && queued.Intent.Entry.Operation != OperationName.Monitor
+            && (MaintenanceRules.IsUnmanaged(cib, queued.Intent.ResourceId, _self)
+                || MustBeUnfencedFirst(queued.Intent));
+        foreach (var (resource, queue) in _queued.Where(pair => pair.Value.Any(IsVoid)).ToList())
+        {
+            _queued[resource] = new Queue<QueuedOperation>(queue.Where(queued => !IsVoid(queued)));
+            _reportedEpoch = 0;
+        }
+    }
+
+    // The scheduler starts nothing on a node that is not unfenced, but a plan can be older than the node's report. Such
+    // an operation is dropped, and the next ReportNode change removes its pending entry.
+    private bool MustBeUnfencedFirst(OperationIntent intent) =>
+        intent.Entry.Operation is OperationName.Start or OperationName.Promote
+        && UnfencingReport.Of(_view!.Cib, _self).State != UnfencingState.Ready;
+}

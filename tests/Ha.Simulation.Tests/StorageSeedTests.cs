@@ -1,0 +1,61 @@
+namespace Ha.Simulation.Tests;
+
+/// <summary>Clusters of three to five nodes that are fenced by fence_scsi and watchdogs, under every fault. In half
+/// of the seeds, the last node is a witness.</summary>
+[Collection("one world at a time")]
+public sealed class StorageSeedTests
+{
+    private const int First = 10_000;
+    private const int GateSeeds = 40;
+    private const int Seeds = 1_000;
+    private const int MaxProblems = 10;
+
+    [Fact]
+    public void All_invariants_hold_with_storage_fencing() => Assert.Empty(Problems(First, GateSeeds));
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void The_same_holds_for_the_remaining_seeds() =>
+        Assert.Empty(Problems(First + GateSeeds, Seeds - GateSeeds));
+
+    /// <summary>Prints the problems of any range of seeds, each with the last lines of its trace.</summary>
+    internal static int Print(int first, int count, int lines)
+    {
+        var problems = Problems(first, count, lines);
+        problems.ForEach(Console.WriteLine);
+        Console.WriteLine($"{problems.Count} problems{(problems.Count < MaxProblems ? $" in {count} seeds" : "")}");
+        return problems.Count == 0 ? 0 : 1;
+    }
+
+    private static List<string> Problems(int first, int count, int lines = 80)
+    {
+        var problems = new List<string>();
+        for (var seed = first; seed < first + count && problems.Count < MaxProblems; seed++)
+        {
+            var (hasWitness, hasStore) = (seed / 2 % 2 == 1, seed % 12 < 2);
+            using var run = new SeedRun(
+                seed, null, (random, nodes) => Scenario.WithStorageFencing(random, nodes, hasWitness, hasStore),
+                nodes: seed % 7 < 5 ? 3 : (seed % 7) - 1);
+            run.Cluster.WatchdogTimeout = TimeSpan.FromSeconds(5);
+            if (seed % 5 == 0)
+            {
+                DisconnectOneHost(run.Cluster, run.NodeCount);
+            }
+
+            if (run.Run().Problem.Length > 0)
+            {
+                problems.Add(lines > 0 ? run.Explain(lines) : $"seed {seed}: {run.Problem}");
+            }
+        }
+
+        return problems;
+    }
+
+    private static void DisconnectOneHost(SimulatedCluster cluster, int nodes)
+    {
+        var random = cluster.Streams.Of("storage");
+        var (host, from) = ($"n{1 + random.Next(nodes)}", TimeSpan.FromSeconds(random.Next(25)));
+        cluster.Scheduler.After(from, () => cluster.Reservations.Disconnected.Add(host));
+        cluster.Scheduler.After(
+            from + TimeSpan.FromSeconds(1 + random.Next(20)), () => cluster.Reservations.Disconnected.Remove(host));
+    }
+}
