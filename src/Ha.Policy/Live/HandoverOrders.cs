@@ -4,8 +4,10 @@ using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 
-/// <summary>Starts a resource that takes over another one's parameters only after that one has stopped. Otherwise two
-/// virtual IPs that exchange their addresses would have one of them on two hosts.</summary>
+/// <summary>Starts a resource that takes over a parameter value of another one only after that one has stopped.
+/// Otherwise two virtual IPs that exchange their addresses would have one of them on two hosts, and a file system would
+/// find its mount point in use.</summary>
+/// <remarks>The agent's metadata is no guide. Filesystem, for example, does not mark its directory as unique.</remarks>
 internal static class HandoverOrders
 {
     /// <summary>Returns the graph with the additional orderings.</summary>
@@ -18,15 +20,13 @@ internal static class HandoverOrders
 
         var actions = synapses.Select(synapse => synapse.Action)
             .Where(action => action is { IsPseudo: false, Resource.IsPrimitive: true, Node: not null })
-            .ToLookup(action => (action.Task, action.Resource!.Agent));
+            .ToLookup(action => action.Task);
         var handovers = (
-            from stop in actions.Where(same => same.Key.Task == Tasks.Stop).SelectMany(same => same)
-            let digest = StartedWith.OutdatedEntryOf(run, stop.Resource!, stop.Node!)?.Digest
-            let former = digest is null ? null : StartedWith.ParametersOf(run, stop.Resource!, stop.Node!, digest)
-            where former is { Count: > 0 }
-            from start in actions[(Tasks.Start, stop.Resource!.Agent)]
-            where start.Resource!.Source.Id != stop.Resource!.Source.Id
-                && !former.Except(Parameters.Of(run, start.Resource, start.Node)).Any()
+            from stop in actions[Tasks.Stop]
+            let released = Released(run, stop.Resource!, stop.Node!)
+            where released.Count > 0
+            from start in actions[Tasks.Start]
+            where Takes(run, start.Resource!, start.Node!, stop.Resource!, released)
             select (Start: start, Stop: stop)).ToList();
         if (handovers.Count == 0)
         {
@@ -41,4 +41,31 @@ internal static class HandoverOrders
 
         return synapses.ConvertAll(synapse => synapse with { Inputs = [.. inputs[synapse.Action]] });
     }
+
+    /// <summary>Returns true if a resource that never ran takes over a value from one that still runs with its former
+    /// parameters. A probe would mistake that one for the new resource.</summary>
+    public static bool IsSuccessor(PolicyRun run, PolicyResource old, PolicyResource added) =>
+        run.Cib.Status.Former.Any(former => former.Id == old.Source.Id)
+        && old is { IsPrimitive: true, IsManaged: true, ActiveOn: [var node] }
+        && Released(run, old, node) is { Count: > 0 } released && Takes(run, added, node, old, released)
+        && !RenamedResources.HasRun(run, added);
+
+    // Returns the parameters that the resource runs with on the node, and that its configuration no longer has.
+    private static List<KeyValuePair<string, string>> Released(
+        PolicyRun run, PolicyResource resource, PolicyNode node) =>
+        StartedWith.OutdatedEntryOf(run, resource, node)?.Digest is { } digest
+        && StartedWith.ParametersOf(run, resource, node, digest) is { } former
+            ? [.. former.Except(Parameters.Of(run, resource, node))] : [];
+
+    private static bool Takes(
+        PolicyRun run, PolicyResource taker, PolicyNode node, PolicyResource giver,
+        List<KeyValuePair<string, string>> released) =>
+        taker.Source.Id != giver.Source.Id && Parameters.Of(run, taker, node)
+            .Any(taken => released.Exists(one => IsSameThing(one, taken, taker.Agent == giver.Agent)));
+
+    // Different agents have different names for a path or an address.
+    private static bool IsSameThing(
+        KeyValuePair<string, string> one, KeyValuePair<string, string> other, bool isSameAgent) =>
+        one.Value.TrimEnd('/') == other.Value.TrimEnd('/')
+        && ((isSameAgent && one.Key == other.Key) || one.Value.AsSpan().ContainsAny('/', '.', ':'));
 }

@@ -239,8 +239,8 @@ internal sealed class LiveHolds
     }
 
     // RenameOrders runs such a probe after stops that may wait for the probes on other nodes.
-    private bool WaitsForOldName(PolicyAction probe) => !IsFirstProbe(_run, probe) && _run.Resources.Any(
-        old => old.IsRemoved && old.ActiveOn.Contains(probe.Node!)
+    private bool WaitsForOldName(PolicyAction probe) => !IsFirstProbe(_run, probe) && _run.All().Any(
+        old => old.ActiveOn.Contains(probe.Node!)
             && RenamedResources.MayBeOldName(_run, old, probe.Resource!));
 
     private void AddBackOff(PolicyAction action, PolicyResource resource, PolicyNode node, List<Hold> holds)

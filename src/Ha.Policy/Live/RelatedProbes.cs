@@ -27,9 +27,10 @@ internal sealed class RelatedProbes
         }
 
         // A probe that waits for another action might wait for this stop; see also RenameOrders.
-        var removed = run.Resources.Where(resource => resource.IsRemoved).ToList();
+        var changed = run.Cib.Status.Former.Select(former => former.Id).ToHashSet(StringComparer.Ordinal);
+        var outdated = run.All().Where(resource => resource.IsRemoved || changed.Contains(resource.Source.Id)).ToList();
         _probes = probes
-            .Where(probe => GraphSelection.InputsOf(probe).Count == 0 && !removed.Exists(old =>
+            .Where(probe => GraphSelection.InputsOf(probe).Count == 0 && !outdated.Exists(old =>
                 old.ActiveOn.Contains(probe.Node!) && RenamedResources.MayBeOldName(run, old, probe.Resource!)))
             .ToLookup(probe => RootOf(probe.Resource!));
     }

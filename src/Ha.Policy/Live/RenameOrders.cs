@@ -14,12 +14,14 @@ internal static class RenameOrders
     /// <summary>Returns the graph with the additional orderings.</summary>
     public static List<Synapse> AddTo(List<Synapse> synapses, PolicyRun run)
     {
+        var changed = run.Cib.Status.Former.Select(former => former.Id).ToHashSet(StringComparer.Ordinal);
+
         // A surplus instance of a clone is removed too, but the clone's constraints still order its stop.
-        var orphanStops = synapses.Select(synapse => synapse.Action)
-            .Where(action => action is { IsPseudo: false, Resource: { IsRemoved: true, Parent: null } }
-                && action.Is(Tasks.Stop))
+        var oldStops = synapses.Select(synapse => synapse.Action)
+            .Where(action => action is { IsPseudo: false, Resource: { } resource } && action.Is(Tasks.Stop)
+                && (resource.IsRemoved ? resource.Parent is null : changed.Contains(resource.Source.Id)))
             .ToLookup(stop => stop.Node);
-        if (orphanStops.Count == 0)
+        if (oldStops.Count == 0)
         {
             return synapses;
         }
@@ -28,7 +30,7 @@ internal static class RenameOrders
         var oldNames = (
             from probe in synapses.Select(synapse => synapse.Action)
             where probe is { IntervalMs: 0, Resource.IsRemoved: false } && probe.Is(Tasks.Monitor)
-            from stop in orphanStops[probe.Node]
+            from stop in oldStops[probe.Node]
             where RenamedResources.MayBeOldName(run, stop.Resource!, probe.Resource!)
                 && !LiveHolds.IsFirstProbe(run, probe)
             select (Probe: probe, Stop: stop)).ToList();
@@ -37,13 +39,13 @@ internal static class RenameOrders
         var dependents = StopsAfter(probes, synapses).Except(renamed).ToHashSet();
         var inputs = synapses.ToDictionary(synapse => synapse.Action, synapse => synapse.Inputs.ToList());
         oldNames.ForEach(pair => inputs[pair.Probe].Add(pair.Stop));
-        foreach (var dependent in dependents)
+        foreach (var dependent in dependents.Concat(renamed))
         {
             inputs[dependent].RemoveAll(probes.Contains);
         }
 
         // If the rename came with a change, a probe may not find the service under its new name on any node.
-        foreach (var (start, stop) in NewStarts(synapses, orphanStops, run))
+        foreach (var (start, stop) in NewStarts(synapses, oldStops, run))
         {
             if (!RemovalOrders.WaitsFor(stop, start, inputs))
             {
@@ -63,12 +65,11 @@ internal static class RenameOrders
 
     // Pairs the first start of each resource with the stops of its possible old names.
     private static IEnumerable<(PolicyAction Start, PolicyAction Stop)> NewStarts(
-        List<Synapse> synapses, ILookup<PolicyNode?, PolicyAction> orphanStops, PolicyRun run) =>
+        List<Synapse> synapses, ILookup<PolicyNode?, PolicyAction> oldStops, PolicyRun run) =>
         from start in synapses.Select(synapse => synapse.Action)
         where start is { IsPseudo: false, Resource.IsPrimitive: true } && start.Is(Tasks.Start)
-            && !run.Cib.Status.Nodes.Any(state => state.HistoryOf(start.Resource.HistoryId) is { } history
-                && history.Entries.Any(entry => entry.Operation != OperationName.Monitor))
-        from stop in orphanStops.SelectMany(stops => stops)
+            && !RenamedResources.HasRun(run, start.Resource)
+        from stop in oldStops.SelectMany(stops => stops)
         where RenamedResources.MayBeOldName(run, stop.Resource!, start.Resource!)
         select (start, stop);
 

@@ -27,7 +27,8 @@ public static class RenamedResources
             .Any(old => ServiceIdentity.NewNameOf(cib, old) == probe.Resource!.Source.Id);
 
     /// <summary>Returns true if a resource may be the same service as a removed one that the cluster stops: they have
-    /// the same agent type, or a parameter with the same value.</summary>
+    /// the same agent type, or a parameter with the same value. The same holds for a changed resource whose former
+    /// value it takes over.</summary>
     internal static bool MayBeOldName(PolicyRun run, PolicyResource old, PolicyResource added)
     {
         static string? TypeOf(PolicyResource resource) =>
@@ -35,10 +36,20 @@ public static class RenamedResources
         static IEnumerable<(string, string?)> ValuesOf(Resource? resource) =>
             (resource?.Parameters ?? []).SelectMany(set => set.Values).Select(pair => (pair.Name, pair.Value));
 
-        return old is { IsRemoved: true, IsManaged: true, Parent: null } && (TypeOf(old) == TypeOf(added)
+        if (!old.IsRemoved)
+        {
+            return HandoverOrders.IsSuccessor(run, old, added);
+        }
+
+        return old is { IsManaged: true, Parent: null } && (TypeOf(old) == TypeOf(added)
             || ValuesOf(run.Cib.Status.Former.LastOrDefault(one => one.Id == InstanceId.ResourceOf(old.HistoryId)))
                 .Intersect(ValuesOf(added.Source)).Any());
     }
+
+    /// <summary>Returns true if any node has a record of an operation of the resource, other than a monitor.</summary>
+    internal static bool HasRun(PolicyRun run, PolicyResource resource) => run.Cib.Status.Nodes.Any(state =>
+        state.HistoryOf(resource.HistoryId) is { } history
+        && history.Entries.Any(entry => entry.Operation != OperationName.Monitor));
 
     /// <summary>Returns true if the node's current daemon has started a resource that was removed since.</summary>
     internal static bool HasStartedRemoved(PolicyRun run, PolicyNode node) => !run.Cib.Status.Former.IsEmpty

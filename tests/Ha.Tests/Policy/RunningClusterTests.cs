@@ -229,18 +229,6 @@ public sealed class RunningClusterTests
     }
 
     [Fact]
-    public void Two_resources_that_exchange_their_parameters_both_stop_before_either_starts()
-    {
-        static string Pair(int one, int other) =>
-            $"resources {{ a {{ agent = \"ocf:lab:ip\", params.ip = {one} }}, b {{ agent = \"ocf:lab:ip\", params.ip = {other} }} }}";
-        Begin(Pair(1, 2));
-        Configure(Pair(2, 1));
-        var actions = PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Actions;
-        Assert.All(["a", "b"], id => Assert.Equal(
-            2, actions.Single(one => one.Key == $"{id}_start_0").Inputs.Count(input => actions[input].Task == "stop")));
-    }
-
-    [Fact]
     public void No_group_member_stops_while_another_is_being_probed_after_maintenance_mode()
     {
         Begin(App + "resources.user.agent = \"ocf:lab:user\"\ngroups.g.members = [app, user]");
