@@ -54,7 +54,7 @@ internal static class Renames
                 && OverrideOf(edited, "target-role") is { } other && !other.Equals(role, StringComparison.OrdinalIgnoreCase))
             {
                 yield return $"target-role = {role} has no effect on {edited.Id}, because an earlier 'ha start' or 'ha stop' overrides it. "
-                    + $"To remove that override, run 'crm_resource --resource {edited.Id} --meta --delete-parameter target-role'.";
+                    + $"To remove that override, run '/run/ha/tools/crm_resource --resource {edited.Id} --meta --delete-parameter target-role'.";
             }
         }
 

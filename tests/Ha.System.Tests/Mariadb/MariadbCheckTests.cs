@@ -60,7 +60,7 @@ public sealed class MariadbCheckTests
         farm.Parameters["rejoin"] = "none";
         await farm.StartAll();
         await farm.Rule("n1", "create user admin; grant all on *.* to admin");
-        Assert.Contains("HA2168 'admin'@'%'", await Check(farm, "n1"), StringComparison.Ordinal);
+        Assert.Contains("HA2168 the database account 'admin'@'%'", await Check(farm, "n1"), StringComparison.Ordinal);
 
         await farm.Rule("n2", "set sql_log_bin = 0; create user twice");
         await farm.Rule("n1", "create user twice identified by 'hunter2'");

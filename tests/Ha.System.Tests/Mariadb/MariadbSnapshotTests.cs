@@ -154,12 +154,14 @@ public sealed class MariadbSnapshotTests
         await farm.Until("the row", async () => await farm.Ask("n2", "select max(i) from d.t") == "3");
     }
 
-    // A hard link keeps the identity of a file, as a snapshot of a volume does.
+    // A hard link keeps the identity of a file, as a snapshot of a volume does. The stop empties that file, so its
+    // content is written back.
     private static async Task Restore(MariadbFarm farm, string node, bool keepsInodes)
     {
-        await farm.Shell(keepsInodes ? $"ln -f {node}/ha-running snapshot" : "true");
+        await farm.Shell(keepsInodes ? $"cp snapshot/ha-running content; ln -f {node}/ha-running snapshot" : "true");
         farm.Signal(node, "KILL");
         await farm.Done(node, "stop");
+        await farm.Shell(keepsInodes ? "cat content > snapshot/ha-running" : "true");
         await farm.Shell(
             $"rm -r {node}; mv snapshot {node}; if test -d snapshot-logs; then rm -r {node}-logs; mv snapshot-logs {node}-logs; fi");
     }

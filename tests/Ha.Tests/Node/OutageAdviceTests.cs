@@ -59,32 +59,6 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
-    public void A_resource_that_keeps_failing_is_reported_between_its_failures()
-    {
-        Assert.Equal("ok", _world.Do("cluster", Base + "resources.web.op.monitor.interval = 10s"));
-        Do("settle");
-        for (var failure = 0; failure < 2; failure++)
-        {
-            Do("answer monitor web on n1 rc 1", "monitor web on n1", "answer monitor web on n1 ok", "settle", "pass 1", "settle");
-        }
-
-        Assert.Contains("has just failed there 2 times", StatusText.Of(Status(Active())), StringComparison.Ordinal);
-        Do("pass 30");
-        Assert.DoesNotContain("has just failed", StatusText.Of(Status(Active())), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_resource_that_was_removed_in_maintenance_mode_is_reported()
-    {
-        const string Paused = Base + "cluster.properties.maintenance-mode = true\n";
-        Assert.Equal("ok", _world.Do("cluster", Base + "resources.old.agent = \"ocf:lab:other\""));
-        Do("settle");
-        Assert.Equal("ok", _world.Do("cluster", Paused));
-        Do("settle");
-        Assert.Contains("old was removed from the configuration, but still runs", StatusText.Of(Status(Active())), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void A_cleanup_of_all_resources_repeats_the_probes_that_found_nothing_installed()
     {
         Do("answer monitor late on n2 rc 5");

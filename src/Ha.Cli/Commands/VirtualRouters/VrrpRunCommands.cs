@@ -270,7 +270,8 @@ internal static class VrrpRunCommands
         catch (Exception e) when (e is SocketException or IOException or ArgumentException)
         {
             code = call.Fail(
-                ExitCode.Unreachable, $"Cannot reach the VRRP process at {control}{(Path.Exists(control) ? $" ({e.Message})" : "")}. If ha-vrrp.service has just been started, try again in a moment. Otherwise run 'systemctl start ha-vrrp'.");
+                ExitCode.Unreachable, $"Cannot reach the VRRP process at {control}{(Path.Exists(control) ? $" ({e.Message})" : "")}. "
+                    + "If ha-vrrp.service has just been started, try again in a moment. Otherwise run 'systemctl start ha-vrrp'.");
         }
 
         return null;
