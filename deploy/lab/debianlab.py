@@ -16,6 +16,8 @@ WITH = "pacemaker,pacemaker-cli-utils,resource-agents,mariadb-server"
 class DebianLab(Lab):
     """Hosts d1, d2, ... of deploy/lab/debian."""
     program, network = "/usr/bin/ha", NETWORK
+    # How long manual waits for a state, and how long it pauses between two queries, in seconds.
+    state_limit, pause = 120, 0.2
 
     def __init__(self, prefix, stack="ha"):
         super().__init__(prefix, stack)

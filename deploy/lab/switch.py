@@ -36,8 +36,8 @@ def listen(address, port):
 class Switch:
     """The switch of the hosts of one name. fenced: the hosts that lost their power by it."""
 
-    def __init__(self, name, address, port):
-        self.debian = [os.path.join(os.path.dirname(os.path.abspath(__file__)), "debian"), "--name", name]
+    def __init__(self, name, address, port, tool="debian"):
+        self.debian = [os.path.join(os.path.dirname(os.path.abspath(__file__)), tool), "--name", name]
         self.agent, self.fenced = AGENT % (address, port), []
         # pylint: disable-next=consider-using-with
         self.ear = subprocess.Popen(["ip", "netns", "exec", f"{name}-debian", sys.executable, "-B", __file__, address, str(port)],

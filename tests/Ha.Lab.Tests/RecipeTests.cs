@@ -1,6 +1,6 @@
 namespace Ha.Lab.Tests;
 
-/// <summary>The recipes of <c>ha init</c>, run by the scripts in manual/ on three Debian hosts.</summary>
+/// <summary>The recipes of <c>ha init</c>, run by the scripts in manual/ on Debian hosts.</summary>
 public sealed class RecipeTests
 {
     [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/manual")]
@@ -8,4 +8,10 @@ public sealed class RecipeTests
 
     [Fact, Requires(Need.Lab, Need.GuestHosts), Trait("Tier", "full/manual")]
     public void A_container_fails_over_and_a_virtual_machine_migrates() => ManualTests.Play("guests");
+
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "full/storage")]
+    public void An_NFS_client_on_DRBD_keeps_writing_through_every_fault() => ManualTests.Play("drbd");
+
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "full/storage")]
+    public void With_SBD_only_one_node_writes_to_a_shared_disk() => ManualTests.Play("shared-disk");
 }

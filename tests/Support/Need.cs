@@ -47,6 +47,9 @@ internal enum Need
     ManualHosts,
     GuestHosts,
 
+    /// <summary>QEMU, and Debian hosts with their own kernel.</summary>
+    KernelHosts,
+
     /// <summary>Ansible, and Debian hosts with an SSH server.</summary>
     Ansible,
 

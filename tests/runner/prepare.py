@@ -23,6 +23,7 @@ DEBIAN_PACKAGES = {
     "full/databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest",
     "full/packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
     "full/manual": f"{LAB} debootstrap",
+    "full/storage": f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs",
     "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",
 }
 DEBIAN_RELEASES = {"full/packages": ("bookworm", "trixie"), "full/benchmarks": ("bookworm",)}
@@ -38,6 +39,8 @@ def install(stage: Stage, tier: str) -> None:
     if tier == "full/manual":
         stage.check("deploy/lab/manual", "root")
         stage.check("deploy/lab/manual", "guest-root")
+    if tier == "full/storage":
+        stage.check("deploy/lab/kernels", "root")
     if tier == "full/databases":
         conda.MYSQL.install(stage)
 

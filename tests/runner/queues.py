@@ -15,6 +15,7 @@ QUEUE_OF = {
     "full/model": BACKGROUND,
     "full/packages": "packages",
     "full/manual": "packages",
+    "full/storage": "packages",
     "full/benchmarks": "packages",
     "full/databases Ha.Lab.Tests": "packages",
 }

@@ -15,6 +15,8 @@ internal static class AgentTools
     /// running.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(25);
 
+    private static readonly TimeSpan s_drbdPause = TimeSpan.FromSeconds(1);
+
     /// <summary>The maximum number of attempts at a configuration change that conflicts with a concurrent
     /// change.</summary>
     public const int MaxAttempts = 5;
@@ -90,9 +92,20 @@ internal static class AgentTools
         string name, ToolOptions options, ValueList<string>? given, Func<AgentCatalog> agents, NodeClient client,
         TextWriter output, TextWriter error)
     {
+        // If its fence-peer handler fails, DRBD keeps I/O frozen until the peer returns, and never calls the handler
+        // again. One node of two can commit the handler's patch only after the other is fenced, so the patch waits for
+        // that, however long it takes. A repeated patch is harmless, because it names the revision that it changes.
+        var isFromDrbd = name == "cibadmin" && options.Has("patch")
+            && Environment.GetEnvironmentVariable("DRBD_RESOURCE") is { Length: > 0 };
         for (var tries = 1; ; tries++)
         {
             var (state, cib, failure) = await client.ReadCib(default);
+            while (isFromDrbd && state is { Active: false, Quorate: true })
+            {
+                await Task.Delay(s_drbdPause, TimeProvider.System);
+                (state, cib, failure) = await client.ReadCib(default);
+            }
+
             if (state is null || cib is null)
             {
                 await error.WriteLineAsync($"{name}: {failure!.Text}");
@@ -133,16 +146,23 @@ internal static class AgentTools
                 continue;
             }
 
-            step = (sent.Value, sent.Error) switch
+            if (isFromDrbd && sent.Value is not { Outcome: "ok" } && tries < MaxAttempts)
             {
-                (null, var refused) => new ToolOutcome.Fail(refused!.Code, refused.Text),
-                ({ Outcome: "ok" }, _) => new ToolOutcome.Print(""),
-                ({ Outcome: "fail" } failed, _) => new ToolOutcome.Fail(ExitCode.Failed, failed.Text),
-                (var unknown, _) => new ToolOutcome.Fail(ExitCode.TimedOut, unknown.Text),
-            };
-            return await PrintResult(name, step, output, error);
+                await Task.Delay(s_drbdPause, TimeProvider.System);
+                continue;
+            }
+
+            return await PrintResult(name, OutcomeOf(sent.Value, sent.Error), output, error);
         }
     }
+
+    private static ToolOutcome OutcomeOf(ChangeReply? reply, ErrorReply? refusal) => reply switch
+    {
+        null => new ToolOutcome.Fail(refusal!.Code, refusal.Text),
+        { Outcome: "ok" } => new ToolOutcome.Print(""),
+        { Outcome: "fail" } => new ToolOutcome.Fail(ExitCode.Failed, reply.Text),
+        _ => new ToolOutcome.Fail(ExitCode.TimedOut, reply.Text),
+    };
 
     /// <summary>True if another configuration change was committed first, so that this change must be recomputed and
     /// retried.</summary>

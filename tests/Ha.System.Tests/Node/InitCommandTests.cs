@@ -27,6 +27,9 @@ public sealed class InitCommandTests : IAsyncLifetime
             "service" or "container" => " --unit nginx",
             "postgresql" => " --param pgdata=/srv/pg",
             "vm" => " --param config=/etc/guest.xml",
+            "drbd" => " --param device=/dev/drbd0 --param directory=/srv/data --unit nginx",
+            "nfs" => " --param device=/dev/drbd0 --param directory=/srv/data --param clientspec=*",
+            "shared-disk" => " --param vgname=shared --param lvname=data --param directory=/srv/data",
             _ => "",
         } + (recipe == "vm" ? "" : " --address 10.0.0.100/24");
         var (code, output, _) = await Init(
@@ -44,10 +47,37 @@ public sealed class InitCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("--fence none", "fencing-enabled = false")]
     [InlineData("--fence fence_pdu --fence-param n1:plug=3 --fence-param note=a\"${b}", "target-map { n1 = 3, n2 = n2 }")]
+    [InlineData("--fence fence_sbd --fence-param devices=/dev/a,/dev/b", "priority-fencing-delay = 15s")]
     public async Task Other_kinds_of_fencing_pass_the_check(string options, string expected)
     {
         await Init($"haproxy --address fd00::100 {options}");
         Assert.Contains(expected, File.ReadAllText(Target), StringComparison.Ordinal);
+        var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
+        Assert.True(check.Code == 0, check.Error);
+    }
+
+    [Theory]
+    [InlineData("drbd --param device=/dev/drbd0", "files")]
+    [InlineData("shared-disk --param vgname=a --param lvname=b --unit app --address 10.0.0.100", "volume, files, vip, app")]
+    [InlineData("nfs --param vgname=a --param lvname=b --param clientspec=* --address fd00::", "volume, files, nfs-server, export, vip")]
+    public async Task Storage_starts_before_what_uses_it(string arguments, string members)
+    {
+        await Init($"{arguments} --param directory=/srv/data/ --fence none");
+        Assert.Contains($"members = [{members}]", File.ReadAllText(Target), StringComparison.Ordinal);
+        var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
+        Assert.True(check.Code == 0, check.Error);
+    }
+
+    [Fact]
+    public async Task DRBD_is_limited_to_two_nodes_of_a_larger_cluster()
+    {
+        const string Drbd = "drbd --param device=/dev/drbd0 --param directory=/srv/data --fence none";
+        var text = $"{TestNode.Configuration}\nnodes.n3.id = 3";
+        var configuration = Ha.InformationBase.ConfigFile.ClusterFileReader.ReadText(text).Configuration!;
+        _node.Become(_node.View.Cib with { Configuration = configuration });
+        Assert.Contains("--param nodes=n1,n2", (await Init(Drbd)).Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await Init($"{Drbd} --param nodes=n1,n3")).Code);
+        Assert.Contains("node = n2, score = -INFINITY", File.ReadAllText(Target), StringComparison.Ordinal);
         var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
         Assert.True(check.Code == 0, check.Error);
     }
@@ -100,6 +130,15 @@ public sealed class InitCommandTests : IAsyncLifetime
     [InlineData("redis --unit redis")]
     [InlineData("vm --address 10.0.0.1")]
     [InlineData("container --param a=b")]
+    [InlineData("drbd --param vgname=a")]
+    [InlineData("drbd --param nodes=n1,n1")]
+    [InlineData("drbd --param nodes=n1,n7")]
+    [InlineData("drbd --param directory=")]
+    [InlineData("nfs --unit nginx")]
+    [InlineData("nfs --param vgname=a --param device=/dev/drbd0")]
+    [InlineData("shared-disk --param directory=/")]
+    [InlineData("shared-disk --param directory=srv")]
+    [InlineData("shared-disk --fence fence_sbd --fence-param n1:devices=/dev/a")]
     [InlineData("oracle")]
     public async Task A_bad_option_writes_nothing(string arguments)
     {

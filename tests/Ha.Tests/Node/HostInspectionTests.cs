@@ -41,6 +41,33 @@ public sealed class HostInspectionTests
     }
 
     [Theory]
+    [InlineData("device /dev/drbd3;", "/dev/drbd3")]
+    [InlineData("volume 0 { device minor 4; }", "/dev/drbd4")]
+    [InlineData("on a { device /dev/drbd1 minor 1; } on b { device minor 1; }", "/dev/drbd1")]
+    [InlineData("on a { device minor 1; } on b { device minor 2; }", null)]
+    [InlineData("", null)]
+    public void A_DRBD_device_is_known_only_if_there_is_one(string body, string? expected)
+    {
+        _host.Files["/etc/drbd.conf"] = $"resource r0 {{ {body} }} resource r1 {{ device minor 9; }}";
+        Assert.Equal(expected, DrbdConfiguration.Read(_host, "/etc/drbd.conf").Device("r0"));
+    }
+
+    [Theory]
+    [InlineData("nfs-kernel-server", "LoadState=loaded\nPartOf=\n", true)]
+    [InlineData("nfs-kernel-server", "LoadState=loaded\nPartOf=nfs-server.service\n", false)]
+    [InlineData("nfs-kernel-server", "LoadState=not-found\nPartOf=\n", false)]
+    [InlineData("other", "LoadState=loaded\nPartOf=\n", false)]
+    public async Task Nfsdcld_must_stop_with_the_server_if_the_agent_uses_the_init_script(
+        string script, string unit, bool isFound)
+    {
+        _host.Files[$"/etc/init.d/{script}"] = "";
+        _host.Outputs["systemctl show -p LoadState,PartOf,BindsTo nfsdcld.service"] = unit;
+        await AssertFinds(
+            isFound ? "nfsdcld.service does not stop" : null,
+            """resources.r { agent = "ocf:heartbeat:nfsserver", params.nfs_shared_infodir = /srv/info }""");
+    }
+
+    [Theory]
     [InlineData("/dev/sda1 / ext4 defaults 0 1\n#/dev/vg/data /srv/data ext4 defaults", null)]
     [InlineData("/dev/vg/data /srv/data ext4 noauto 0 0", null)]
     [InlineData("\n/dev/sdc /srv/data/ ext4 defaults 0 0", "line 2 of /etc/fstab")]

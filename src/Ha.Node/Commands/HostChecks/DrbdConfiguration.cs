@@ -8,6 +8,9 @@ namespace Ha.Node.Commands.HostChecks;
 /// 9.</summary>
 internal sealed partial class DrbdConfiguration
 {
+    /// <summary>The file that DRBD reads by default.</summary>
+    public const string DefaultPath = "/etc/drbd.conf";
+
     /// <summary>Ends a loop of includes.</summary>
     private const int MaxFiles = 1000;
 
@@ -16,6 +19,7 @@ internal sealed partial class DrbdConfiguration
     // The values, by the top-level section ("common" or "resource NAME") and the keyword. DRBD has moved keywords
     // between inner sections, as fencing from disk to net, so those are not distinguished.
     private readonly Dictionary<(string Section, string Keyword), string> _values = [];
+    private readonly HashSet<(string Section, string Path)> _devices = [];
     private readonly List<string> _open = [];
     private int _files;
 
@@ -33,6 +37,11 @@ internal sealed partial class DrbdConfiguration
     /// <summary>Returns a resource's own or inherited setting; empty if it is not set.</summary>
     public string Value(string resource, string keyword) =>
         _values.GetValueOrDefault(($"resource {resource}", keyword)) ?? _values.GetValueOrDefault((Common, keyword)) ?? "";
+
+    /// <summary>Returns the path of a resource's device; null unless all its volumes and hosts have the same
+    /// one.</summary>
+    public string? Device(string resource) =>
+        _devices.Where(one => one.Section == $"resource {resource}").ToList() is [var only] ? only.Path : null;
 
     [GeneratedRegex("""#.*|"(?:[^"\\]|\\.)*"|[{};]|[^\s{};"#]+""", RegexOptions.NonBacktracking)]
     private static partial Regex Token();
@@ -56,6 +65,10 @@ internal sealed partial class DrbdConfiguration
                     break;
                 case ";" when words is ["include" or "template-file", var pattern]:
                     Include(host, Path.Combine(Path.GetDirectoryName(path) ?? "/", pattern));
+                    break;
+                case ";" when words is ["device", var first, ..] && _open.Count > 0:
+                    _devices.Add((_open[0], first == "minor" ? $"/dev/drbd{words[^1]}" : first));
+                    _values[(_open[0], words[0])] = first;
                     break;
                 case ";" when words.Count > 0 && _open.Count > 0:
                     _values[(_open[0], words[0])] = string.Join(' ', words.Skip(1));

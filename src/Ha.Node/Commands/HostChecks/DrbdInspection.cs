@@ -19,7 +19,7 @@ internal static class DrbdInspection
             yield break;
         }
 
-        var file = parameters.GetValueOrDefault("drbdconf") ?? "/etc/drbd.conf";
+        var file = parameters.GetValueOrDefault("drbdconf") ?? DrbdConfiguration.DefaultPath;
         var drbd = DrbdConfiguration.Read(host, file);
         if (!drbd.Has(name))
         {

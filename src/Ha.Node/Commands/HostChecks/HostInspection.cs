@@ -92,7 +92,8 @@ internal static partial class HostInspection
             "LVM-activate" => await BootActivation.OfVolumeGroup(
                 parameters.GetValueOrDefault("vgname"), parameters.GetValueOrDefault("lvname"), host, cancel),
             "LVM" => await BootActivation.OfVolumeGroup(parameters.GetValueOrDefault("volgrpname"), null, host, cancel),
-            "nfsserver" => BootActivation.OfUnits(host, "nfs-server.service"),
+            "nfsserver" => BootActivation.OfUnits(host, "nfs-server.service")
+                .Concat(await NfsInspection.Of(parameters, host, cancel)),
             _ => [],
         };
 

@@ -5,10 +5,12 @@ using Ha.Cli;
 using Ha.Cli.Commands.Config;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Node.Commands.HostChecks;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
 using Ha.Postgres;
 using Ha.Resources.Agents.Metadata;
+using Ha.Resources.Linux;
 
 namespace Ha.Node.Commands.Recipes;
 
@@ -26,8 +28,8 @@ internal sealed class InitCommand
     };
 
     private readonly Option<string?> _address = new("--address") { Description = "Use this virtual IP, such as 10.0.0.100 or 10.0.0.100/24", HelpName = "IP" };
-    private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (only for the recipes service, haproxy and container)" };
-    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a resource agent parameter for the database or virtual machine (repeatable)", HelpName = "NAME=VALUE" };
+    private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (only for the recipes service, haproxy, container, drbd and shared-disk)" };
+    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a resource agent parameter for the database, virtual machine or storage (repeatable)", HelpName = "NAME=VALUE" };
     private readonly Option<string?> _fence = new("--fence")
     {
         Description = $"Use this fence agent, or 'watchdog' for watchdog fencing, or 'none' to disable fencing in a test cluster (default: {RecipeFencing.DefaultAgent})",
@@ -64,7 +66,7 @@ internal sealed class InitCommand
             call.Print(
                 new RecipesReply([.. Recipe.All.Select(one => new RecipeReply(one.Name, one.Summary))]),
                 SetupJson.Default.RecipesReply,
-                reply => string.Concat(reply.Recipes.Select(one => $"{one.Name,-12}{one.Description}\n"))
+                reply => string.Concat(reply.Recipes.Select(one => $"{one.Name,-13}{one.Description}\n"))
                     + "\nRun 'ha init RECIPE --dry-run' to preview the cluster.conf for one of the services above, or 'ha init --help' for the options.\n");
             return ExitCode.Ok;
         }
@@ -85,7 +87,7 @@ internal sealed class InitCommand
             return code;
         }
 
-        var request = RequestOf(parsed, recipe, cib, settings);
+        var request = WithDrbdDevice(RequestOf(parsed, recipe, cib, settings));
         if (Mistake(parsed, request) is { } mistake)
         {
             return call.Fail(ExitCode.Usage, mistake);
@@ -124,6 +126,12 @@ internal sealed class InitCommand
         };
     }
 
+    // Takes the device from this host's drbd.conf, unless it was given.
+    private static RecipeRequest WithDrbdDevice(RecipeRequest request) =>
+        StorageRecipes.UsesDrbd(request) && DrbdConfiguration.Read(new HostReader(), DrbdConfiguration.DefaultPath)
+            .Device(request.Parameter("drbd_resource") ?? StorageRecipes.DefaultDrbdResource) is { } device
+            ? request with { Parameters = [new(null, "device", device), .. request.Parameters] } : request;
+
     private static List<RecipeParameter> Parameters(ParseResult parsed, Option<string[]> option) =>
         [.. (parsed.GetValue(option) ?? []).Select(RecipeParameter.Parse).OfType<RecipeParameter>()];
 
@@ -153,15 +161,19 @@ internal sealed class InitCommand
             { Address: { } address } when !IsAddress(address) =>
                 $"--address '{UserText.Printable(address)}' is not an IP address. Use a form such as 10.0.0.100 or 10.0.0.100/24.",
             { Address: not null, Recipe.Name: "vm" } => "'ha init vm' does not take --address, because the guest keeps its own address when it moves.",
-            { Unit: not null, Recipe.HasUnit: false } => $"'ha init {request.Recipe.Name}' does not take --unit, because the cluster starts this resource without a systemd unit.",
+            { Unit: not null, Recipe: { HasUnit: false, Name: not ("drbd" or "shared-disk") } } =>
+                $"'ha init {request.Recipe.Name}' does not take --unit, because the cluster starts this resource without a systemd unit.",
             { Parameters.Count: > 0, Recipe.HasUnit: true } => $"'ha init {request.Recipe.Name}' does not take --param, because a systemd unit has no parameters.",
             { Unit: { } unit } when unit.Length == 0 || !unit.All(one => char.IsAsciiLetterOrDigit(one) || "@_.-\\".Contains(one)) =>
                 $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
             { Fence: "watchdog" } when request.Nodes.Count + request.Witnesses < 3 =>
                 "Watchdog fencing needs at least three nodes. Add a witness (a node that only votes) with 'ha node add --witness', or choose a fence agent from 'ha agent list fence_'.",
+            { Fence: SbdReport.Agent } when request.FenceParameters.Any(one => one is { Node: not null, Name: not "plug" }) =>
+                "All nodes use the same SBD disks. Only plug, the name of a node's slot, can be set for one node.",
             { Fence: "none" or "watchdog", FenceParameters.Count: > 0 } => $"--fence {request.Fence} does not take --fence-param.",
             { Fence: { } agent and not ("none" or "watchdog") } when !agent.StartsWith("fence_", StringComparison.Ordinal) || NameChecks.Problem(agent) is not null =>
                 $"--fence '{UserText.Printable(agent)}' is not a fence agent. Use a name from 'ha agent list fence_', 'watchdog' or 'none'.",
+            { Recipe.IsStorage: true } => StorageRecipes.Mistake(request),
             _ => null,
         };
     }
@@ -184,13 +196,20 @@ internal sealed class InitCommand
         var test = request.Recipe.Test.Replace("ADDRESS", request.Address?.Split('/')[0] ?? "ADDRESS", StringComparison.Ordinal);
         draft.Steps.Add($"Run 'ha apply{argument}'. It checks the file and shows the changes."
             + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources with those in the file."));
+        if (request.Recipe.IsStorage)
+        {
+            draft.Steps.Add("Run 'ha check' on every node. It finds storage that the host would also activate at boot.");
+        }
+
         if (request.Fence is not ("none" or "watchdog"))
         {
             draft.Steps.Add("Run 'ha fence test' on every node. It checks the fence devices and switches nothing off.");
         }
 
-        draft.Steps.Add($"Run 'ha test failover {test}' to measure the outage of a failover. "
-            + $"While it runs, power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}, or put that node in standby with 'ha node drain'.");
+        draft.Steps.Add(request is { Recipe.Name: "drbd" or "shared-disk", Address: null }
+            ? "Run 'ha move storage --yes --wait', and check that the file system is mounted on the other node."
+            : $"Run 'ha test failover {test}' to measure the outage of a failover. "
+                + $"While it runs, power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}, or put that node in standby with 'ha node drain'.");
         string? old = null;
         if (!isDryRun)
         {

@@ -8,7 +8,8 @@ namespace Ha.Node.Commands.Recipes;
 /// <param name="Steps">What the administrator must prepare on the hosts, with UNIT for the systemd unit.</param>
 internal sealed record Recipe(string Name, string Summary, string Test, string[] Steps)
 {
-    private const string Manual = "/usr/share/doc/ha/docs";
+    /// <summary>Where the package installs the guides.</summary>
+    public const string Manual = "/usr/share/doc/ha/docs";
 
     public static IReadOnlyList<Recipe> All { get; } =
     [
@@ -55,7 +56,13 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
                 "Put the guest's disks on storage that all nodes share, and copy its XML file to every node. Run 'virsh autostart --disable GUEST' where the guest is defined.",
                 $"Allow root on every node to connect to libvirt on the other nodes by their node names; see {Manual}/containers-and-vms.md.",
             ]),
+        new("drbd", "A file system that DRBD replicates between two nodes", "ADDRESS --kind tcp --port PORT", []),
+        new("nfs", "An NFS server with a virtual IP, on DRBD or a shared disk", "ADDRESS --kind tcp --port 2049", []),
+        new("shared-disk", "A file system on a shared disk, mounted on one node at a time", "ADDRESS --kind tcp --port PORT", []),
     ];
+
+    /// <summary>True if <see cref="StorageRecipes"/> generates the resources and the steps.</summary>
+    public bool IsStorage => Name is "drbd" or "nfs" or "shared-disk";
 
     /// <summary>True if the recipe runs a systemd unit, which has no parameters.</summary>
     public bool HasUnit => Name is "service" or "haproxy" or "container";
@@ -90,6 +97,9 @@ internal sealed record RecipeRequest(Recipe Recipe, string Cluster, IReadOnlyLis
 
     /// <summary>Parameters of the fence agent.</summary>
     public IReadOnlyList<RecipeParameter> FenceParameters { get; init; } = [];
+
+    /// <summary>Returns the last value of one of the <see cref="Parameters"/>; null if it was not given.</summary>
+    public string? Parameter(string name) => Parameters.LastOrDefault(one => one.Name == name)?.Value;
 }
 
 /// <summary>An agent parameter from the command line.</summary>

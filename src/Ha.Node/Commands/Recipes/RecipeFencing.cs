@@ -24,6 +24,8 @@ internal static class RecipeFencing
                 draft.Steps.Add("On every node, set 'watchdog = /dev/watchdog' in /etc/ha/node.conf and run 'systemctl restart ha'.");
                 return "# A node that loses quorum is reset by its own watchdog. The other nodes wait this long before they take over its resources.\n"
                     + "cluster.properties.fencing-watchdog-timeout = 20s\n";
+            case SbdReport.Agent:
+                return Sbd(request, draft);
             case null:
                 draft.Steps.Add($"Choose a fence agent. The file assumes IPMI ({DefaultAgent}). Run 'ha agent list fence_' to see the others, and run 'ha init' again with --fence AGENT to select one.");
                 break;
@@ -47,6 +49,31 @@ internal static class RecipeFencing
         return "# Fencing (STONITH): a failed node is powered off before its resources start elsewhere.\n"
             + $"# Run 'ha agent describe {agent}' for all parameters, and 'ha fence test' after you apply this file.\n"
             + (isPerNode ? PerNode(request, agent, isBmc, shared, draft) : OneDevice(request, agent, shared));
+    }
+
+    private static string Sbd(RecipeRequest request, RecipeDraft draft)
+    {
+        draft.Steps.Add($"On every node, set up the sbd daemon and its watchdog as in {Recipe.Manual}/fencing.md. A node without the daemon starts no resources.");
+        var shared = request.FenceParameters.Where(one => one.Node is null).ToList();
+        var disks = draft.Value(shared.FindLast(one => one.Name == "devices")?.Value, "the SBD disk", "--fence-param devices=PATH");
+        var others = shared.Where(one => one.Name != "devices")
+            .Select(one => $", {HoconWriter.Key(one.Name)} = {draft.Value(one.Value, "", "")}");
+        return $$"""
+            # Fencing (STONITH): a message on a shared disk makes a failed node reset itself.
+            fencing.sbd {
+              agent = {{SbdReport.Agent}}
+              params { devices = {{disks}}{{string.Concat(others)}} }
+              # For each node, the name of its slot on the disk, which is its host name.
+              target-map { {{string.Join(", ", request.Nodes.Select(node => Target(request, node)))}} }
+            }
+
+            """ + (request.Nodes.Count + request.Witnesses != 2 ? "" : """
+
+            # In a network partition, both nodes try to fence. The one that runs more resources gets this head start.
+            cluster.properties.priority-fencing-delay = 15s
+            rsc-defaults.priority = 1
+
+            """);
     }
 
     // Returns the parameters that all devices have in common: those given, and those that the agent needs.

@@ -16,6 +16,7 @@ internal static class RecipeFile
             "haproxy" => Haproxy(request, unit, draft),
             "service" or "container" => Service(request, unit, draft),
             "vm" => VirtualMachine(request, draft),
+            _ when recipe.IsStorage => StorageRecipes.Of(request, draft),
             _ => Database(request, draft),
         };
         var threshold = recipe.Name is "postgresql" or "mariadb" or "redis"
@@ -51,7 +52,8 @@ internal static class RecipeFile
             + $"{(node.Votes == 1 ? "" : $"{(node.Addresses.IsEmpty ? "" : ", ")}votes = {node.Votes} ")}}}\n"
             + (Witnesses.IsMarked(node) ? $"  {HoconWriter.Key(node.Name)}.witness = true\n" : ""))) + "}";
 
-    private static string VirtualIp(RecipeRequest request, RecipeDraft draft)
+    /// <summary>Returns the resource <c>vip</c>.</summary>
+    public static string VirtualIp(RecipeRequest request, RecipeDraft draft)
     {
         var parts = request.Address?.Split('/');
         var address = draft.Value(parts?[0], "the virtual IP, an unused address in the nodes' network", "--address IP");
@@ -65,7 +67,8 @@ internal static class RecipeFile
             """;
     }
 
-    private static string Unit(string id, string? unit, RecipeDraft draft) => $$"""
+    /// <summary>Returns a resource that runs a systemd unit.</summary>
+    public static string Unit(string id, string? unit, RecipeDraft draft) => $$"""
           {{id}} {
             agent = {{draft.Value(unit is null ? null : $"systemd:{unit}", "\"systemd:UNIT\", where UNIT is the service's systemd unit", "--unit UNIT")}}
             op {

@@ -1,0 +1,44 @@
+#!/bin/bash
+# Functions for drbd.txt and shared-disk.txt. Every shell on their hosts reads this file.
+
+# An emulated daemon can take minutes for its first change.
+ha() { if [ "$1" = status ]; then command ha "$@"; else command ha "$@" --timeout 240s; fi; }
+
+# Makes the timeouts and monitor intervals of the generated file ten times longer, for the same reason.
+slow_down() { sed -Ei 's/(timeout|interval|delay) = ([0-9]+)s/\1 = \20s/g' /etc/ha/cluster.conf; }
+
+# Prints the code block of a page that contains a text, with the lab's addresses.
+block() {
+  awk -v text="$2" '/^ *```/ { if (inside && index(lines, text)) { printf "%s", lines; exit } inside = !inside; lines = ""; next }
+    { sub(/^   /, ""); lines = lines $0 "\n" }' "/root/$1.md" | sed 's/10\.0\.0\./10.88.0./g' | grep .
+}
+
+# Both nodes are online, and the cluster has nothing left to do.
+calm() {
+  local status
+  status=$(ha status --json | tr -d ' \n')
+  echo "$status"
+  [[ $status == *'"nodesOnline":2'* && $status == *'"transition":"settled"'* && $status != *'"coordinator":""'* ]]
+}
+
+healthy() { calm > /dev/null && ha status --exit-code; }
+
+# Reads only the mount table, because any access to a frozen file system hangs.
+mounted() { grep ' /srv/data ext4 rw' /proc/mounts; }
+
+unmounted() { ! mounted; }
+
+# DRBD has two current copies, and the handler's constraint is gone.
+replicated() { grep 'cs:Connected.*ds:UpToDate/UpToDate' /proc/drbd && ! peer_banned; }
+
+peer_banned() { /run/ha/tools/cibadmin -Q -o constraints | grep drbd-fence-by-handler-r0-drbd-clone; }
+
+boot_id() { cat /proc/sys/kernel/random/boot_id; }
+
+# On the NFS client: the server has acknowledged 20 more rows than the given number, and no write has failed.
+wrote_after() { systemctl is-active writer && [ "$(rows)" -gt $(($1 + 20)) ]; }
+
+rows() { wc -l < /run/acknowledged; }
+
+# On the observer: the nodes that have written to the shared disk, in order and without repetitions.
+writers() { uniq /run/writers | xargs; }
