@@ -173,7 +173,7 @@ public sealed class MembershipTests : IDisposable
         Assert.True(Members.Find("n3")!.IsLearner);
         Assert.Contains(
             StatusView.Of(View, PolicyEngine.Plan(_cib, 100), 100).Attention,
-            item => item.Text.StartsWith("gamma is in the configuration", StringComparison.Ordinal));
+            item => item.Text.StartsWith("gamma is in the cluster configuration", StringComparison.Ordinal));
         Commit(NodeCompletion.Of(View, Remove("gamma").Change!).Change);
         Epoch("n1", "n2", "n3");
         Assert.Equal("n1=1 n2=1 n3=1", Votes);
