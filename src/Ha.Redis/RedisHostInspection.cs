@@ -128,7 +128,7 @@ public static class RedisHostInspection
         HostFinding Wrong(string text, string fix) => new(WrongSetting, $"{settings.ConfigFile}: {text}", fix);
         if (config.All("bind").LastOrDefault() is { } bound && bound.All(word => s_loopback.Contains(word.TrimStart('-'))))
         {
-            yield return Wrong($"the bind setting '{string.Join(' ', bound)}' keeps the other nodes from connecting to this Redis server", "set 'bind * -::*' in the Redis configuration file");
+            yield return Wrong($"bind is set to '{string.Join(' ', bound)}', which keeps the other nodes from connecting to this Redis server", "set 'bind * -::*' in the Redis configuration file");
         }
 
         // With ACL users, only a login shows whether the password is right.
