@@ -88,7 +88,11 @@ public sealed class FailingEverywhereTests
         return log;
     }
 
-    private string? NodeOfApp() => s_nodes.SingleOrDefault(node => Do("state").Split('\n').Contains($"app on {node}"));
+    private string? NodeOfApp()
+    {
+        var lines = Do("state").Split('\n');
+        return s_nodes.SingleOrDefault(node => lines.Contains($"app on {node}"));
+    }
 
     private string Do(string command) => _world.Do(command, "");
 }
