@@ -18,10 +18,12 @@ public static class JoinProtocol
 
     private const byte Ack = 6;
     private const int MaxAttempts = 5;
+    private static readonly TimeSpan s_pauseAfterRefusal = TimeSpan.FromSeconds(1);
 
     /// <summary>Fetches the node list and the cluster key, trying the token's addresses in order. An attempt that runs
-    /// into the handshake timeout is retried, because a busy host may be too slow for the first handshakes. An attempt
-    /// that fails quickly is not retried.</summary>
+    /// into the handshake timeout is retried, because a busy host may be too slow for the first handshakes. So is a
+    /// refused connection, because a daemon opens its port shortly after it has started. Any other attempt that fails
+    /// quickly is not retried.</summary>
     /// <param name="token">The join token.</param>
     /// <param name="keep">Saves the received data and returns an error message, or an empty string on success.</param>
     /// <param name="cancel">Cancels the request.</param>
@@ -31,42 +33,45 @@ public static class JoinProtocol
         for (var tries = 1; ; tries++)
         {
             var began = TimeProvider.System.GetTimestamp();
-            var why = await TryEndpoints(token, keep, cancel);
+            var (why, isRefused) = await TryEndpoints(token, keep, cancel);
             var wasQuick = TimeProvider.System.GetElapsedTime(began) < Handshake.Timeout * 0.9;
-            if (why.Length == 0 || tries == MaxAttempts || wasQuick)
+            if (why.Length == 0 || tries == MaxAttempts || (wasQuick && !isRefused))
             {
                 return why;
             }
+
+            await Task.Delay(isRefused ? s_pauseAfterRefusal : TimeSpan.Zero, TimeProvider.System, cancel);
         }
     }
 
-    private static async Task<string> TryEndpoints(
+    private static async Task<(string Error, bool IsRefused)> TryEndpoints(
         JoinToken token, Func<JoinData, string> keep, CancellationToken cancel)
     {
-        var why = "";
+        var (why, isRefused) = ("", false);
         foreach (var endpoint in token.Endpoints)
         {
             try
             {
-                return await JoinThrough(token, endpoint, keep, cancel);
+                return (await JoinThrough(token, endpoint, keep, cancel), false);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
+                isRefused |= e is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
                 why = $"Cannot connect to {endpoint}. Check that ha is running there and that the firewall allows TCP port {endpoint.Port}.";
             }
             catch (AuthenticationException)
             {
-                return $"The node at {endpoint} belongs to another cluster, or the cluster key was rotated. "
-                    + $"For a new join token (the secret in the join command), run 'ha node add {token.Node}' on a node of the cluster.";
+                return ($"The node at {endpoint} belongs to another cluster, or the cluster key was rotated. "
+                    + $"For a new join token (the secret in the join command), run 'ha node add {token.Node}' on a node of the cluster.", false);
             }
             catch (Exception e) when (e is IOException or InvalidDataException)
             {
-                return $"{endpoint} rejected the join token (the secret in the join command), because it was already used, was revoked or is older than an hour. "
-                    + $"For a new token, run 'ha node add {token.Node}' on {endpoint.Address}.";
+                return ($"{endpoint} rejected the join token (the secret in the join command), because it was already used, was revoked or is older than an hour. "
+                    + $"For a new token, run 'ha node add {token.Node}' on {endpoint.Address}.", false);
             }
         }
 
-        return why;
+        return (why, isRefused);
     }
 
     /// <summary>Sends the join data to a joining host.</summary>

@@ -33,6 +33,14 @@ public sealed class JoinTests : IDisposable
     }
 
     [Fact]
+    public async Task A_join_waits_for_a_daemon_that_has_not_opened_its_port_yet()
+    {
+        var joining = JoinProtocol.Join(TokenOf(_nodes.Secret), _ => "", CancellationToken.None);
+        Start();
+        Assert.Equal("", await joining);
+    }
+
+    [Fact]
     public async Task A_token_is_used_up_even_if_the_host_does_not_confirm()
     {
         Start();
@@ -62,8 +70,7 @@ public sealed class JoinTests : IDisposable
 
     private void Start()
     {
-        _nodes.Start(1);
-        _nodes.Files[1].Invited.Add(Convert.ToBase64String(ClusterKey.PublicKeyOf(_invited)!));
+        _nodes.Start(1, invited: Convert.ToBase64String(ClusterKey.PublicKeyOf(_invited)!));
         _nodes.Wait(() => _nodes.AreTogether(1), "it listens");
     }
 }

@@ -37,9 +37,14 @@ internal sealed class LinkedNodes : IDisposable
 
     public IPEndPoint DoorOf(int node) => new(_nodes[node - 1].Addresses[0], Port);
 
-    public void Start(uint node, byte[]? secret = null)
+    public void Start(uint node, byte[]? secret = null, string? invited = null)
     {
         Files[node] = new MemoryFiles(Files.GetValueOrDefault(node)?.List ?? _list, secret ?? Secret);
+        if (invited is not null)
+        {
+            Files[node].Invited.Add(invited);
+        }
+
         var link = new EmbeddedLink($"n{node}", Files[node])
         {
             OnWarning = text => Change(() => Troubles.Add(text)),
