@@ -1,0 +1,25 @@
+namespace Ha.Lab.Tests;
+
+/// <summary>PostgreSQL under load on Debian hosts: with a witness and watchdogs, and through a round of reboots.</summary>
+[Trait("Tier", "full/manual")]
+public sealed class WitnessAndPatchTests
+{
+    [Theory, Requires(Need.Lab, Need.ManualHosts)]
+    [InlineData("kill-primary kill-standby kill-witness")]
+    [InlineData("isolate-primary isolate-standby isolate-witness")]
+    [InlineData("primary-x-standby primary-to-standby standby-to-primary")]
+    [InlineData("primary-x-witness primary-to-witness witness-to-primary")]
+    [InlineData("standby-x-witness standby-to-witness witness-to-standby")]
+    public void Two_hosts_and_a_witness_survive_each_fault(string faults) =>
+        Play("tiebreak", [.. faults.Split(' ').Select(fault => $"--fault={fault}")]);
+
+    [Fact, Requires(Need.Lab, Need.ManualHosts)]
+    public void Three_hosts_that_are_patched_together_reboot_in_turn() => Play("patchday", []);
+
+    // Other tests share this machine's cores, so a slow host must not count as failed.
+    private static void Play(string script, string[] options)
+    {
+        var (code, output) = Lab.Script(script, ["--name", Lab.NewPrefix(), "--lost-after", "3s", .. options]);
+        Assert.True(code == 0 && output.Contains("all checks passed", StringComparison.Ordinal), output);
+    }
+}
