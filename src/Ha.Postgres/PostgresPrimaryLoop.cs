@@ -18,6 +18,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     // How often slots are checked. A slot that the server has invalidated must be recreated before its standby returns.
     private static readonly TimeSpan s_slotInterval = TimeSpan.FromSeconds(10);
 
+    private readonly StallTimer _stall = new(server.Time);
     private SyncList? _applied;
     private ulong? _appliedFrom;
     private long _changedAt;
@@ -33,6 +34,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         (_applied, _appliedFrom, _changedAt, _checkpoint, _slotsFor) =
             (list, null, server.Time.GetTimestamp(), null, []);
         _promotedAt = list is null ? null : _changedAt;
+        _stall.Add(isWaiting: false);
     }
 
     /// <summary>Forgets since when commits have waited for the listed standbys, because the settings were changed
@@ -144,6 +146,10 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         {
             Excluded = status.Standbys.Where(one => one.State == "streaming" && !eligible.Contains(one.Name))
                 .Select(one => one.Name).ToValueList(),
+            Stall = _stall.Add(
+                status.WaitsForStandby,
+                status.Standbys.Where(one => _applied.Standbys.Contains(one.Name))
+                    .Aggregate(0UL, (sum, one) => sum + one.Flushed)),
         };
         switch (SyncListMachine.Next(view))
         {

@@ -77,6 +77,9 @@ public sealed record SyncView(
     /// <summary>The standbys that stream, but that the administrator has excluded from the list.</summary>
     public ValueList<string> Excluded { get; init; }
 
+    /// <summary>How long commits have been waiting while no listed standby has flushed any WAL.</summary>
+    public TimeSpan Stall { get; init; }
+
     /// <summary>True if enough listed standbys are streaming for commits to complete.</summary>
     public bool HasEnoughStandbys => Applied.Needed
         <= Standbys.Count(standby => standby.IsStreaming && Applied.Standbys.Contains(standby.Node));
@@ -104,6 +107,10 @@ public abstract record SyncStep
 /// acknowledged transaction is on at least <c>Needed</c> of the standbys listed in that record.</summary>
 public static class SyncListMachine
 {
+    /// <summary>The stall after which a primary that may continue alone does so. The server itself lists a standby
+    /// behind a broken link as streaming until <c>wal_sender_timeout</c>, which is a minute by default.</summary>
+    public static readonly TimeSpan StallLimit = TimeSpan.FromSeconds(5);
+
     /// <summary>Returns the primary's next step.</summary>
     public static SyncStep Next(SyncView view)
     {
@@ -193,6 +200,7 @@ public static class SyncListMachine
     {
         var present = SyncRecord.Sorted(view.Standbys
             .Where(standby => standby.IsStreaming && standby.Node != view.Self && IsCaughtUp(view, standby))
+            .Where(standby => !BlocksCommits(view, standby))
             .Select(standby => standby.Node));
         if (view.Rule.Needed == 0)
         {
@@ -212,6 +220,9 @@ public static class SyncListMachine
         var names = SyncRecord.Sorted(view.Applied.Standbys.Concat(present).Where(node => node != view.Self));
         return new SyncList(names, Math.Min(view.Rule.Needed, Math.Max(names.Count, view.Applied.Needed)));
     }
+
+    private static bool BlocksCommits(SyncView view, StandbyView standby) =>
+        view.Rule.ContinuesWithoutStandbys && view.Stall >= StallLimit && standby.Flushed < view.At;
 
     private static bool IsCaughtUp(SyncView view, StandbyView standby) =>
         standby.Flushed >= (view.AppliedFrom ?? view.At) || view.Applied.Standbys.Contains(standby.Node);

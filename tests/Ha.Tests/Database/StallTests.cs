@@ -1,4 +1,5 @@
 using Ha.Postgres;
+using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 
@@ -16,6 +17,26 @@ public sealed class StallTests
         Assert.Equal("", At(10, "the database system is starting up") + At(11, "invalid record length at 0/2"));
         Assert.Equal("", At(30, "invalid record length at 0/3"));
         Assert.Equal(BadLink, At(31, BadLink));
+    }
+
+    [Fact]
+    public void A_primary_that_may_continue_alone_drops_a_standby_that_acknowledges_nothing()
+    {
+        var record = new SyncRecord(1, 7, "n1", ["n2"], 1, new WalPosition(1, 100));
+        var view = new SyncView(
+            "n1", new SyncRule(1, ContinuesWithoutStandbys: true), record, new SyncList(["n2"], 1), 50, 200,
+            [new StandbyView("n2", IsStreaming: true, 100)]);
+        Assert.Equal(new SyncStep.Idle(""), SyncListMachine.Next(view with { Stall = SyncListMachine.StallLimit / 2 }));
+
+        view = view with { Stall = SyncListMachine.StallLimit };
+        Assert.IsType<SyncStep.Idle>(SyncListMachine.Next(view with { Rule = new SyncRule(1, false) }));
+        view = view with { Record = Assert.IsType<SyncStep.Commit>(SyncListMachine.Next(view)).Record };
+        Assert.Equal(0, view.Record.Needed);
+        Assert.Equal(new SyncStep.Apply(SyncList.None), SyncListMachine.Next(view));
+
+        // The commits complete, and the standby stays out of the list until it has caught up.
+        view = view with { Stall = TimeSpan.Zero, Applied = SyncList.None, AppliedFrom = 200 };
+        Assert.Empty(Assert.IsType<SyncStep.Commit>(SyncListMachine.Next(view)).Record.SyncStandbys);
     }
 
     [Fact]
