@@ -1,5 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Actions;
+using Ha.Policy.Scheduling.Graph;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Ordering;
 using Ha.Policy.Scheduling.Placement;
@@ -39,22 +40,53 @@ internal static class Scheduler
     public static PolicyRun Run(
         Cib cib, long now, bool withScores = false, bool withReasons = false, bool isLive = false)
     {
-        var run = UnpackStages.Read(cib, now, withScores, withReasons, isLive);
-        Decide(run);
-        return run;
+        PolicyRun Read() => UnpackStages.Read(cib, now, withScores, withReasons, isLive);
+        return Decide(Read(), Read);
     }
 
-    /// <summary>Runs the remaining stages on a run that has already been unpacked.</summary>
-    public static void Decide(PolicyRun run)
+    /// <summary>Runs the remaining stages on a run that has already been unpacked, and returns the finished run.</summary>
+    /// <param name="run">The unpacked run.</param>
+    /// <param name="unpack">Unpacks the same CIB again, if the plan has to be made anew.</param>
+    public static PolicyRun Decide(PolicyRun run, Func<PolicyRun> unpack)
     {
         if (run.Nodes.Count == 0)
         {
-            return;
+            return run;
+        }
+
+        RunStages(run, []);
+        var migrates = run.Actions.Exists(action => action is { Task: Tasks.MigrateTo, IsOptional: false });
+        return migrates && UnsafeMigrations(unpack) is { Count: > 0 } found ? RunStages(unpack(), found) : run;
+    }
+
+    // A resource cannot migrate if what it depends on has to restart around it. That shows only as a cycle in the
+    // finished graph, so trial runs find such resources, which are then stopped and started instead.
+    private static HashSet<string> UnsafeMigrations(Func<PolicyRun> unpack)
+    {
+        var found = new HashSet<string>(StringComparer.Ordinal);
+        for (var count = -1; count < found.Count;)
+        {
+            count = found.Count;
+            var trial = RunStages(unpack(), found);
+            GraphSelection.Select(trial);
+            found.UnionWith(trial.UnsafeMigrations);
+        }
+
+        return found;
+    }
+
+    private static PolicyRun RunStages(PolicyRun run, HashSet<string> withoutMigration)
+    {
+        foreach (var id in withoutMigration)
+        {
+            run.Find(id)!.IsAllowedToMigrate = false;
         }
 
         foreach (var (_, work) in Stages)
         {
             work(run);
         }
+
+        return run;
     }
 }

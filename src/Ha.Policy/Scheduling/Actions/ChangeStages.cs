@@ -82,10 +82,11 @@ internal static class ChangeStages
                 continue;
             }
 
-            Add(all, resource.Id, resource);
-            if (resource.HistoryId != resource.Id)
+            // In a running cluster, a history with an anonymous instance's ID is that of a former unique instance.
+            Add(all, resource.HistoryId, resource);
+            if (resource.HistoryId != resource.Id && !run.IsLive)
             {
-                Add(all, resource.HistoryId, resource);
+                Add(all, resource.Id, resource);
             }
         }
 

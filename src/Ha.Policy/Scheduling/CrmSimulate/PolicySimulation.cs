@@ -124,9 +124,10 @@ public static class PolicySimulation
         }
 
         // Write the status before making decisions, because they change the resources' roles.
-        var run = Scheduler.Unpack(cib, request.Now, request.WithScores, request.WithReport);
+        PolicyRun Unpack() => Scheduler.Unpack(cib, request.Now, request.WithScores, request.WithReport);
+        var run = Unpack();
         WriteBefore(run, text);
-        Scheduler.Decide(run);
+        run = Scheduler.Decide(run, Unpack);
         var synapses = GraphSelection.Select(run);
         text.WriteLine("Transition Summary:");
         SummaryText.Write(run, text);

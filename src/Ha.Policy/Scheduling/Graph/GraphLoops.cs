@@ -10,7 +10,12 @@ internal static class GraphLoops
     // Limits how many cycles are broken. Any workable configuration has far fewer.
     private const int MaxCycles = 1000;
 
-    public static void Break(List<Synapse> synapses)
+    // The weight of an ordering without which a resource would migrate before what it depends on is ready.
+    private const int BeforeMigration = 7;
+
+    /// <summary>Breaks the cycles. Adds each resource whose migration had to ignore a dependency to
+    /// <paramref name="unsafeMigrations"/>.</summary>
+    public static void Break(List<Synapse> synapses, HashSet<string> unsafeMigrations)
     {
         for (var broken = 0; broken < MaxCycles; broken++)
         {
@@ -31,6 +36,11 @@ internal static class GraphLoops
 
             var (place, input) = weakest;
             var action = synapses[place].Action;
+            if (Weight(action, input) == BeforeMigration)
+            {
+                unsafeMigrations.Add(action.Resource!.Id);
+            }
+
             foreach (var link in action.Before.AsSpan())
             {
                 if (link.Action == input)
@@ -152,6 +162,8 @@ internal static class GraphLoops
         {
             // An optional ordering from a probe or monitor to any action except a start is the first to be removed.
             OrderKind.Ordered when input.Is(Tasks.Monitor) && !action.Is(Tasks.Start) => 0,
+            OrderKind.Ordered when action is { Task: Tasks.MigrateTo, Resource: { } moved } && input.Resource != moved
+                && input.Resource is not null => BeforeMigration,
             // A serialization: the rest of the cycle already keeps the two actions from overlapping.
             OrderKind.Ordered | OrderKind.Serialize => 1,
             OrderKind.Ordered when !action.IsPseudo && !input.IsPseudo => 2,

@@ -37,7 +37,7 @@ internal static class GraphSelection
             Add(maintenance, synapses);
         }
 
-        GraphLoops.Break(synapses);
+        GraphLoops.Break(synapses, run.UnsafeMigrations);
         return synapses;
     }
 

@@ -77,6 +77,10 @@ internal sealed class PolicyRun
     /// <summary>The earliest Unix time at which the result can change without a CIB change; null for never.</summary>
     public long? RecheckAt { get; private set; }
 
+    /// <summary>The resources whose migration is in a cycle with the actions of what they depend on. Known once the
+    /// graph has been selected.</summary>
+    public HashSet<string> UnsafeMigrations { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Warnings about the configuration.</summary>
     public List<string> Warnings { get; } = [];
 

@@ -115,7 +115,8 @@ internal sealed class HistoryReading(PolicyRun run, ResourceReading resources)
         var resource = _instances.Find(node, history.ResourceId);
         if (resource is null)
         {
-            if (history.Entries.IsEmpty || resources.AddRemoved(history) is not { } removed)
+            var id = _instances.FormerInstanceId(history.ResourceId) ?? history.ResourceId;
+            if (history.Entries.IsEmpty || resources.AddRemoved(history, id) is not { } removed)
             {
                 return null;
             }

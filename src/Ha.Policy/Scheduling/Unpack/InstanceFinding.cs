@@ -11,6 +11,11 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
     /// configured.</summary>
     public PolicyResource? Find(PolicyNode node, string id)
     {
+        if (FormerInstanceId(id) is { } former)
+        {
+            return run.Find(former);
+        }
+
         var found = run.Find(id) ?? ByHistoryId(id);
         if (found is null)
         {
@@ -43,6 +48,15 @@ internal sealed class InstanceFinding(PolicyRun run, ResourceReading resources)
 
         return found;
     }
+
+    /// <summary>Returns the ID under which a history counts as a removed resource because its clone is no longer
+    /// globally unique; null for any other history.</summary>
+    /// <remarks>A running cluster numbers only globally unique instances. Agents identify a service by that number, so
+    /// the instance must stop under its old name. The ID differs from that of the anonymous instance.</remarks>
+    public string? FormerInstanceId(string historyId) =>
+        run.IsLive && historyId.Contains(':', StringComparison.Ordinal)
+        && run.Find(FailCounts.WithoutInstanceNumber(historyId) + ":0") is { IsRemoved: false, IsGloballyUnique: false }
+            ? $"{historyId}-old" : null;
 
     private static PolicyResource? InBundle(BundleSettings bundle, PolicyNode node)
     {

@@ -158,12 +158,12 @@ internal sealed class ResourceReading
 
     /// <summary>Adds a resource that exists only in the operation history. It is stopped if stop-removed-resources is
     /// set, and is otherwise unmanaged.</summary>
-    public PolicyResource? AddRemoved(ResourceHistory history)
+    public PolicyResource? AddRemoved(ResourceHistory history, string id)
     {
         var former = FormerOf(history.ResourceId);
         var source = new Primitive
         {
-            Id = history.ResourceId,
+            Id = id,
             Agent = history.Agent,
             Origin = history.Origin,
             Parameters = former?.Parameters ?? [],
@@ -174,6 +174,7 @@ internal sealed class ResourceReading
             return null;
         }
 
+        resource.HistoryId = history.ResourceId;
         resource.IsRemoved = true;
         resource.IsRemovedLaunched = history.Container is not null;
         var isPausedUnderNewName = _run.IsLive && ServiceIdentity.NewNameOf(_run.Cib, source.Id) is { } renamed
