@@ -88,7 +88,7 @@ public sealed class NodeActor : UntypedActor
         Context.ActorOf(Props.Create(() => new UnfencingActor(replica, actorPorts)), "unfencing");
         if (ports is { Disk: { } disk, Config: var config })
         {
-            Context.ActorOf(Props.Create(() => new DiskActor(replica, config, disk)), "disk");
+            Context.ActorOf(Props.Create(() => new HostReportActor(replica, config, disk)), "reports");
         }
 
         if (ports.Members is { } members)

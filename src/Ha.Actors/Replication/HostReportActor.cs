@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Ha.Actors.Messaging;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
 
@@ -10,11 +11,13 @@ namespace Ha.Actors.Replication;
 /// <param name="FreeBytes">Returns the space that the daemon can still use there.</param>
 public sealed record StateDisk(string Directory, Func<Task<long>> FreeBytes);
 
-/// <summary>Keeps this node's <see cref="DiskReport"/> up to date.</summary>
-/// <param name="replica">Commits the report.</param>
+/// <summary>Keeps this node's <see cref="DiskReport"/> and <see cref="LinkReport"/> up to date, so that the status on
+/// every node shows these problems.</summary>
+/// <param name="replica">Commits the reports.</param>
 /// <param name="config">Identifies this node and its daemon.</param>
 /// <param name="disk">The disk to check.</param>
-public sealed class DiskActor(IActorRef replica, ReplicaConfig config, StateDisk disk) : UntypedActor, IWithTimers
+public sealed class HostReportActor(IActorRef replica, ReplicaConfig config, StateDisk disk)
+    : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
@@ -47,7 +50,8 @@ public sealed class DiskActor(IActorRef replica, ReplicaConfig config, StateDisk
                 Context.Run(disk.FreeBytes, free => new Checked(free), _ => new Checked(null));
                 break;
             case Checked result:
-                Report(result.FreeBytes);
+                ReportDisk(result.FreeBytes);
+                ReportLinks();
                 Timers.After("check", new CheckDue(), s_interval);
                 break;
             case ChangeAnswer or ReplicaEvent.NeedsFencing:
@@ -58,7 +62,7 @@ public sealed class DiskActor(IActorRef replica, ReplicaConfig config, StateDisk
         }
     }
 
-    private void Report(long? freeBytes)
+    private void ReportDisk(long? freeBytes)
     {
         var isReported = DiskReport.FullDirectoryOf(Joined) is not null;
         if (Joined is null || freeBytes is not { } free || DiskReport.IsFull(free, isReported) == isReported)
@@ -75,11 +79,28 @@ public sealed class DiskActor(IActorRef replica, ReplicaConfig config, StateDisk
             _log.Warning($"The file system that holds {disk.Directory} is full. Free some space, or this node will leave the cluster when a write fails.");
         }
 
-        var path = isReported ? null : disk.Directory;
-        replica.Tell(new ReplicaMessage.Propose(
-            $"{config.Incarnation}-d{_requests++}", config.Self,
-            new CibChange.SetAttribute(config.Self, DiskReport.Attribute, path, IsPermanent: false, ""), s_interval));
+        Publish(DiskReport.Attribute, isReported ? null : disk.Directory);
     }
+
+    private void ReportLinks()
+    {
+        if (Joined is not { } joined)
+        {
+            return;
+        }
+
+        var peers = LinkReport.ValueOf(_view!.PeerProblems
+            .Where(problem => problem.Kind is PeerProblemKind.LinkDown or PeerProblemKind.PortClosed)
+            .Select(problem => problem.Node));
+        if (peers != LinkReport.ValueOf(LinkReport.PeersOf(joined)))
+        {
+            Publish(LinkReport.Attribute, peers);
+        }
+    }
+
+    private void Publish(string attribute, string? value) => replica.Tell(new ReplicaMessage.Propose(
+        $"{config.Incarnation}-d{_requests++}", config.Self,
+        new CibChange.SetAttribute(config.Self, attribute, value, IsPermanent: false, ""), s_interval));
 
     private sealed record CheckDue;
 

@@ -1,0 +1,18 @@
+namespace Ha.InformationBase.Model;
+
+/// <summary>A node's report of the peers to which it has a broken network link. A third node cannot observe that link,
+/// although the cluster may depend on that node to relay the messages.</summary>
+/// <remarks>It changes only the status. Older releases neither write nor read the attribute.</remarks>
+public static class LinkReport
+{
+    /// <summary>The transient node attribute that holds the peers' names, separated by spaces.</summary>
+    public const string Attribute = "#ha-link-down";
+
+    /// <summary>Returns the peers that a node has reported.</summary>
+    public static string[] PeersOf(NodeState state) =>
+        state.Attributes.FindFirst(Attribute)?.Value?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    /// <summary>Returns the attribute's value; null if there are no peers.</summary>
+    public static string? ValueOf(IEnumerable<string> peers) =>
+        string.Join(' ', peers.Distinct().Order(StringComparer.Ordinal)) is { Length: > 0 } text ? text : null;
+}
