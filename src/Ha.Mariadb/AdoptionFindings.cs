@@ -24,7 +24,7 @@ internal static class AdoptionFindings
         if (ValueOf(configured, "gtid-domain-id") is { } domain and not "0")
         {
             yield return new HostFinding(
-                OtherDomain, $"gtid_domain_id is {SafeText.Of(domain)}, but the cluster writes to domain 0. Only new transactions will use domain 0; existing GTIDs do not change",
+                OtherDomain, $"gtid_domain_id is {SafeText.Of(domain)}, but the cluster overrides it with 0. Only new transactions will use domain 0; existing GTIDs do not change",
                 "remove gtid_domain_id from the server's configuration, and make sure that replicas outside the cluster do not filter out domain 0");
         }
     }

@@ -41,7 +41,7 @@ internal sealed class ErrantTransactions(MariadbServer server)
 
         if (!IsHarmless(status))
         {
-            return new Divergence($"the replica has errant transactions, which no primary wrote ({errant})") { HasOwnWrites = true };
+            return new Divergence($"the replica has errant transactions, which no primary wrote (GTIDs {errant})") { HasOwnWrites = true };
         }
 
         Drifts = [new SettingDrift(DriftName, "the replica's binlog has local statements that were run on the replica and not on the primary; they change no data (for example, FLUSH)", true)];

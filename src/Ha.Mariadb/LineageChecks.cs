@@ -56,7 +56,7 @@ public static class LineageChecks
         return lacking is null ? allowed
             : cluster.Accepted is not null ? allowed with { IsLossAccepted = true, Unchecked = [node] }
             : new PromotionAnswer.No(
-                $"{node} has transactions that {cluster.Self} lacks ({lacking.Text})",
+                $"{node} has transactions that {cluster.Self} lacks (GTIDs {lacking.Text})",
                 $"Start {record.Primary}, the last primary. To allow a promotion without those transactions and accept the possible data loss, run '{cluster.AcceptLossCommand}'");
     }
 }

@@ -32,7 +32,7 @@ internal sealed class MariadbCloning(MariadbServer server)
             MariadbMarker? marker = null;
             if (!server.DataDirectory.HasCopy)
             {
-                server.Log($"copying the data of {record.Primary}");
+                server.Log($"copying the data of {record.Primary} to this node");
                 server.Account.CreateDirectory(server.Settings.Data, (UnixFileMode)0b111_000_000);
                 var (position, result) = await programs.Dialect.CopyFor(server)
                     .Fetch(record, server.DataDirectory.BeginCopy(), cancel);

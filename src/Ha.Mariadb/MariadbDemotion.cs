@@ -132,7 +132,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
         if (server.DiskWarning().Length > 0 || await server.QueryColumn(
             $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2", CancellationToken.None) is not [])
         {
-            server.Log("killing the database server, because it has commits that cannot complete (its disk is nearly full, or no replica acknowledges them)");
+            server.Log("killing the database server to demote it, because it has commits that cannot complete (its disk is nearly full, or no replica acknowledges them)");
             return StopOutcome.Aborted;
         }
 

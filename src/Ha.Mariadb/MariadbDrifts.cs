@@ -81,7 +81,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
             _outsiders.Poll(FindOutsiders),
             status.Dialect.ReadOnlyBlocksAll ? "" : _accounts.Poll(FindPrivilegedAccounts),
             others == _otherDomains ? ""
-                : "a client writes with a gtid_domain_id other than 0. A failover compares only domain 0, and can lose those transactions",
+                : "a client writes with a gtid_domain_id other than 0. A failover compares only domain 0, and can lose that client's transactions. Make the client use domain 0",
         ];
     }
 
@@ -105,7 +105,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
             !source.IsRunning ? "" : _login.Poll(async () =>
                 await MariadbInspection.LoginError(
                     server.Settings, source.Host, CancellationToken.None) is { Length: > 0 } error
-                    ? $"the replica could not reconnect to the primary ({error}). Correct the resource's replication_password parameter" : ""),
+                    ? $"the replica is replicating, but a new connection to the primary would fail ({error}). Correct the resource's replication_password parameter" : ""),
         ];
     }
 

@@ -217,7 +217,7 @@ internal sealed class MariadbFollower(MariadbServer server)
 
             if (LineageChecks.Foreign(sets, lineage) is { IsEmpty: false } foreign)
             {
-                Divergence = new Divergence($"the server has transactions that {record.Primary} never had ({foreign.Text})");
+                Divergence = new Divergence($"the server has transactions that {record.Primary} never had (GTIDs {foreign.Text})");
                 return;
             }
 
@@ -262,7 +262,7 @@ internal sealed class MariadbFollower(MariadbServer server)
             + $"set global {sql.SemiSyncReplica} = {(mayAcknowledge ? 1 : 0)}; {server.StartSql(sql)}", cancel);
         if (Error.Length == 0)
         {
-            server.Log($"replicating from {record.Primary}{(mayAcknowledge ? "" : ", without acknowledging commits yet")}");
+            server.Log($"replicating from {record.Primary}{(mayAcknowledge ? "" : ", but not yet as a semi-synchronous replica")}");
             (_followed, _healthyAt) = (record.PromotionId, server.Time.GetTimestamp());
         }
     }
@@ -355,7 +355,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         }
 
         var (cannotReceive, cannotApply) = (source.HasNoPosition || source.HasSameUuid, source.ApplyError.Number != 0);
-        Error = cannotApply ? $"the server cannot apply a transaction ({source.ApplyError.Text})"
+        Error = cannotApply ? $"the server cannot apply a transaction from the primary ({source.ApplyError.Text})"
             : source.ReceiveError.Number != 0 ? $"the server cannot receive from the primary ({source.ReceiveError.Text})" : Error;
         if (server.Time.GetElapsedTime(_healthyAt) < s_divergedAfter)
         {

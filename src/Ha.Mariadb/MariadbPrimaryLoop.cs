@@ -97,7 +97,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             await SetWaiting(view, status, cancel),
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
             lineageError.Length > 0 ? $"replicas cannot connect, because the resource agent could not send the primary's GTID history to the other nodes: {lineageError}" : "",
-            wasHolding ? "the primary refuses writes until a replica has a copy of its data"
+            wasHolding ? "the primary refuses writes until a replica has a copy of its data. Wait for the running copy to finish"
                 : status.IsReadOnly ? "the primary was made read-only outside the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
@@ -117,11 +117,12 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         await server.Control(sql => $"set global {sql.SemiSyncPrimary} = {(mustWait ? 1 : 0)}", cancel);
         if (view.Record.Needed == 0)
         {
-            server.Log(mustWait ? "semi-synchronous replication is on again, so commits wait for a replica" : "commits no longer wait for a replica, because none is connected");
+            server.Log(mustWait ? "semi-synchronous replication is on again, so commits wait for a replica"
+                : "commits no longer wait for a replica, because none is connected (when_alone = go-on). A failover could lose them");
             return "";
         }
 
-        var warning = $"{status.Dialect.SemiSyncPrimary} was set to 0 outside the cluster, so commits did not wait for a replica";
+        var warning = $"{status.Dialect.SemiSyncPrimary} was set to 0 outside the cluster, so commits did not wait for a replica. The cluster is setting it back to 1";
         server.Log(warning);
         return warning;
     }
@@ -142,7 +143,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length == 0)
                 {
-                    server.Log($"synchronous replicas: {PromotionChecks.Names(commit.Record.SyncStandbys)}");
+                    server.Log($"the primary now has these synchronous replicas: {PromotionChecks.Names(commit.Record.SyncStandbys)}");
                 }
 
                 return error.Length > 0 ? $"the list of replicas that acknowledge commits (the synchronous replicas) could not be recorded in the CIB: {error}" : "";

@@ -59,7 +59,7 @@ internal sealed class MysqlDialect : ServerDialect
     public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns)
     {
         GtidSet Set(string name) => GtidSet.Parse(columns.GetValueOrDefault(name, ""))
-            ?? throw new InvalidOperationException($"'{SafeText.Of(columns[name])}' is not a GTID set");
+            ?? throw new InvalidOperationException($"the MySQL server reported '{SafeText.Of(columns[name])}', which is not a GTID set");
         var (executed, received, isWaiting) = (Set("executed"), Set("Retrieved_Gtid_Set"), IsOn(columns["waiting"]));
 
         // A commit that waits for a replica is already in the binlog, and may be acknowledged, before it appears in

@@ -136,7 +136,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
         if (error.Length == 0)
         {
             _threads = null;
-            server.Log($"applied the relay log up to {status.Applied}"
+            server.Log($"applied the relay log up to GTID {status.Applied}"
                 + (status.Source?.ApplyError is { Number: not 0 } failure ? $". The rest of the relay log cannot be applied ({failure.Text})" : ""));
         }
     }

@@ -27,7 +27,7 @@ public sealed record ControlFile(ulong SystemId, DataState State, ulong Checkpoi
         error = "";
         if (bytes.Length < NeededBytes)
         {
-            error = "global/pg_control is too short";
+            error = "global/pg_control is too short, so the file is damaged and the data cannot be used";
             return false;
         }
 
@@ -50,7 +50,7 @@ public sealed record ControlFile(ulong SystemId, DataState State, ulong Checkpoi
         };
         if (state is null)
         {
-            error = "global/pg_control records a database state that ha does not recognize";
+            error = "global/pg_control records a database state that ha does not recognize, so the file may be damaged. Check it with pg_controldata";
             return false;
         }
 

@@ -365,7 +365,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         if (role == ServerRole.Primary && isSynchronous && overrides.Length > 0)
         {
             yield return new SettingDrift(
-                SynchronousCommit, $"commits do not wait for a standby for {overrides}. Reset synchronous_commit with ALTER ROLE or ALTER DATABASE", CanRestore: false);
+                SynchronousCommit, $"commits do not wait for a standby for {overrides}, so a failover can lose them. Reset synchronous_commit with ALTER ROLE or ALTER DATABASE", CanRestore: false);
         }
 
         foreach (var twins in status.Standbys.Where(one => role == ServerRole.Primary && one.State == "streaming")

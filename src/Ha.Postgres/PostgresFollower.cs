@@ -206,7 +206,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     {
         ReplicationAnswer.Refused refused =>
             $"{primary} rejects the replication user '{server.Settings.ReplicationUser}' ({refused.Text}); {refused.Fix}",
-        ReplicationAnswer.Unreachable silent => $"cannot connect to {primary}: {silent.Text}",
+        ReplicationAnswer.Unreachable silent => $"cannot connect to {primary} for replication: {silent.Text}",
         _ => "",
     };
 
@@ -402,7 +402,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         var taken = tablespaces.Select(path => (Path: path, User: server.Process.UserOf(path)))
             .FirstOrDefault(one => one.User is not null);
         var refusal = taken.User is { } other
-            ? $"{taken.Path} is a tablespace of the primary, but another server on this host (process {other}) uses it. Move that server's tablespace"
+            ? $"the primary's data cannot be copied to this node: {taken.Path} is a tablespace of the primary, but another server on this host (process {other}) uses it. Move that server's tablespace"
             : await StopForRepair(record.Primary, cancel);
         if (refusal.Length > 0)
         {
@@ -443,7 +443,7 @@ internal sealed class PostgresFollower(PostgresServer server)
             return false;
         }
 
-        server.Log("restoring a backup with clone_command");
+        server.Log("restoring a backup with clone_command (a resource parameter) to create this standby's data");
         var error = await server.Programs.RestoreBackup(command, primary, keptName, s_jobTimeout, cancel);
         if (error.Length > 0)
         {

@@ -225,7 +225,7 @@ public static class PostgresHostInspection
             yield return new HostFinding(
                 StaleLock,
                 string.Create(CultureInfo.InvariantCulture,
-                    $"another server (process {holder}) is using port {settings.Port} on this host"),
+                    $"another server (process {holder}) is using port {settings.Port} on this host, so this resource's server cannot start"),
                 "stop and disable the other PostgreSQL server with 'systemctl disable --now postgresql', or set the resource's 'port' parameter to a free port");
         }
     }

@@ -93,7 +93,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
             {
                 if (server.Time.GetElapsedTime(began) > s_fetchTimeout)
                 {
-                    return "the server cannot be promoted yet, because it has not finished replaying its own WAL";
+                    return $"{after.Node} reports newer data, but this node cannot fetch it yet, because the local server has not finished replaying its own WAL. Wait for the replay to finish";
                 }
 
                 await Task.Delay(s_pollInterval, server.Time, cancel);
@@ -111,7 +111,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         if (server.Checkpoint.IsPending)
         {
             return server.Checkpoint.Divergence?.Reason
-                ?? $"{after.Node} has newer data ({after.Position}), but this node cannot read the WAL of {after.Node}. Check the replication connection between the two nodes";
+                ?? $"{after.Node} has newer data (replication position {after.Position}), but this node cannot read the WAL of {after.Node}. Check the replication connection between the two nodes";
         }
 
         server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
@@ -130,7 +130,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
             await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
-        return $"{after.Node} has newer data ({after.Position}), but did not send it within {s_fetchTimeout.TotalSeconds:0} s";
+        return $"{after.Node} has newer data (replication position {after.Position}), but did not send it within {s_fetchTimeout.TotalSeconds:0} s";
     }
 
     private async Task CreateSlots(CancellationToken cancel)
@@ -148,7 +148,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            server.Log(SafeText.Of($"cannot create replication slots: {e.Message}"));
+            server.Log(SafeText.Of($"cannot create replication slots for the standbys before the promotion, which continues without them: {e.Message}"));
         }
     }
 

@@ -138,7 +138,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         {
             return new ServerView(ServerPhase.Down)
             {
-                Problem = $"see the logfile that is set in {server.Settings.ConfigFile}",
+                Problem = $"see the Redis log (the 'logfile' setting in {server.Settings.ConfigFile})",
                 DiskWarning = disk,
                 Position = files.Marker?.PositionAt(0),
                 Divergence = _isLoading && _follower.HasPrimary && files.DataFiles(server.Config).Count > 0
@@ -214,7 +214,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         var error = await server.Start(cancel);
         _isLoading = error.Length == 0;
         return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
-            : $"the server exited during startup. See the logfile that is set in {server.Settings.ConfigFile}";
+            : $"the server exited during startup. See the Redis log (the 'logfile' setting in {server.Settings.ConfigFile})";
     }
 
     /// <inheritdoc/>

@@ -97,7 +97,7 @@ internal sealed class RedisDemotion(RedisServer server)
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {
-            server.Log($"cannot check whether {address} has caught up: {SafeText.Of(e.Message)}");
+            server.Log($"the demotion continues without waiting for the replica at {address}, because ha cannot check whether it has caught up: {SafeText.Of(e.Message)}");
         }
     }
 }

@@ -116,7 +116,7 @@ internal sealed class RedisFollower(RedisServer server)
             return;
         }
 
-        Error = status.IsSyncing ? $"copying the data of {record.Primary} to this node" : $"connecting to {record.Primary}";
+        Error = status.IsSyncing ? $"copying the data of {record.Primary} to this node" : $"connecting to {record.Primary} to replicate from it";
         if (status.IsSyncing || (isPointed && server.Time.GetElapsedTime(_pointedAt) < _backoff))
         {
             return;

@@ -112,7 +112,7 @@ public static class RedisHostInspection
         var files = new RedisDataDirectory(settings.Data, account);
         return files.Marker is not null ? "" : files.DataFiles(config) is [_, ..] names
             ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (if these files contain no Redis keys, the cluster treats this node as having no data)")
-            : IsRunning(settings, account) ? DataPlans.Filled($"the running Redis server with the data directory {settings.Data}", "no RDB snapshot yet, but may have keys in memory")
+            : IsRunning(settings, account) ? DataPlans.Filled(settings.Data, "no RDB snapshot yet, but its running Redis server may have keys in memory")
             : DataPlans.Empty(settings.Data);
     }
 
@@ -213,7 +213,7 @@ public static class RedisHostInspection
         {
             return new HostFinding(
                 OtherPassword,
-                string.Create(CultureInfo.InvariantCulture, $"{node.Node}, port {settings.Port}: {e.Message}"), "set the same Redis password on all nodes");
+                string.Create(CultureInfo.InvariantCulture, $"the resource agent cannot log in to Redis on {node.Node}, port {settings.Port}: {e.Message}"), "set the same Redis password on all nodes");
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {

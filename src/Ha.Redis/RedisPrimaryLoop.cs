@@ -106,7 +106,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 var next = listed.Except(record.SyncStandbys, StringComparer.Ordinal).ToList();
                 return next.Count == 0 ? "" : await AllowReplicas(next, cancel);
             case RedisSyncStandbyStep.Deny shut:
-                server.Log($"{string.Join(", ", shut.Nodes)} is disconnected, and will be removed from the cluster's list of replicas that may be promoted in a failover");
+                server.Log($"{string.Join(", ", shut.Nodes)} is disconnected, and will be removed from the cluster's list of replicas that may be promoted in a failover, until it reconnects");
                 var commands = shut.Nodes.SelectMany(RedisServer.DenyReplica).ToList();
                 if ((await server.Execute(cancel, commands)).Length == 0
                     && await server.QueryStatus(cancel) is { } now)
@@ -118,7 +118,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             case RedisSyncStandbyStep.Allow open:
                 return await AllowReplicas(open.Nodes, cancel);
             case RedisSyncStandbyStep.Idle { HasCopy: false } when record.Needed > 0:
-                return server.Settings.ContinuesWithoutReplicas ? "no replica is connected, so writes exist only on the primary"
+                return server.Settings.ContinuesWithoutReplicas ? "no replica is connected, so writes exist only on the primary, and a failover could lose them"
                     : "no replica is connected, so writes are refused (NOREPLICAS)";
             default:
                 return "";

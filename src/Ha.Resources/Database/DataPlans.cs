@@ -5,16 +5,16 @@ namespace Ha.Resources.Database;
 internal static class DataPlans
 {
     /// <summary>Describes a directory without user data.</summary>
-    public static string Empty(string directory) => $"{directory} has no data. This node will copy the data from the primary";
+    public static string Empty(string directory) => $"{directory} has no data. This node will copy the data from the primary automatically";
 
     /// <summary>Describes a directory with data of its own.</summary>
     /// <param name="contents">What the directory has, such as "the databases shop, blog".</param>
     public static string Filled(string directory, string contents) =>
-        $"{directory} has {contents}. If the other nodes have no data or have replicas of the same database, the cluster promotes the node with the newest "
+        $"{directory} has {contents}. No action is needed if the other nodes have no data or have replicas of the same database: the cluster promotes the node with the newest "
         + $"data. Otherwise the data in this directory stays untouched until you run 'ha db adopt' to make this node the primary, or 'ha db reclone' to replace the data with a copy of the primary's";
 
     /// <summary>Describes a directory with the data of a replica.</summary>
     public static string Replica(string directory, string source) =>
         $"{directory} has the data of a replica that replicates from {source}. If {source} becomes the primary, this node keeps its data and continues to replicate. Otherwise "
-        + $"the data stays untouched until you run 'ha db reclone'";
+        + $"the data stays untouched until you run 'ha db reclone' to replace it with a copy of the primary's";
 }

@@ -305,7 +305,7 @@ internal sealed partial class DatabaseInstance
         var name = KeptData.NameOf(_server.Time.GetUtcNow(), decision.PinsOldData);
         if (decision.Cause is { } cause && cause.Reason != _logged)
         {
-            _server.Log($"this node cannot replicate until its data is replaced with a new copy of the primary's data: {_logged = cause.Reason}");
+            _server.Log($"this node cannot replicate until its data is replaced with a new copy of the primary's data, which the cluster now attempts. Cause: {_logged = cause.Reason}");
         }
 
         var earlier = KeptPaths();
@@ -340,7 +340,7 @@ internal sealed partial class DatabaseInstance
             if (problems != _restored)
             {
                 await Announce(
-                    error.Length == 0 ? $"reverted a changed setting: {drift.Problem}" : $"cannot revert the change to the database setting {drift.Name}: {error}", cancel);
+                    error.Length == 0 ? $"reverted a changed setting, which had caused this problem: {drift.Problem}" : $"cannot revert the change to the database setting {drift.Name}: {error}", cancel);
             }
         }
 

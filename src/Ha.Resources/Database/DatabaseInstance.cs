@@ -314,7 +314,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         var (found, failure) = await Adapter.Probe(cancel);
         if (found is { } role)
         {
-            _server.Log($"found a running {(role == ServerRole.Primary ? "primary" : "replica")}");
+            _server.Log($"found a running {(role == ServerRole.Primary ? "primary" : "replica")} database server on this node");
             Enter(role);
             if (failure.Length == 0)
             {

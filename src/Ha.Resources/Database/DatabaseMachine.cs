@@ -121,7 +121,7 @@ public static class DatabaseMachine
 
         if (cluster.Record is { } record && !cluster.IsLastPrimary)
         {
-            return new DatabaseDecision(DatabaseAction.Kill, $"{record.Primary} has been promoted");
+            return new DatabaseDecision(DatabaseAction.Kill, $"{record.Primary} has been promoted, so the former primary on this node is being killed");
         }
 
         if (server.Phase == ServerPhase.Silent || !server.IsWritable)

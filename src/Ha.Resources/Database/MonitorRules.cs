@@ -66,7 +66,7 @@ public static class MonitorRules
     /// <summary>Returns the result of a demotion.</summary>
     public static (int Code, string Reason) OfDemotion(StopOutcome outcome) => outcome switch
     {
-        StopOutcome.Stuck => (Failed, "a process of the database server survived SIGKILL"),
+        StopOutcome.Stuck => (Failed, "a process of the database server survived SIGKILL, and may be blocked on a disk or mount"),
         StopOutcome.TimedOut => (Failed, "the server did not finish its running transactions in time and was killed. Increase the timeout of the demote operation"),
         _ => (Ok, ""),
     };
@@ -75,7 +75,7 @@ public static class MonitorRules
     /// the node, so the kill is reported in a warning instead.</summary>
     public static (int Code, string Reason, string Warning) OfStop(StopOutcome outcome) => outcome switch
     {
-        StopOutcome.Stuck => (Failed, "a process of the database server survived SIGKILL", ""),
+        StopOutcome.Stuck => (Failed, "a process of the database server survived SIGKILL, and may be blocked on a disk or mount", ""),
         StopOutcome.TimedOut => (Ok, "", "the server did not shut down in time and was killed. Increase the timeout of the stop operation"),
         _ => (Ok, "", ""),
     };

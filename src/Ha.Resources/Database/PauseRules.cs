@@ -15,7 +15,7 @@ public static class PauseRules
         var postponed = decision.Action switch
         {
             DatabaseAction.Launch or DatabaseAction.Restart => $"the server will be started {Later}",
-            DatabaseAction.Rewind => $"the data will be rewound to the point where it diverged from the primary {Later}",
+            DatabaseAction.Rewind => $"this node's data has diverged from the primary's, and will be rewound {Later}",
             DatabaseAction.Clone => $"this node's data will be replaced with a copy of the primary's data {Later}",
             DatabaseAction.Seal or DatabaseAction.Kill =>
                 $"the server accepts writes although the cluster did not promote it, and will be made a replica {Later}. "

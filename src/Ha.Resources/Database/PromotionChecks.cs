@@ -70,7 +70,7 @@ public static class PromotionChecks
         {
             return chosen == cluster.Self
                 ? AcceptLoss($"the administrator chose the data of {chosen} for the new primary", Others(cluster))
-                : new PromotionAnswer.No($"the administrator chose the data of {chosen} for the new primary", $"Start the resource on {chosen}");
+                : new PromotionAnswer.No($"the administrator chose the data of {chosen} for the new primary", $"Make sure that the resource runs on {chosen}, so that {chosen} can be promoted");
         }
 
         if (cluster.NeverPromotes)
@@ -113,7 +113,7 @@ public static class PromotionChecks
         var own = view.Own;
         if (MoreAdvanced(view, record) is { } ahead)
         {
-            return $"{ahead.Node} has newer data ({ahead.Position}) than the last primary {own.Node} ({own.Position})";
+            return $"{ahead.Node} has newer data (replication position {ahead.Position}) than the last primary {own.Node} (position {own.Position})";
         }
 
         // A volatile server that has restarted knows only roughly how far its data reaches.
@@ -121,7 +121,7 @@ public static class PromotionChecks
             ? own.Position.Timeline < record.Reached.Timeline - 1 || view.Cluster.Final is not null
             : own.Position < view.Cluster.Final
                 || (own.Position.Timeline <= record.Reached.Timeline && own.Position.Lsn < record.Reached.Lsn);
-        return isBehind ? $"the data of {own.Node} ({own.Position}) is older than the data that {own.Node} had while it was the primary" : "";
+        return isBehind ? $"the data of {own.Node} (replication position {own.Position}) is older than the data that {own.Node} had while it was the primary" : "";
     }
 
     /// <summary>Returns the sorted names, separated by commas.</summary>
@@ -141,7 +141,7 @@ public static class PromotionChecks
         return absent.Count > 0
             ? new PromotionAnswer.No(
                 $"{Names(absent)} may have accepted writes as a primary without replicas while {cluster.Self} was down",
-                $"Start {Names(absent)}. To accept the possible data loss, run '{cluster.AcceptLossCommand}'")
+                $"Start {Names(absent)}, so that the nodes' data can be compared. To promote without that and accept the possible data loss, run '{cluster.AcceptLossCommand}'")
             : Best(peers) is { } best && best.Position > view.Own.Position
             ? new PromotionAnswer.No(
                 $"{best.Node} has newer data than {cluster.Self}",
@@ -221,7 +221,7 @@ public static class PromotionChecks
     private static PromotionAnswer DecideStandby(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var (cluster, own) = (view.Cluster, view.Own);
-        var orAccept = $"To accept the possible data loss, run '{cluster.AcceptLossCommand}'";
+        var orAccept = $"To promote a node anyway and accept the possible data loss, run '{cluster.AcceptLossCommand}'";
         if (own.Trust != DataTrust.Complete)
         {
             return new PromotionAnswer.No(
@@ -234,7 +234,7 @@ public static class PromotionChecks
         if (!record.SyncStandbys.Contains(cluster.Self))
         {
             return new PromotionAnswer.No(
-                $"{own.Node} is not one of the synchronous standbys ({Names(record.SyncStandbys)})",
+                $"{own.Node} is not one of the synchronous standbys ({Names(record.SyncStandbys)}), so it may lack committed transactions",
                 $"{HowToRecoverPrimary(view, record)}, or start a synchronous standby. {orAccept}");
         }
 
@@ -283,7 +283,7 @@ public static class PromotionChecks
             : own.Lsn >= record.Reached.Lsn ? 0 : record.Reached.Lsn - own.Lsn;
         return behind <= bound
             ? new PromotionAnswer.Yes(
-                $"commits did not wait for a standby. The changes that the last primary {record.Primary} wrote after position "
+                $"commits did not wait for a standby. The changes that the last primary {record.Primary} wrote after replication position "
                 + $"{(own > record.Reached ? own : record.Reached)} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
                 $"{view.Own.Node} lacks at least {behind} bytes that {record.Primary} had, more than the resource parameter max_loss allows a failover to lose ({bound} bytes)",
@@ -301,7 +301,7 @@ public static class PromotionChecks
         var (cluster, own) = (view.Cluster, view.Own);
         if (!view.IsPollOver && cluster.Members.Any(node => !HasReported(cluster, node)))
         {
-            return new PromotionAnswer.No("not all nodes have reported their replication positions yet", "Wait for them");
+            return new PromotionAnswer.No("not all nodes have reported their replication positions yet", "Wait for the remaining nodes to report");
         }
 
         var ahead = peers.Where(report => report.Position > own.Position).ToList();
@@ -319,7 +319,7 @@ public static class PromotionChecks
     }
 
     private static PromotionAnswer.No PromotedOutside(DataReport report, ClusterView cluster) => new(
-        $"{report.Node} has run as a primary outside the cluster, and has newer data ({report.Position})",
+        $"{report.Node} has run as a primary outside the cluster, and has newer data (replication position {report.Position})",
         $"To choose the data that the cluster will serve, run '{cluster.AdoptCommand}'");
 
     private static PromotionAnswer DecideFirst(PromotionView view)
@@ -351,7 +351,9 @@ public static class PromotionChecks
             var names = Names(former.Select(report => report.Node));
             return former.Exists(report => report.OwnLog != former[0].OwnLog)
                 ? new PromotionAnswer.No($"{names} have each run as a primary, so their data may differ", choose)
-                : new PromotionAnswer.No($"the server on {names} has run as a primary outside the cluster, so it must become the cluster's first primary", $"Wait until the server on {names} is promoted. {choose}");
+                : new PromotionAnswer.No(
+                    $"the server on {names} has run as a primary outside the cluster, so the cluster promotes that server and not {own.Node}",
+                    $"Wait until the server on {names} is promoted. To use another node's data instead, run '{cluster.AdoptCommand}'");
         }
 
         return Best(filled.Where(report => !report.HasOwnLog)) is not { } best || best.Position <= own.Position

@@ -64,7 +64,8 @@ public static class ReadinessRules
             && (server.NeedsFirstCopy || server.Divergence is not null || state.IsRecloning
                 || decision.Action == DatabaseAction.Hold || DatabaseMachine.IsForeign(cluster.Record, server)))
         {
-            obstacle = $"{cluster.Self} cannot be promoted with its current data. If no node can be promoted, choose the node with the most complete data, or restore a backup. Then run '{cluster.AdoptCommand}'";
+            obstacle = $"{cluster.Self} cannot be promoted with its current data. If no node can be promoted, choose the node with the most complete data, or restore a backup. "
+                + $"Then run '{cluster.AdoptCommand}' to make that node the primary";
         }
 
         var problem = decision.Problem.Length > 0 ? decision.Problem : ReplicaProblem(policy, cluster, server, backlog);
@@ -92,9 +93,9 @@ public static class ReadinessRules
         var scores = record.SyncStandbys.Where(node => node != cluster.Self).Select(cluster.ScoreOf)
             .Where(score => score is > 0 or PromotionScoreRules.Excluded).ToList();
         return record.Needed == 0 ? "commits do not wait for a replica, so a failover can lose transactions"
-            : !scores.Exists(score => score > 0) ? "no replica is ready to be promoted"
+            : !scores.Exists(score => score > 0) ? "no replica is ready to be promoted, so a failover is not possible now"
             : scores.Count + record.Needed <= record.SyncStandbys.Count
-                ? "a failover is not possible yet, because the available replicas may lack acknowledged transactions" : "";
+                ? "a failover is not possible yet, because the available replicas may lack acknowledged transactions. Make sure that all replicas run and replicate" : "";
     }
 
     /// <summary>True if this node is the recorded primary and a standby could replace it immediately. Unless the

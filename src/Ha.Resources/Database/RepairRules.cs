@@ -60,7 +60,7 @@ public static class RepairRules
 
         if (rewinds)
         {
-            return Attempt(state, cluster, new DatabaseDecision(DatabaseAction.Rewind, $"rewinding: {reason}"), now)
+            return Attempt(state, cluster, new DatabaseDecision(DatabaseAction.Rewind, $"rewinding this node's data with pg_rewind, because {reason}"), now)
                 with { Cause = cause };
         }
 

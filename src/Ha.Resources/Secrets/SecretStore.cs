@@ -117,7 +117,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
             if ((file!.Mode & ForOthers) != 0)
             {
-                return $"{path} is accessible to other users; run 'chmod 600 {path}'";
+                return $"{path} is accessible to other users, so ha refuses to read the secret from it; run 'chmod 600 {path}'";
             }
 
             // Strip the trailing newline and the byte order mark that editors may add. They are not part of the secret.

@@ -121,7 +121,7 @@ internal sealed class DbusConnection : IDisposable
         }
         catch (OperationCanceledException)
         {
-            return new DbusReply.Lost($"the D-Bus call {member} timed out");
+            return new DbusReply.Lost($"the D-Bus call {member} timed out while ha waited for systemd");
         }
     }
 
@@ -135,8 +135,8 @@ internal sealed class DbusConnection : IDisposable
         }
         catch (TimeoutException)
         {
-            Break($"the D-Bus call {member} got no reply");
-            return new DbusReply.Lost($"the D-Bus call {member} got no reply");
+            Break($"the D-Bus call {member} got no reply from systemd");
+            return new DbusReply.Lost($"the D-Bus call {member} got no reply from systemd");
         }
         finally
         {
@@ -158,7 +158,7 @@ internal sealed class DbusConnection : IDisposable
         return watch;
     }
 
-    public void Dispose() => Break("the D-Bus connection was closed");
+    public void Dispose() => Break("the D-Bus connection to systemd was closed");
 
     // A partly written message would corrupt the stream, so an interrupted write closes the connection.
     private async Task Write(byte[] message, CancellationToken cancel)
@@ -173,7 +173,7 @@ internal sealed class DbusConnection : IDisposable
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            Break(e is SocketException ? e.Message : "timed out sending a D-Bus message");
+            Break(e is SocketException ? e.Message : "timed out sending a D-Bus message to systemd");
         }
         finally
         {
@@ -184,36 +184,45 @@ internal sealed class DbusConnection : IDisposable
     private async Task ReadAll()
     {
         var prefix = new byte[DbusCodec.PrefixBytes];
-        var reason = "the D-Bus server closed the connection";
+        var reason = "systemd or the D-Bus server closed the connection";
         try
         {
             while (await Fill(_socket, prefix, CancellationToken.None))
             {
                 if (!DbusCodec.TryLength(prefix, out var length, out reason))
                 {
+                    reason = Undecodable(reason);
                     break;
                 }
 
                 var bytes = new byte[length];
                 prefix.CopyTo(bytes, 0);
-                reason = "the D-Bus server closed the connection in the middle of a message";
-                if (!await Fill(_socket, bytes.AsMemory(prefix.Length), CancellationToken.None)
-                    || !DbusCodec.TryDecode(bytes, out var message, out reason, UnreadSignal))
+                reason = "systemd or the D-Bus server closed the connection in the middle of a message";
+                if (!await Fill(_socket, bytes.AsMemory(prefix.Length), CancellationToken.None))
                 {
                     break;
                 }
 
+                if (!DbusCodec.TryDecode(bytes, out var message, out reason, UnreadSignal))
+                {
+                    reason = Undecodable(reason);
+                    break;
+                }
+
                 Dispatch(message!);
-                reason = "the D-Bus server closed the connection";
+                reason = "systemd or the D-Bus server closed the connection";
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            reason = e is SocketException ? e.Message : "the D-Bus connection was closed";
+            reason = e is SocketException ? e.Message : "the D-Bus connection to systemd was closed";
         }
 
         Break(reason);
     }
+
+    private static string Undecodable(string fault) =>
+        $"ha lost contact with systemd, because it cannot decode a message from systemd ({fault}). Check that systemctl works on this node";
 
     private void Dispatch(DbusMessage message)
     {
