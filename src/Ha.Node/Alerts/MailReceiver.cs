@@ -25,7 +25,7 @@ internal sealed class MailReceiver : IAlertReceiver
             || !MailboxAddress.TryParse(
                 Setting("from") is { Length: > 0 } own ? own : $"ha@{Environment.MachineName}", out var from))
         {
-            return new DeliveryResult("the sender or the recipient is not a valid email address", IsFinal: true);
+            return new DeliveryResult("the sender or the recipient is not a valid email address; check the alert in cluster.conf", IsFinal: true);
         }
 
         using var client = new SmtpClient { CheckCertificateRevocation = false };

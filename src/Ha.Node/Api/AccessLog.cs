@@ -28,7 +28,7 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
         {
             ChangeOutcome.Ok => "committed",
             ChangeOutcome.Fail fail => $"refused: {fail.Reason}",
-            _ => "outcome unknown; the change may still take effect",
+            _ => "outcome unknown; the change may still take effect, so check 'ha status'",
         }));
 
     /// <summary>Logs an action outside the replicated log, such as setting a secret.</summary>

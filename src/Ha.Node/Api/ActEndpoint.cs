@@ -74,7 +74,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 ReplyJson.Default.PlanReply),
             GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
                 context, ExitCode.Refused,
-                $"This command would also stop or move {string.Join(", ", disturbed)}. To accept that, add '--allow {string.Join(' ', disturbed)}' or '--yes'."),
+                $"This command would also stop or move {string.Join(", ", disturbed)}, so nothing was changed. To accept that side effect, add '--allow {string.Join(' ', disturbed)}' or '--yes' to the command."),
             GuardVerdict.Unreachable unreachable => Refuse(
                 context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To request it anyway, add '--yes'."),
             _ when !wanted.IsConfirmed && DisruptionPrompt.WithoutDaemon(cib, change, time) is [var name, ..] => Refuse(

@@ -282,7 +282,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             ? new ChangeOutcome.Fail(applied.Refusal)
             : NodeBuild.VersionError(change, view.Cib) is { } old ? new ChangeOutcome.Fail(old)
             : !view.IsActive && change is CibChange.ConfirmOff off && view.LinkMembers.Contains(off.Node)
-            ? new ChangeOutcome.Fail($"{off.Node} is not powered off: its ha daemon is still responding.")
+            ? new ChangeOutcome.Fail($"{off.Node} is not powered off: its ha daemon is still responding. Your power-off confirmation was refused.")
             : view.Epoch is EpochState.Inactive { IsQuorate: false } alone && change is not CibChange.ConfirmOff
             ? new ChangeOutcome.Fail($"{view.Self} cannot accept changes: {alone.Reason.TrimEnd('.')}.")
             : await node.Propose(change, principal, ApiLimits.ChangeDeadline, cancel);

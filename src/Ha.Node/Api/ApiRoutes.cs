@@ -184,7 +184,9 @@ internal sealed class ApiRoutes
         }
         else
         {
-            await ApiServer.Refuse(context, StatusCodes.Status408RequestTimeout, ExitCode.TimedOut, "Timed out waiting for the change to take effect. The cluster is still carrying out the change.");
+            await ApiServer.Refuse(
+                context, StatusCodes.Status408RequestTimeout, ExitCode.TimedOut,
+                "Timed out waiting for the change to take effect. The cluster is still carrying out the change. Run 'ha status' to follow its progress.");
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
             || !AgentTools.Names.Contains(name))
         {
             await ApiServer.Refuse(
-                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "The request does not name a supported Pacemaker tool.");
+                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "The API request does not name a supported Pacemaker tool, such as crm_attribute.");
             return;
         }
 

@@ -31,7 +31,7 @@ internal static class BackupCommands
             var (backup, error) = BackupFile.Read(ClusterFileInput.ReadBounded(stream, path, MaxBytes));
             if (backup is null)
             {
-                call.Fail(ExitCode.BadData, $"{path} {error}.");
+                call.Fail(ExitCode.BadData, $"{path} {error}. It cannot be restored.");
             }
             else if (backup.Node is null)
             {
@@ -90,7 +90,7 @@ internal static class BackupCommands
 
             if (!state.Active)
             {
-                call.Note($"Warning: {state.Node} has no quorum, so its configuration and secrets may be out of date.");
+                call.Note($"Warning: {state.Node} has no quorum, so the configuration and secrets in this backup may be out of date.");
             }
 
             var name = cib.Configuration.ClusterName is { Length: > 0 } cluster ? cluster : "cluster";
@@ -238,7 +238,7 @@ internal static class BackupCommands
         var differing = places.Select(place => place.Path).Where(File.Exists).ToList();
         if (differing.Count > 0 && !isForced && !isDryRun)
         {
-            return call.Fail(ExitCode.Refused, $"These files differ from the backup: {string.Join(", ", differing)}. To replace them, add --yes.");
+            return call.Fail(ExitCode.Refused, $"These files differ from the backup: {string.Join(", ", differing)}. Nothing was restored. To overwrite them with the backup's versions, add --yes.");
         }
 
         foreach (var (file, path) in isDryRun ? [] : places)

@@ -52,7 +52,7 @@ internal static class ClusterCommands
         return list is null ? (call.Fail(ExitCode.Failed, error), null, null)
             : list.Nodes.Any(node => node.Name == settings.Name) ? (ExitCode.Ok, settings, list)
             : (call.Fail(ExitCode.Failed, $"This host's node name '{settings.Name}' is not in {settings.NodesFile}. "
-                + "If the node was removed, run 'ha cluster leave'."), null, null);
+                + "If the node was removed, run 'ha cluster leave'. Otherwise, correct 'name' in node.conf."), null, null);
     }
 
     /// <summary>Creates invitations for nodes and prints the join command to run on each.</summary>
@@ -298,7 +298,7 @@ internal static class ClusterCommands
     {
         if (list.Nodes.FirstOrDefault(node => node.Name == name) is not { } own)
         {
-            return $"{name} has been removed from the cluster. Add it again with 'ha node add {name}=ADDRESS'.";
+            return $"{name} has been removed from the cluster. Add it again with 'ha node add {name}=ADDRESS' on a cluster node, then run the new join command here.";
         }
 
         if (!own.Addresses.Any(address => IPAddress.IsLoopback(address) || LocalAddresses.All().Contains(address)))

@@ -80,7 +80,7 @@ internal static class ClusterRestoreCommand
             .FirstOrDefault(node => node.Addresses.Any(own.Contains));
         return (old, list, self?.Name ?? "",
             error.Length > 0 ? error
-            : old.Nodes.IsEmpty ? "The backup is of a corosync cluster. Set up corosync and start ha on all hosts, then run 'ha restore FILE'."
+            : old.Nodes.IsEmpty ? "The backup is of a corosync cluster, which this command cannot recreate. Set up corosync and start ha on all hosts, then run 'ha restore FILE'."
             : changed.Find(node => old.Nodes.All(one => one.Name != node.Name)) is { } unknown
             ? $"The backup has no node '{unknown.Name}'. Its nodes are {SetupSteps.Describe(old.Nodes)}."
             : self is null ? $"This host has none of the addresses of {SetupSteps.Describe(list.Nodes)}. Add NAME=ADDRESS for each node whose address has changed."
@@ -93,7 +93,7 @@ internal static class ClusterRestoreCommand
         : await SetupSteps.IsDaemonRunning(call, settings, cancel) ? "ha is running on this host. Run 'systemctl stop ha' first."
         : await SetupSteps.Listening(list, old.Nodes.Union(list.Nodes), cancel) is { Count: > 0 } running
         ? $"ha is still running on {string.Join(", ", running)}, so a second cluster could cause split brain. "
-            + "To rebuild only this host, run 'ha node replace NAME' in the running cluster."
+            + "Nothing was restored. To rebuild only this host, run 'ha node replace NAME' in the running cluster."
         : "";
 
     private static async Task<int> Restore(

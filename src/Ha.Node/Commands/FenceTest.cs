@@ -156,9 +156,9 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         findings.AddRange(probes
             .Where(probe => probe.State == "off" && online.Contains(probe.Node, StringComparer.Ordinal))
             .Select(probe => StorageFencing.DevicesOf(configuration, probe.Node).Any(one => one.Id == probe.Device)
-                ? $"{probe.Node} is running, but is not registered with {probe.Device}. Run 'ha status' to see why it is not unfenced."
+                ? $"{probe.Node} is running, but is not registered with {probe.Device}, so it cannot write to the shared storage. Run 'ha status' to see why it is not unfenced."
                 : $"{probe.Device} reports that {probe.Node} is off, but the node is running. "
-                    + $"The device's address or plug ({probe.Plug}) belongs to another machine."));
+                    + $"The device's address or plug ({probe.Plug}) belongs to another machine, so fencing would hit the wrong one. Correct the device in cluster.conf."));
         return findings;
     }
 }

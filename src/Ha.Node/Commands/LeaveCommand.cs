@@ -137,7 +137,7 @@ internal static class LeaveCommand
         return problem.Length > 0 ? $"{problem} Run 'systemctl stop ha', then repeat the command."
             : await SetupSteps.WaitUntil(() => Task.FromResult(HasExited(process)), s_stopTimeout, cancel)
                 && !await SetupSteps.IsDaemonRunning(call, settings, cancel) ? ""
-            : "ha is still running on this host. Check 'ha status', then repeat the command.";
+            : "ha is still running on this host, so the host has not left the cluster. Check 'ha status', then repeat the command.";
     }
 
     private static async Task<int?> DaemonProcess(Invocation call, CancellationToken cancel)

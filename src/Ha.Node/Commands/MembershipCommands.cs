@@ -38,7 +38,7 @@ internal static class MembershipCommands
     /// <summary>Builds the <c>ha node remove</c> command, which removes a node permanently.</summary>
     public static Command Remove()
     {
-        var name = Arguments.Name("node", "The node");
+        var name = Arguments.Name("node", "The node to remove");
         var command = new Command("remove", "Remove a stopped or fenced node from the cluster permanently") { name };
         return MemberSession.Run(command, async (session, parsed) =>
         {
@@ -126,7 +126,7 @@ internal static class MembershipCommands
     /// <summary>Builds the <c>ha node revoke</c> command, which invalidates a node's join tokens.</summary>
     public static Command Revoke()
     {
-        var name = Arguments.Name("node", "The node");
+        var name = Arguments.Name("node", "The node whose join tokens to revoke");
         var command = new Command("revoke", "Revoke a node's join tokens (secrets that let its host join the cluster), whichever node issued them") { name };
         return AdminRelay.Wrap(MemberSession.Run(command, async (session, parsed) =>
         {
@@ -185,9 +185,9 @@ internal static class MembershipCommands
     {
         var code = await session.Commit(() => session.Members.Find(name) is { } member
             ? MemberRequestRules.MakeWitness(session.Cib, session.Members, member, session.Reason)
-            : new MemberDecision(null, $"{name} has been removed."));
+            : new MemberDecision(null, $"{name} has been removed from the cluster, so it cannot be changed."));
         return code != ExitCode.Ok ? code
-            : session.Done(session.IsDryRun ? $"Would make {name} a witness." : $"{name} is now a witness.");
+            : session.Done(session.IsDryRun ? $"Would make {name} a witness. A witness only votes, and runs no resources." : $"{name} is now a witness. It only votes, and runs no resources.");
     }
 
     private static async Task<int> AddNew(MemberSession session, string text, int? votes, bool isWitness)
@@ -259,7 +259,7 @@ internal static class MembershipCommands
 
         var code = await session.Commit(() => session.Members.Find(name) is { IsLeaving: false } member
             ? MemberRequestRules.SetVotes(session.Cib, session.Members, member, votes, session.Present, session.Reason)
-            : new MemberDecision(null, $"{name} has been removed."));
+            : new MemberDecision(null, $"{name} has been removed from the cluster, so it cannot be changed."));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would set the votes of {name} to {votes}."
             : $"The quorum votes of {name} are being set to {votes}. If the node is offline, an increase takes effect once it is online.");
@@ -285,7 +285,7 @@ internal static class MembershipCommands
     private static Task<int> RevokeTokens(MemberSession session, string name, string description) =>
         session.Commit(() => session.Members.Find(name) is { } member
             ? MemberRequestRules.RevokeTokens(session.Cib, session.Members, member, description, session.Reason)
-            : new MemberDecision(null, $"{name} has been removed."));
+            : new MemberDecision(null, $"{name} has been removed from the cluster, so it cannot be changed."));
 
     private static int Invite(MemberSession session, string name, bool isRepeat = false)
     {

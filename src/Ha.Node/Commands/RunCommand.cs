@@ -90,7 +90,7 @@ internal static class RunCommand
             return await AfterPause(call.Fail(
                 ExitCode.Failed,
                 $"The ha daemon cannot start: {e.Message.TrimEnd('.')}."
-                + (e is IOException ? "" : $" It must run as root, with access to {settings.StateDirectory} and {settings.Socket}.")));
+                + (e is IOException ? "" : $" Check that it runs as root, with access to {settings.StateDirectory} and {settings.Socket}.")));
         }
     }
 

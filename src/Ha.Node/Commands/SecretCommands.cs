@@ -102,7 +102,7 @@ internal static class SecretCommands
             {
                 return own.State == HostAnswer.Failed ? call.Fail(ExitCode.Failed, own.Text) : call.Fail(
                     ExitCode.NoSuchObject,
-                    own.State == HostAnswer.Ok ? $"There is no secret {request.Name}." : $"This node has no node-local value (set with --local) for the secret {request.Name}.");
+                    own.State == HostAnswer.Ok ? $"There is no secret {request.Name}." : $"This node has no node-local value (set with --local) for the secret {request.Name}, so nothing was removed.");
             }
 
             call.Print(

@@ -112,7 +112,7 @@ internal static class StopCommands
         };
         return !isDissolving ? ""
             : ping.Nodes.FirstOrDefault(node => !session.Present.Contains(node)) is { } absent
-            ? $"{absent} is offline. Start ha there, or run 'ha node remove {absent}' first."
+            ? $"{absent} is offline, and every node must be online to dissolve the cluster. Start ha there, or run 'ha node remove {absent}' first."
             : HostRequests.Problems(await session.Ask(ping));
     }
 

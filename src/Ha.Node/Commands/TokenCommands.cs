@@ -33,7 +33,7 @@ internal static class TokenCommands
         var (name, state) = (Name("The name of the token's user. 'ha events' shows this name for the user's changes"), State());
         var role = new Option<string>("--role")
         {
-            Description = "Set the user's role: viewer, operator or admin",
+            Description = "Set the user's role: viewer (read only), operator (can also start, stop, move and clean up resources) or admin (can do everything)",
             DefaultValueFactory = _ => "viewer",
         };
         role.AcceptOnlyFromAmong("viewer", "operator", "admin");
@@ -61,7 +61,7 @@ internal static class TokenCommands
 
             if (file.All().Count >= WebTokenStore.MaxTokens)
             {
-                return call.Fail(ExitCode.Refused, $"There are already {WebTokenStore.MaxTokens} tokens. Remove some with 'ha token remove'.");
+                return call.Fail(ExitCode.Refused, $"There are already {WebTokenStore.MaxTokens} tokens, which is the limit. Remove some with 'ha token remove'.");
             }
 
             if (token is null)

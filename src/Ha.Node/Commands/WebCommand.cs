@@ -65,7 +65,7 @@ internal static class WebCommand
         }
         catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
         {
-            return call.Fail(ExitCode.Failed, $"Cannot read the certificate: {e.Message}");
+            return call.Fail(ExitCode.Failed, $"Cannot read the certificate of the web UI: {e.Message}");
         }
     }
 

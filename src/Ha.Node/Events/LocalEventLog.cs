@@ -103,7 +103,7 @@ internal sealed class LocalEventLog : IDisposable
 
             if (_pending.Count >= Limit)
             {
-                _warn($"This node's event queue is full, with {Limit} events waiting for quorum or alert delivery. The following event is not recorded: {text}");
+                _warn($"This node's event queue is full, with {Limit} events waiting for quorum or alert delivery. Check 'ha status' and 'ha alerts test'. The following event is not recorded and sends no alert: {text}");
                 return;
             }
 

@@ -29,7 +29,7 @@ internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<str
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            warn($"Ignoring {path}, which cannot be read: {e.Message}");
+            warn($"Ignoring {path}, which cannot be read: {e.Message.TrimEnd('.')}. The ha daemon continues without the records that it saved there before its restart.");
             return new T();
         }
     }
@@ -57,7 +57,7 @@ internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<str
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                warn($"Cannot write {path}: {e.Message}");
+                warn($"Cannot write {path}: {e.Message.TrimEnd('.')}. The ha daemon keeps running, but the latest records for this file are lost if it restarts.");
             }
         }
     }

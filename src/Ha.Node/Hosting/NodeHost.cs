@@ -297,7 +297,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     // this node before they take its resources over.
     private void Exit(string reason)
     {
-        _log.Error($"The ha daemon is exiting: {reason}");
+        _log.Error($"The ha daemon is exiting: {reason.TrimEnd('.')}. It does not stop this node's resources first, so the other nodes may fence this node.");
         _end.TrySetResult(1);
     }
 

@@ -47,7 +47,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
         else if ((isDissolving && !await OwnService.Disable(cancel)) || !await OwnService.Stop(cancel))
         {
             (_together, _isDissolving) = (null, false);
-            return new HostAnswer(settings.Name, HostAnswer.Failed, "systemctl could not stop ha.service.");
+            return new HostAnswer(settings.Name, HostAnswer.Failed, "systemctl could not stop ha.service. Check 'systemctl status ha' on that node.");
         }
 
         return new HostAnswer(settings.Name, HostAnswer.Ok) { Changed = true };

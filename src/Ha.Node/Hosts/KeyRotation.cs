@@ -42,7 +42,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 1)
         {
-            return new HostAnswer(settings.Name, HostAnswer.Failed, "A key rotation is already in progress.");
+            return new HostAnswer(settings.Name, HostAnswer.Failed, "A key rotation is already in progress. Wait for it to finish.");
         }
 
         try

@@ -36,7 +36,7 @@ internal static class ExporterSamples
         "ha_cluster_pacemaker_maintenance_mode_enabled", "1 if the cluster is in maintenance mode");
 
     private static readonly Metric s_quorate = new("ha_cluster_corosync_quorate", "1 if this node has quorum");
-    private static readonly Metric s_votes = new("ha_cluster_corosync_quorum_votes", "Votes, by type");
+    private static readonly Metric s_votes = new("ha_cluster_corosync_quorum_votes", "Number of quorum votes, by the 'type' label: expected_votes, highest_expected, total_votes (present) or quorum (needed)");
     private static readonly Metric s_memberVotes = new("ha_cluster_corosync_member_votes", "Quorum votes of each cluster node");
 
     /// <summary>The definitions of all these metrics.</summary>

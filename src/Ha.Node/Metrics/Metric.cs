@@ -23,7 +23,7 @@ internal static class ClusterMetrics
 
     public static readonly Metric Quorate = new("ha.quorate", "1 if this node has quorum");
     public static readonly Metric Votes = new("ha.votes", "Number of quorum votes, by the 'type' label: expected, present, or needed for quorum");
-    public static readonly Metric MemberUp = new("ha.member.up", "1 if the node is a cluster member");
+    public static readonly Metric MemberUp = new("ha.member.up", "1 if the node is currently a cluster member");
     public static readonly Metric NodeInfo = new("ha.node.info", "State and ha version of a node, as labels (always 1)");
     public static readonly Metric NodeDrained = new("ha.node.drained", "1 if the node is drained (in standby)");
     public static readonly Metric NodeUnclean = new("ha.node.unclean", "1 for a node that must be fenced");

@@ -94,7 +94,7 @@ internal static class NodeFile
             {
                 Metrics = settings.Metrics with { Collector = value == "none" ? null : new Uri(value) },
             }),
-        new("metrics.otlp-interval", "How often metrics are pushed, at least 1s",
+        new("metrics.otlp-interval", "How often metrics are pushed to the OpenTelemetry collector (metrics.otlp), at least 1s",
             "1m", Kind.Interval,
             (settings, value) => settings with { Metrics = settings.Metrics with { Interval = DurationOf(value) } }),
         new("page.listen", "The address on which this node serves the web UI over TLS, such as \"0.0.0.0:7630\". Users sign in with a token from 'ha token add'. 'ha web' (the UI on localhost) works without it",

@@ -170,7 +170,7 @@ internal static class NodesFile
                 return address;
             }
 
-            Error(value.At, "the value is not an IP address; write one such as \"10.0.0.11\"");
+            Error(value.At, "the node's address is not an IP address; write one such as \"10.0.0.11\"");
             return null;
         }
     }

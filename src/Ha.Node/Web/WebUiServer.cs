@@ -59,7 +59,7 @@ internal sealed class WebUiServer : IAsyncDisposable
                 {
                     if (lastError != e.Message)
                     {
-                        log(true, $"Cannot start the web UI on {settings.Page.Listen} ({e.Message}). The daemon keeps retrying.");
+                        log(true, $"Cannot start the web UI on {settings.Page.Listen} ({e.Message}). The daemon keeps retrying. Resources are not affected.");
                     }
 
                     lastError = e.Message;

@@ -28,7 +28,7 @@ internal static class BootActivation
                 && (!options.Contains("noauto") || options.Contains("x-systemd.automount")))
             {
                 yield return new HostFinding(
-                    Code, $"line {index + 1} of /etc/fstab mounts {what} on {where} outside the cluster's control", "remove that line from /etc/fstab on every node");
+                    Code, $"line {index + 1} of /etc/fstab mounts {what} on {where} outside the cluster's control, so two nodes could mount it at once", "remove that line from /etc/fstab on every node");
             }
         }
 
@@ -76,7 +76,7 @@ internal static class BootActivation
         return volumes.Count == 0 ? [] :
         [
             new HostFinding(
-                Code, $"LVM activates {group}/{volumes[0]} at boot, outside the cluster's control",
+                Code, $"LVM activates {group}/{volumes[0]} at boot, outside the cluster's control, so it could be active on two nodes at once",
                 $"run 'vgchange --setautoactivation n {group}', or leave the volume group out of auto_activation_volume_list in lvm.conf on every node"),
         ];
     }

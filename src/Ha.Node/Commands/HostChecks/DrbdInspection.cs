@@ -31,7 +31,7 @@ internal static class DrbdInspection
         if (drbd.Value(name, "protocol").ToUpperInvariant() is ("A" or "B") and var protocol)
         {
             yield return new HostFinding(
-                Code, $"{name} uses protocol {protocol}, so a failover can lose acknowledged writes", "write 'protocol C;'");
+                Code, $"the DRBD resource {name} uses protocol {protocol}, so a failover can lose acknowledged writes", "write 'protocol C;' in the DRBD configuration");
         }
 
         if (drbd.Value(name, "fencing") is "resource-and-stonith" or "resource-only")
@@ -47,7 +47,7 @@ internal static class DrbdInspection
         {
             // DRBD 9's own quorum gives the same protection.
             yield return new HostFinding(
-                Code, $"{name} has no fencing policy, so a node with outdated data can be promoted after DRBD's replication link has failed",
+                Code, $"the DRBD resource {name} has no fencing policy, so a node with outdated data can be promoted after DRBD's replication link has failed",
                 "write 'fencing resource-and-stonith;' in the DRBD resource's disk section (net section in DRBD 9), and set the fence-peer and unfence-peer handlers");
         }
     }
@@ -57,12 +57,12 @@ internal static class DrbdInspection
         var fix = $"write {handler} \"PATH={Tools}:$PATH /usr/lib/drbd/crm-{handler}.9.sh\"; in the DRBD resource's handlers section";
         if (command.Trim().Length == 0)
         {
-            yield return new HostFinding(Code, $"{resource} has a fencing policy, but no {handler} handler", fix);
+            yield return new HostFinding(Code, $"the DRBD resource {resource} has a fencing policy, but no {handler} handler, so DRBD cannot tell the cluster which node is safe to promote", fix);
         }
         else if (command.Contains($"crm-{handler}", StringComparison.Ordinal) && !command.Contains(Tools, StringComparison.Ordinal))
         {
             yield return new HostFinding(
-                Code, $"the {handler} handler of {resource} cannot reach the cluster, because {Tools} is not in its PATH", fix);
+                Code, $"the {handler} handler of {resource} cannot reach the cluster, because {Tools} is not in its PATH (that directory has ha's versions of the Pacemaker tools)", fix);
         }
     }
 }

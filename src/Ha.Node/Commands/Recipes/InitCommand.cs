@@ -153,7 +153,7 @@ internal sealed class InitCommand
         {
             { Nodes.Count: 0 } => "The ha daemon does not know of any nodes that can run resources yet. Run 'ha status' to see why.",
             _ when texts.FirstOrDefault(text => RecipeParameter.Parse(text) is null) is { } text =>
-                $"'{UserText.Printable(text)}' is not a parameter. Use the form NAME=VALUE.",
+                $"'{UserText.Printable(text)}' is not a parameter with a value. Use the form NAME=VALUE.",
             _ when request.Parameters.Any(one => one.Node is not null) => "--param cannot be limited to one node. Use the form NAME=VALUE.",
             _ when request.FenceParameters.FirstOrDefault(one => one.Node is { } node && !request.Nodes.Contains(node))
                 is { } stray =>
@@ -169,8 +169,8 @@ internal sealed class InitCommand
             { Fence: "watchdog" } when request.Nodes.Count + request.Witnesses < 3 =>
                 "Watchdog fencing needs at least three nodes. Add a witness (a node that only votes) with 'ha node add --witness', or choose a fence agent from 'ha agent list fence_'.",
             { Fence: SbdReport.Agent } when request.FenceParameters.Any(one => one is { Node: not null, Name: not "plug" }) =>
-                "All nodes use the same SBD disks. Only plug, the name of a node's slot, can be set for one node.",
-            { Fence: "none" or "watchdog", FenceParameters.Count: > 0 } => $"--fence {request.Fence} does not take --fence-param.",
+                "All nodes use the same SBD disks. Only plug, the name of a node's slot, can be set for one node with --fence-param NODE:NAME=VALUE.",
+            { Fence: "none" or "watchdog", FenceParameters.Count: > 0 } => $"--fence {request.Fence} does not take --fence-param, because it uses no fence agent.",
             { Fence: { } agent and not ("none" or "watchdog") } when !agent.StartsWith("fence_", StringComparison.Ordinal) || NameChecks.Problem(agent) is not null =>
                 $"--fence '{UserText.Printable(agent)}' is not a fence agent. Use a name from 'ha agent list fence_', 'watchdog' or 'none'.",
             { Recipe.IsStorage: true } => StorageRecipes.Mistake(request),

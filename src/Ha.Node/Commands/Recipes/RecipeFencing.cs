@@ -53,7 +53,7 @@ internal static class RecipeFencing
 
     private static string Sbd(RecipeRequest request, RecipeDraft draft)
     {
-        draft.Steps.Add($"On every node, set up the sbd daemon and its watchdog as in {Recipe.Manual}/fencing.md. A node without the daemon starts no resources.");
+        draft.Steps.Add($"On every node, set up the sbd daemon and its watchdog as in {Recipe.Manual}/fencing.md. A node without the sbd daemon starts no resources.");
         var shared = request.FenceParameters.Where(one => one.Node is null).ToList();
         var disks = draft.Value(shared.FindLast(one => one.Name == "devices")?.Value, "the SBD disk", "--fence-param devices=PATH");
         var others = shared.Where(one => one.Name != "devices")

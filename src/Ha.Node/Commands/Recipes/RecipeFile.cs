@@ -181,11 +181,11 @@ internal static class RecipeFile
         {
             "redis" =>
             [
-                ("password", "secret://redis", "This password must match requirepass in redis.conf."),
+                ("password", "secret://redis", "Refers to the password that you store with 'ha secret set redis'. It must match requirepass in redis.conf."),
                 ("accept_loss", "true", "A failover can lose writes that the client did not confirm with the Redis command WAIT."),
             ],
-            "postgresql" => [("pgdata", null, ""), ("replication_password", "secret://replicator", "")],
-            _ => [("replication_password", "secret://replicator", "")],
+            "postgresql" => [("pgdata", null, ""), ("replication_password", "secret://replicator", "Refers to the password that you store with 'ha secret set replicator'.")],
+            _ => [("replication_password", "secret://replicator", "Refers to the password that you store with 'ha secret set replicator'.")],
         };
         values.Add(request.Nodes.Count > 2
             ? ("when_alone", "wait", "The primary acknowledges writes only while a replica is connected.")

@@ -35,7 +35,7 @@ internal static class StorageRecipes
                 "--param directory must be an absolute path other than /, such as /srv/data.",
             _ when UsesDrbd(request) && request.Nodes.Count < 2 => "DRBD needs two nodes. Add one with 'ha node add'.",
             _ when UsesDrbd(request) && (nodes.Count != 2 || nodes.Except(request.Nodes).Any()) =>
-                $"DRBD runs on two of the nodes {string.Join(", ", request.Nodes)}. Name them with --param nodes={request.Nodes[0]},{request.Nodes[1]}.",
+                $"DRBD must run on exactly two of the nodes {string.Join(", ", request.Nodes)}. Name the two, for example with --param nodes={request.Nodes[0]},{request.Nodes[1]}.",
             _ => null,
         };
     }
@@ -84,7 +84,7 @@ internal static class StorageRecipes
             : $"On every node, install lvm2, resource-agents and psmisc, and set system_id_source in lvm.conf. Then create the volume group without autoactivation, and its file system. {Guide} has the commands.";
         if (request.Recipe.Name == "nfs")
         {
-            yield return $"On every node, install the NFS server, make nfsdcld.service stop with it as in that guide, and run 'systemctl disable --now nfs-server'. Create {directory}/export in the file system.";
+            yield return $"On every node, install the NFS server, make nfsdcld.service stop with it as described in {Guide}, and run 'systemctl disable --now nfs-server'. Create {directory}/export in the file system.";
         }
 
         if (request.Unit is { } unit)
