@@ -19,7 +19,7 @@ internal static class Arguments
     /// <summary>Creates --wait, which waits until the cluster is idle.</summary>
     public static Option<string> Wait()
     {
-        var option = DurationOption("--wait", "Wait until the cluster is idle, for at most this long (default: 60s)");
+        var option = DurationOption("--wait", "Wait at most this long until the cluster has finished all resulting actions (default: 60s)");
         option.Arity = ArgumentArity.ZeroOrOne;
         return option;
     }

@@ -17,7 +17,7 @@ internal sealed class CommandRoot : RootCommand
 
     private static readonly Option<bool> s_quiet = new("--quiet", "-q")
     {
-        Description = "Print only the result, without notes",
+        Description = "Print only the result, without hints and progress messages",
         Recursive = true,
     };
 

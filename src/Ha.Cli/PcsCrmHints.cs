@@ -32,7 +32,7 @@ internal static class PcsCrmHints
         ("cluster destroy", "ha cluster dissolve"),
         ("cluster backup", "ha backup FILE"),
         ("config backup", "ha backup FILE"),
-        ("config edit", "ha config show --out FILE, edit FILE, then ha apply FILE"),
+        ("config edit", "ha config show --out FILE', edit FILE, and run 'ha apply FILE"),
         ("constraint", "ha apply FILE"),
         ("unmanage", "ha pause RESOURCE"),
         ("manage", "ha resume RESOURCE"),

@@ -88,7 +88,7 @@ internal static class ActivityTools
             return ClusterTools.IsMember(context.Cib, asked) && context.Reachable?.Contains(asked) is not false
                 ? new ToolOutcome.Print(
                     $"Controller on {asked} in state {(context.Cib.FindCoordinator()?.Name == asked ? "S_IDLE" : "S_NOT_DC")}: ok")
-                : new ToolOutcome.Fail(ExitCode.TimedOut, $"{asked} did not respond, because it is not a cluster member.");
+                : new ToolOutcome.Fail(ExitCode.TimedOut, $"{asked} did not respond, because it is unreachable or not a cluster member.");
         }
 
         if (!options.Has("dc_lookup"))
@@ -97,7 +97,7 @@ internal static class ActivityTools
         }
 
         return context.Cib.FindCoordinator()?.Name is not { } name
-            ? new ToolOutcome.Fail(ExitCode.NoCoordinator, "The cluster has no coordinator (DC).")
+            ? new ToolOutcome.Fail(ExitCode.NoCoordinator, "The cluster has no coordinator (DC). Run 'ha status' for the reason.")
             : new ToolOutcome.Print(options.Has("quiet") ? name : $"Designated Controller is: {name}");
     }
 

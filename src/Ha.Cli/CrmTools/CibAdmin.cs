@@ -139,7 +139,7 @@ internal static class CibAdmin
             case var _ when given is null:
                 return new ToolOutcome.Fail(ExitCode.Incomplete, "Call failed: Invalid argument. Provide XML with -X, -x or -p.");
             case var _ when found.Count == 0:
-                return new ToolOutcome.Fail(ExitCode.NoSuchObject, "Call failed: No such device or address. No element matches.");
+                return new ToolOutcome.Fail(ExitCode.NoSuchObject, "Call failed: No such device or address. No element matches the XPath expression.");
             case "create":
                 return CibEdit.Create(found[0], given);
             case "modify":
@@ -166,7 +166,7 @@ internal static class CibAdmin
         {
             return new ToolOutcome.Fail(
                 ExitCode.Refused,
-                "cibadmin cannot change attribute sets whose ID starts with 'live-'. Commands such as 'ha stop' use those sets to override cluster.conf. Use 'crm_resource --meta' or crm_attribute.");
+                "cibadmin cannot change attribute sets whose ID starts with 'live-', which hold the values set by commands such as 'ha stop'. Change them with 'crm_resource --meta' or crm_attribute.");
         }
 
         if (s_readOnlySections.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed

@@ -191,7 +191,7 @@ internal static class CibEdit
     /// <summary>Returns the error for a missing element or section.</summary>
     public static ToolOutcome.Fail NotFound(XElement? given = null) => new(
         ExitCode.NoSuchObject, given is null
-            ? "Call failed: No such device or address. Specify the section with -o, such as '-o constraints'."
+            ? "Call failed: No such device or address. Cannot tell where in the CIB the XML belongs. Specify the section with -o, such as '-o constraints'."
             : $"Call failed: No such device or address. {Shown(given)} is not in the CIB.");
 
     /// <summary>Returns the candidate with the same name and ID as <paramref name="given"/>. Elements without an ID

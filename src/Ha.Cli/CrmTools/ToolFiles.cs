@@ -65,7 +65,7 @@ internal static class ToolFiles
 
             case ToolOutcome.Change:
                 return new ToolOutcome.Fail(
-                    ExitCode.Unknown, $"{FileVariable} is set, and only cibadmin can modify a CIB file. Unset {FileVariable} to change the live cluster.");
+                    ExitCode.Unknown, $"The environment variable {FileVariable} is set, and only cibadmin can modify a CIB file. Unset {FileVariable} to change the live cluster.");
             default:
                 return step;
         }

@@ -48,18 +48,19 @@ internal static class FailoverText
         void Line(FormattableString line) => text.Append(line.ToString(CultureInfo.InvariantCulture)).Append('\n');
         Line($"{(reply.Good ? "GOOD" : reply.Acknowledged == 0 ? "NOTHING WAS ACKNOWLEDGED" : "BAD")}");
         Line($"rows       {reply.Acknowledged} acknowledged, {reply.Unknown} unknown (may or may not be committed), {reply.Failed} failed to be written, in {reply.LengthMs / 1000:0.0} s");
-        Line($"lost       {reply.Lost}");
-        Line($"duplicates {reply.Duplicates}");
+        Line($"lost       {reply.Lost}{(reply.Lost > 0 ? " (acknowledged rows that are missing)" : "")}");
+        Line($"duplicates {reply.Duplicates} (rows that exist more than once)");
         Line($"unexpected {reply.Foreign} (rows that no test client wrote)");
         Line($"split brain: {reply.LateTimelines} writes acknowledged by an old primary after a failover");
         Line($"reads      {reply.Reads}, of which {reply.BackwardReads} missed rows that an earlier read had returned");
         if (reply.EarlyReads > 0)
         {
-            Line($"           {reply.EarlyReads} reads missed rows that were readable, but not yet acknowledged, when a failover lost them. This is expected with Redis, or if PostgreSQL's postmaster is killed.");
+            Line($"           {reply.EarlyReads} reads missed rows that were visible earlier, but were never acknowledged and were lost in a failover.");
+            Line($"           This is not an error. It is expected with Redis, or if PostgreSQL's postmaster is killed.");
         }
 
-        Line($"longest write outage: {reply.LongestGapMs:0} ms for one client (starting at {reply.GapBeganMs / 1000:0.000} s), {reply.LongestSilenceMs:0} ms for all clients at once");
-        Line($"timelines  {string.Join(" → ", reply.Timelines)}");
+        Line($"longest write outage: {reply.LongestGapMs:0} ms for one client (starting {reply.GapBeganMs / 1000:0.000} s into the test), {reply.LongestSilenceMs:0} ms for all clients at once");
+        Line($"timelines  {string.Join(" → ", reply.Timelines)} (a new number means a new primary)");
         foreach (var error in reply.Errors.Take(MaxNamed))
         {
             Line($"  {error.Count,6} × {error.Text}");

@@ -18,9 +18,9 @@ internal static class RehearsalText
         var text = new StringBuilder();
         var subject = report.Subject;
         text.AppendLine(CultureInfo.InvariantCulture,
-            $"{path}: {subject.Hosts.Count} nodes, {subject.Resources.Count} resources; {report.Outcomes.Count} simulation runs, {report.Hours:0.0} simulated hours, in {took.TotalSeconds:0.0} s");
+            $"{path}: {subject.Hosts.Count} nodes, {subject.Resources.Count} resources; {report.Outcomes.Count} simulation runs, {report.Hours:0.0} simulated hours, computed in {took.TotalSeconds:0.0} s");
         text.AppendLine(CultureInfo.InvariantCulture,
-            $"Assumptions: a node failure is detected after {FormatDuration(subject.DetectionTime)}, and a normal start or stop takes up to {FormatDuration(subject.OperationTime)}.");
+            $"Assumptions: a node failure is detected after {FormatDuration(subject.DetectionTime)}, and starting or stopping a resource normally takes up to {FormatDuration(subject.OperationTime)}.");
         text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on more nodes than allowed." : "THE SIMULATED CLUSTER BEHAVED UNSAFELY. This is a bug in HaCluster; please report it.");
         foreach (var problem in report.Problems)
         {
@@ -29,12 +29,13 @@ internal static class RehearsalText
 
         foreach (var name in report.NeverRan)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"{name} was not running even before the simulated failure, so its downtime was not measured.");
+            text.AppendLine(CultureInfo.InvariantCulture, $"In at least one run, {name} was not running even before the simulated failure, so its downtime was not measured in that run.");
         }
 
         Table(text, "outage by fault", report.ByFault);
         Table(text, "outage by resource (in runs where it was down)", report.ByResource);
         AppendSecondFailures(text, report.SecondFailures);
+        text.AppendLine().AppendLine($"To replay a run, use 'ha rehearse {path} --seed N' with a seed shown above. 'ha rehearse --help' explains the fault names.");
         Advice(text, report.Advice);
         return text.ToString();
     }
@@ -101,7 +102,7 @@ internal static class RehearsalText
         foreach (var pair in pairs)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
-                $"  {pair.First}, then {pair.Second}: "
+                $"  {pair.First} fails, then {pair.Second}: "
                 + $"{(pair.Down.IsEmpty ? $"all resources recover within {FormatDuration(pair.Worst)}" : $"{string.Join(", ", pair.Down)} did not recover; {pair.Why}")}  (--seed {pair.Seed})");
         }
     }

@@ -80,7 +80,7 @@ public static class RehearsalAdvice
         {
             yield return new Advice(
                 "single-fencing-device", device.Key,
-                $"{device.Key} is a single point of failure for fencing {string.Join(", ", device)}. While it is unreachable, the resources of a failed node cannot fail over",
+                $"The fence device {device.Key} is a single point of failure for fencing {string.Join(", ", device)}. While it is unreachable, the resources of a failed node cannot fail over",
                 "In fencing-levels, give each node a second fencing level that uses a different kind of device");
         }
     }
@@ -259,7 +259,7 @@ public static class RehearsalAdvice
         {
             var (schedule, outage) = lost.First();
             yield return new Advice(
-                "not-recovered", lost.Key, $"{lost.Key} stayed down after a single fault ({schedule.Describe()}): {outage.Why}",
+                "not-recovered", lost.Key, $"{lost.Key} stayed down after a single simulated fault ({schedule.Describe()}). Reason: {outage.Why}",
                 $"Replay the simulation with 'ha rehearse FILE --seed {schedule.Seed}'");
         }
     }

@@ -19,7 +19,8 @@ internal static class BalancerCommands
 
     private static Command Drain(string verb, string description, string? value)
     {
-        var (balancer, server) = (Arguments.Name("balancer", "The load balancer"), Arguments.Name("server", "The backend server's name, or a node name if the balancer uses nodes as backends (its servers-of setting)"));
+        var (balancer, server) = (Arguments.Name("balancer", "The load balancer"),
+            Arguments.Name("server", "The backend server's name, or a node name if the balancer's backends are the cluster nodes that run a resource"));
         var flags = new ChangeFlags();
         var command = new Command(verb, description) { balancer, server };
         flags.AddTo(command);

@@ -98,7 +98,7 @@ internal static class ChangeCommands
                 return;
             }
 
-            call.Note($"Probing {change.ResourceId} again on {change.Node}, where an earlier probe reported 'not installed'.");
+            call.Note($"Probing {change.ResourceId} again on {change.Node}, because an earlier probe on that node reported 'not installed'.");
         }
     }
 

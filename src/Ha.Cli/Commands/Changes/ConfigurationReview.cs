@@ -90,6 +90,6 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
                 && after.Digest != UnfencingReport.Of(cib, node.Name).Digest)
             .Select(node => node.Name).ToList();
         return nodes.Count == 0 ? []
-            : [$"All resources on {string.Join(", ", nodes)} will be stopped for unfencing and started again, unless the node is already registered with every disk."];
+            : [$"All resources on {string.Join(", ", nodes)} will be stopped for unfencing and started again, because the unfencing settings change. A node that is already registered with every disk is not affected."];
     }
 }

@@ -34,7 +34,7 @@ internal static class DatabaseCommands
             : DatabaseView.Find(cib, resource) is { } database ? (database, ExitCode.Ok)
             : (null, call.Fail(
                 ExitCode.NoSuchObject,
-                NameLookup.UnknownResource(cib, resource) ?? $"{resource} does not use ha:postgresql, ha:mariadb or ha:redis."));
+                NameLookup.UnknownResource(cib, resource) ?? $"{resource} does not use ha:postgresql, ha:mariadb or ha:redis. 'ha db' works only on resources with one of these agents."));
     }
 
     /// <summary>Returns the reason why a node's agent cannot take a request now, or null if it can.</summary>
@@ -43,14 +43,14 @@ internal static class DatabaseCommands
         : request == DatabaseNames.PurgeRequest ? null
         : MaintenanceRules.IsUnmanaged(database.Cib, database.Id, node) ? Paused(database, node)
         : database.Primary is not { } primary ? $"{database.Id} has no primary to copy from, and the data on {node} may still be needed. Run 'ha why {database.Id}' for details."
-        : primary == node ? $"{node} is the primary. Run 'ha move {database.CloneId}' to switch over first."
+        : primary == node ? $"{node} is the primary of {database.Id}, and this command works only on a replica. Run 'ha move {database.CloneId}' to switch over first."
         : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
         : request == DatabaseNames.RecloneRequest && database.HasFailedOn(node) ? null
         : $"{database.Id} is not running on {node}. Run 'ha why {database.Id}' for details.";
 
     /// <summary>Returns the refusal for a node on which the agent changes nothing.</summary>
     public static string Paused(DatabaseView database, string node) =>
-        $"{database.Id} is in maintenance mode or unmanaged on {node}, so the cluster does not change the database server on that node. End maintenance mode first.";
+        $"{database.Id} is in maintenance mode or unmanaged on {node}, so the cluster cannot restart or rebuild the database server on that node. End maintenance mode first.";
 
     private static Command Request(string request, string description)
     {
@@ -130,7 +130,7 @@ internal static class DatabaseCommands
             {
                 return call.Fail(ExitCode.Refused, database.Primary is { } primary
                     ? $"{database.Id} has a primary on {primary}. This command is only for a database without a primary. To replace the primary's data, for example with a backup, run 'ha stop {database.CloneId}' first."
-                    : $"{database.Id} has never had a primary. Run 'ha db adopt {database.Id} NODE', where NODE is the node whose data the first primary should use.");
+                    : $"{database.Id} has never had a primary. Run 'ha db adopt {database.Id} NODE' instead, which promotes NODE with the data that it has now.");
             }
 
             // Refused promotions may have banned the candidates, so their failures are cleared as well.
@@ -178,7 +178,7 @@ internal static class DatabaseCommands
                 if (DatabaseView.All(cib).FirstOrDefault(one => one.NeedsSynchronous(node)) is { } database)
                 {
                     return call.Fail(
-                        ExitCode.Refused, $"Without {node}, {database.Id} would have too few synchronous replicas, which can block commits. To exclude the node anyway, add --yes.");
+                        ExitCode.Refused, $"If {node} is excluded from synchronous replication, {database.Id} would have too few synchronous replicas, which can block commits. To exclude the node anyway, add --yes.");
                 }
             }
 

@@ -80,7 +80,7 @@ internal static class DisruptionPrompt
                 && BooleanText.IsTrue(one.Meta.EffectiveValue("maintenance")));
         return holder is null ? null
             : holder.Id == name ? $"{name} stays in maintenance mode, because the configuration file sets 'maintenance' for it. To end maintenance mode, remove that setting and run 'ha apply'."
-            : $"{name} stays in maintenance mode, because it is part of {holder.Id}. To end that, run 'ha resume {holder.Id}'.";
+            : $"{name} stays in maintenance mode, because it is part of {holder.Id}, which is in maintenance mode. To end that, run 'ha resume {holder.Id}'.";
     }
 
     /// <summary>Returns the nodes that the change would get fenced only because their daemon is stopped.</summary>

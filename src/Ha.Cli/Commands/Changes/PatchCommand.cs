@@ -36,7 +36,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var unlock = new Option<bool>("--unlock") { Description = "Release the cluster-wide lock that a failed or interrupted 'ha node patch' left behind, so that other nodes can be patched" };
         var within = Arguments.DurationOption("--within", "Time limit from the start of the drain until the cluster is healthy again. If the limit is exceeded, 'ha node patch' counts as failed (default: 1h)");
         var dryRun = Arguments.DryRun();
-        var command = new Command("patch", "Drain this node, run a command such as a package upgrade, and undrain the node. Only one node at a time can run 'ha node patch'")
+        var command = new Command("patch", "Drain this node (standby), run a command such as a package upgrade, and undrain the node. Only one node at a time can run 'ha node patch'")
         {
             words, reboot, unlock, within, dryRun,
         };
@@ -98,7 +98,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(_error!);
         }
 
-        return Done($"Released the patch lock, so other nodes can run 'ha node patch' again. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
+        return Done($"Released the patch lock, so other nodes can run 'ha node patch' again. If {held.Node} is still drained (in standby), run 'ha node undrain {held.Node}'.");
     }
 
     private async Task<int> Patch(string[] program, bool reboots)
@@ -131,7 +131,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(ExitCode.Failed, $"{failed.FailureText} {failed.Advice}");
         }
 
-        return reboots ? Done($"Rebooting. The ha daemon will then undrain {Self}. Other nodes can run 'ha node patch' once the cluster is healthy.")
+        return reboots ? Done($"Rebooting. After the reboot, the ha daemon takes {Self} out of standby automatically. Other nodes can run 'ha node patch' once the cluster is healthy.")
             : await WaitForRelease();
     }
 
@@ -182,7 +182,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (!await Commit(() => PatchRules.Drain(Self, isOn: true)))
         {
-            return "the node could not be drained";
+            return "the node could not be drained (put in standby), because the cluster did not accept the request";
         }
 
         const int confirmations = 2;
@@ -193,7 +193,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
         if (!IsRunningHere || _status.Transition != "settled")
         {
-            return "the drain did not finish";
+            return "the drain did not finish, so resources may still be running on the node";
         }
 
         if (_status.State != "DOWN" && _status.Nodes.Any(node => node.Name == Self && node.Tasks == 0))
@@ -202,7 +202,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         }
 
         await Commit(() => PatchRules.Drain(Self, isOn: false));
-        return "some of the node's resources cannot run on another node, so the drain was undone";
+        return "some of the node's resources cannot run on another node, so the drain was undone and nothing was patched";
     }
 
     private async Task<string?> Execute(string[] program)
@@ -229,7 +229,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         {
             if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "ha node patch")))
             {
-                return $"the cluster did not accept the request to re-probe {resource.Id}";
+                return $"the given command has run, but the cluster did not accept the request to re-probe {resource.Id} afterward";
             }
         }
 
@@ -258,7 +258,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private async Task<int> WaitForRelease()
     {
-        call.Note("Waiting until the cluster is healthy.");
+        call.Note($"Waiting until {Self} is out of standby and the cluster is healthy.");
         while (Held is { Phase: not PatchPhase.Failed } held && held.Node == Self
             && Now <= held.Deadline + s_readyTimeout.TotalSeconds)
         {
@@ -268,7 +268,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         if (Held is { } last && last.Node == Self)
         {
             return call.Fail(ExitCode.NotAchieved, last.Phase == PatchPhase.Failed ? $"{last.FailureText} {last.Advice}"
-                : $"{Self} has not returned to service within the time limit (--within). Run 'ha status' for details.");
+                : $"{Self} was patched, but the cluster did not become healthy within the time limit (--within). Run 'ha status' for details.");
         }
 
         return Done($"'ha node patch' has finished. {Self} has been patched, and the cluster is healthy.");

@@ -67,12 +67,12 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
         if (replicas is [var only])
         {
-            _call.Note($"Warning: {only} is the only replica. Commits block during each restart, unless the resource parameter when_alone is set to go-on (commit without a replica).");
+            _call.Note($"Warning: {only} is the only replica. Commits block during each restart, unless the resource has the parameter when_alone = go-on, which lets the primary commit without a replica.");
         }
 
         if (parsed.GetValue(flags.DryRun))
         {
-            _call.Note($"Would restart {string.Join(", ", replicas)}, then switch over and restart {primary}.");
+            _call.Note($"Would restart the database on {string.Join(", ", replicas)}, then switch over and restart it on the old primary {primary}.");
             return await SwitchOver(database, _call, cancel);
         }
 
@@ -100,7 +100,8 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
         {
             _call.Note(pending.Count == 0 ? "The rolling restart is complete."
                 : $"All servers were restarted, but a restart is still pending on {string.Join(", ", pending.Select(server => server.Node))} "
-                    + $"({pending[0].RestartPending}). A PostgreSQL standby cannot start with a lower max_connections or similar limit than its primary. To lower such a limit, see /usr/share/doc/ha/docs/postgresql.md.");
+                    + $"({pending[0].RestartPending}). This can happen after you lower max_connections or a similar limit, "
+                + "because a PostgreSQL standby needs at least its primary's value. See /usr/share/doc/ha/docs/postgresql.md.");
         }
 
         return code;
@@ -123,7 +124,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
             call with { Interactive = false });
         return code != ExitCode.Ok ? code : await WaitUntil(
             now => IsReady(now) && now.Servers().Any(server => server.Node == node && server.LagSeconds is not null),
-            $"The restart of {node}", cancel, node);
+            $"The restart of the database on {node}", cancel, node);
     }
 
     // The state must hold for longer than a replica's monitor interval, because its last result may be out of date.
@@ -147,7 +148,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
                 && !database.Servers().Any(server => server.Node == restarted && server.Role == "replica"))
             {
                 return _call.Fail(
-                    ExitCode.NotAchieved, $"The server on {restarted} does not start, so the rolling restart was stopped. Run 'ha why {database.Id}' for details.");
+                    ExitCode.NotAchieved, $"The database server on {restarted} does not start, so the rolling restart was stopped. Run 'ha why {database.Id}' for details.");
             }
 
             seen = isDone(database) ? seen + 1 : 0;

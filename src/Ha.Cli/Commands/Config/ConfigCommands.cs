@@ -89,7 +89,7 @@ internal static class ConfigCommands
                 $"Converted {path}. Before you apply {target}, fix the errors listed above ({reply.Problems.Length} in total).")
             : reply.Notes.Length > 0
                 ? string.Create(CultureInfo.InvariantCulture,
-                    $"Converted {path}. Read the notes above ({reply.Notes.Length}), then run 'ha check {output ?? "FILE"}'.")
+                    $"Converted {path}. Read the messages above ({reply.Notes.Length} in total), then run 'ha check {output ?? "FILE"}'.")
                 : $"Converted all of {path}. Next, run 'ha check {output ?? "FILE"}'.");
     }
 

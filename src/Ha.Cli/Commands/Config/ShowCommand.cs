@@ -44,7 +44,7 @@ internal static class ShowCommand
         var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
         if (cib.SourceText.Length == 0)
         {
-            call.Note("This is the cluster's configuration without the comments and layout of the applied file, because that file is not stored or only admins may read it. Secrets are shown only to admins.");
+            call.Note("The configuration is shown without its original comments and layout, because the cluster has no copy of the applied file, or your user lacks the admin role. Only admins see secrets.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {

@@ -123,7 +123,9 @@ internal sealed class TestCommand(CommandRoot root)
 
         if (ServiceProbe.TargetOf(kind, host, parsed.GetValue(_port)) is not { } target)
         {
-            return call.Fail(ExitCode.Usage, "Specify a URL such as http://10.0.0.100/. To test a TCP service, specify a host and add '--kind tcp --port PORT', where PORT is from 1 to 65535.");
+            return call.Fail(
+                ExitCode.Usage,
+                "The address to test is incomplete or invalid. Specify a URL such as http://10.0.0.100/. To test a TCP service, specify a host and add '--kind tcp --port PORT', where PORT is from 1 to 65535.");
         }
 
         var interval = TimeSpan.FromMilliseconds(
@@ -161,7 +163,7 @@ internal sealed class TestCommand(CommandRoot root)
                 ExitCode.Unreachable,
                 $"Cannot write to {kind.Name} at {UserText.Printable(plan.Host)}:{plan.Port} as user {UserText.Printable(plan.User)} "
                 + $"({(cause is OperationCanceledException ? "no primary responded in time" : UserText.Printable(cause.Message).TrimEnd('.'))})."
-                + (parsed.GetValue(_kind) is null ? $" For another kind of service, use --kind with one of {string.Join(", ", KindNames.Skip(1))}." : ""));
+                + (parsed.GetValue(_kind) is null ? $" If the service is not {kind.Name}, use --kind with one of {string.Join(", ", KindNames.Skip(1))}." : ""));
         }
     }
 

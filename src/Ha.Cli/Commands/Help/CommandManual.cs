@@ -42,7 +42,7 @@ internal static class CommandManual
         ("108", "The object to be created already exists in the CIB (only from the Pacemaker-compatible cibadmin)"),
         ("113", "The scheduler predicts that the requested state cannot be reached, so the change was not submitted"),
         ("114", "The cluster has quorum, but no coordinator (DC) yet"),
-        ("124", "The wait timed out. The change may still take effect"),
+        ("124", "The command timed out while waiting for the cluster. The change may still take effect"),
     ];
 
     private static readonly CommandEntry[] s_entries =
@@ -91,7 +91,7 @@ internal static class CommandManual
 
             Without corosync, a secret is set once and reaches all nodes. With corosync, set it on each node.
             """,
-            ("Store the password of the fence devices", "ha secret set fence"),
+            ("Store a password under the name 'fence', for use as \"secret://fence\" in cluster.conf", "ha secret set fence"),
             ("List the names of the secrets", "ha secret list")),
         new("status", Inspect, """
             Shows whether the cluster is HEALTHY, DEGRADED or DOWN, followed by its nodes, its resources and any
@@ -152,7 +152,7 @@ internal static class CommandManual
             resource-stickiness to prevent that.
             """,
             ("Move a resource to n2", "ha move web --to n2"),
-            ("Switch over a database together with its virtual IP", "ha move db-clone --allow vip")),
+            ("Switch over the database db-clone, and allow its virtual IP (the resource vip) to move with it", "ha move db-clone --allow vip")),
         new("cleanup", Resources, """
             Resets fail counts, deletes the operation history and probes the resource again. Run it after you have fixed
             the cause of a failure, so that the resource may run on that node again.
@@ -195,7 +195,7 @@ internal static class CommandManual
             servers, and 'ha why' explains why one gets no connections. Without a cluster, use 'ha vrrp drain'.
             """,
             ("Send no new connections to the backend server 'a' of the balancer www", "ha balancer drain www a"),
-            ("Use it again", "ha balancer undrain www a")),
+            ("Send new connections to that backend server again", "ha balancer undrain www a")),
         new("check", Configure, """
             Reports the errors and warnings of a configuration file, each with its line and a code that 'ha help CODE'
             explains. It also checks the agents, secrets and services of this host, so run it on every node if their
@@ -295,7 +295,7 @@ internal static class CommandManual
             Manages the tokens with which users sign in to this host's web UI. Each token has a role: viewer, operator
             or admin.
             """,
-            ("Create a web UI sign-in token that is valid for 90 days", "ha token add ana --role operator --for 90d"),
+            ("Create a web UI sign-in token named ana, with the operator role, that is valid for 90 days", "ha token add ana --role operator --for 90d"),
             ("Revoke the token named ana", "ha token remove ana")),
         new("vrrp", Other, """
             Runs and inspects virtual routers (VRRP), which can replace keepalived. They work with or without a cluster.

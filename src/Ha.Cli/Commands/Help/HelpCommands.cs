@@ -50,7 +50,7 @@ internal static class HelpCommands
     {
         var words = new Argument<string[]>("command")
         {
-            Description = "A command such as 'node drain', an agent such as ha:vip or fence_ipmilan, a code such as HA2105, cluster.conf or node.conf",
+            Description = "What to explain: a command (such as 'node drain'), an agent (ha:vip, fence_ipmilan), an error or warning code (HA2105), or a file (cluster.conf, node.conf)",
             Arity = ArgumentArity.ZeroOrMore,
         };
         words.CompletionSources.Add(_ =>

@@ -26,7 +26,7 @@ internal static class QueryCommands
         var names = Arguments.Names("name", "The resources and nodes to show (default: all)");
         var watch = new Option<bool>("--watch", "-w") { Description = "Refresh the status whenever it changes, until Ctrl-C" };
         var check = new Option<bool>("--check") { Description = "Print one line and exit like a Nagios plugin: 0 healthy, 1 degraded, 2 down, 3 unknown" };
-        var exitCode = new Option<bool>("--exit-code") { Description = "Exit with status 20 if the cluster is degraded, or 21 if it is down" };
+        var exitCode = new Option<bool>("--exit-code") { Description = "Exit with status 20 if the cluster is degraded, or 21 if a resource is down" };
         var command = new Command("status", "Show the state of the cluster, its nodes and its resources")
         {
             names, watch, check, exitCode,

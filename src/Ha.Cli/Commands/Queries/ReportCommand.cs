@@ -56,7 +56,7 @@ internal static partial class ReportCommand
             Description = "The archive to write (default: ha-report-HOST.tar.gz)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var from = new Option<string>("--from") { HelpName = "TIME", Description = "Include events and journal entries from this time, such as 2h, 03:12 or 2026-02-28T03:12 (UTC)" };
+        var from = new Option<string>("--from") { HelpName = "TIME", Description = "Include events and journal entries from this time on, such as 2h (two hours ago), 03:12 or 2026-02-28T03:12 (UTC)" };
         var to = new Option<string>("--to") { HelpName = "TIME", Description = "Include events and journal entries up to this time (default: now)" };
         var local = new Option<bool>("--local") { Description = "Collect from this node only" };
         var command = new Command("report", "Create a support bundle (an archive of diagnostic data) for all nodes, with secrets removed") { file, from, to, local };
@@ -68,7 +68,7 @@ internal static partial class ReportCommand
             var times = given.Select(text => text is null ? null : PastTimeParser.Parse(text, now)).ToArray();
             if (given.Where((text, index) => text is not null && times[index] is null).Any() || times[0] > times[1])
             {
-                return call.Fail(ExitCode.Usage, "--from and --to must be times in the past, and --from must not be later than --to. Use a form such as 2h, 03:12 or 2026-02-28T03:12 (UTC).");
+                return call.Fail(ExitCode.Usage, "--from and --to must be times in the past, and --from must not be later than --to. Use a form such as 2h (two hours ago), 03:12 or 2026-02-28T03:12 (UTC).");
             }
 
             // A time without a fraction means the end of its second, but a range includes the whole first second.

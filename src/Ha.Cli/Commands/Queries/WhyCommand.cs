@@ -51,7 +51,7 @@ internal static class WhyCommand
         if (at is not null && moment is null)
         {
             return call.Fail(ExitCode.Usage, $"--at '{UserText.Printable(at)}' is not a time in the past. Use a form such as "
-                + "03:12:05 (UTC), 2026-02-28T03:12 or 20m.");
+                + "03:12:05 (UTC), 2026-02-28T03:12 or 20m (20 minutes ago).");
         }
 
         using var client = call.Connect();

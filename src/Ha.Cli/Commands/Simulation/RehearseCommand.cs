@@ -39,14 +39,14 @@ internal static class RehearseCommand
     private static readonly Option<string[]> s_faults = FaultOption();
 
     private static readonly Option<string> s_operation = Arguments.DurationOption(
-        "--operation-time", "Assume that a normal start or stop takes at most this long (default: 2s)");
+        "--operation-time", "Assume that starting or stopping a resource normally takes at most this long (default: 2s)");
 
     private static readonly Option<string> s_detection = Arguments.DurationOption(
         "--detection-time", "Assume that a failed node is detected after this long (default: the running cluster's detection time if FILE lists that cluster's nodes, otherwise corosync's token plus consensus timeout)");
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Replay the failure scenario with this seed number, which an earlier 'ha rehearse' printed, and show its timeline. Without FILE, replay a scenario of HaCluster's own test suite",
+        Description = "Replay one simulation run and show its timeline. Use a seed number that 'ha rehearse' printed, and name the same FILE. Without FILE, a run of HaCluster's own test suite is replayed",
     };
 
     private static readonly Option<int> s_lines = new("--lines")
@@ -98,7 +98,9 @@ internal static class RehearseCommand
         var names = Enum.GetValues<RehearsalFault>().Select(RehearsalSchedule.NameOf).ToArray();
         var option = new Option<string[]>("--fault", "-f")
         {
-            Description = "Simulate only this kind of failure (repeatable): " + string.Join(", ", names),
+            Description = "Simulate only this kind of failure (repeatable): lose-node (a node and its BMC lose power), lose-two (two nodes lose power), split (network partition), "
+                + "slow-fencing (a node crashes and fencing is slow), fencing-device-dead (a node crashes while its fence device is down), agent-hangs (a resource operation hangs), "
+                + "resource-dies (a resource crashes), rolling-restart (each node reboots in turn), node-crashes (a node crashes, but its BMC works), program-dies (the ha daemon crashes)",
         };
         option.AcceptOnlyFromAmong(names);
         return option;
@@ -201,7 +203,7 @@ internal static class RehearseCommand
         if (kinds.IsEmpty)
         {
             return call.Fail(
-                ExitCode.Usage, $"The selected failures ({string.Join(", ", wanted)}) cannot be simulated with this configuration.");
+                ExitCode.Usage, $"The selected failures ({string.Join(", ", wanted)}) cannot be simulated with this configuration, because it has only one node or no fence device.");
         }
 
         var began = TimeProvider.System.GetTimestamp();

@@ -64,7 +64,7 @@ internal sealed class SimulateOptions
             {
                 if (SimulationEvent.ParseOperation(text) is not { } operation)
                 {
-                    error = $"'{text}' is not a valid operation result. Use the form web_monitor_10000@n1=7.";
+                    error = $"'{text}' is not a valid operation result. Use the form RESOURCE_ACTION_INTERVALMS@NODE=EXITCODE, as in web_monitor_10000@n1=7.";
                     return null;
                 }
 

@@ -127,7 +127,7 @@ internal static class VrrpRunCommands
 
                 foreach (var (router, reason) in waiting)
                 {
-                    call.Note($"warning {reason}, so router '{router}' would wait instead of starting");
+                    call.Note($"warning: router '{router}' would wait and not start until this problem is fixed: {reason}");
                 }
 
                 plan = plan.Without([.. waiting.Select(pair => pair.Key)]);
@@ -265,7 +265,7 @@ internal static class VrrpRunCommands
                 return line;
             }
 
-            code = call.Fail(ExitCode.ConnectionLost, $"The VRRP process at {control} closed the connection.");
+            code = call.Fail(ExitCode.ConnectionLost, $"The VRRP process (control socket {control}) closed the connection without replying. Run 'ha vrrp ls' to check that it is still running.");
         }
         catch (Exception e) when (e is SocketException or IOException or ArgumentException)
         {

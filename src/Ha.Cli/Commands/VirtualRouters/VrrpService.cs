@@ -170,7 +170,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
         using var guarded = new GuardedProcess(
             first.Runnable, first.Source, program, isHost ? words : words[1..], VrrpProcess.SavedSettingsPath(control),
-            text => log.Write(LogLevel.WarningLevel, "guard", text));
+            text => log.Write(LogLevel.WarningLevel, "vrrp", text));
         _guarded = guarded;
         if (_isEnding)
         {
@@ -197,7 +197,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             }
             catch (LinkException e)
             {
-                log.Write(LogLevel.ErrorLevel, "guard", $"The reload failed, so the virtual routers keep their previous configuration: {e.Message}");
+                log.Write(LogLevel.ErrorLevel, "vrrp", $"The reload failed, so the virtual routers keep their previous configuration: {e.Message}");
             }
         }
     }
@@ -215,11 +215,11 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
                 if (Read(watch.AddressesOf, out _) is { } reloaded
                     && KeepsRunning(file, reloaded) && ReloadBalancers(reloaded))
                 {
-                    log.Write(LogLevel.InfoLevel, "guard", $"Reloading {path}");
+                    log.Write(LogLevel.InfoLevel, "vrrp", $"Reloading {path}");
                     return reloaded;
                 }
 
-                log.Write(LogLevel.ErrorLevel, "guard", $"{path} was not reloaded, because it has errors. The virtual routers keep their previous configuration.");
+                log.Write(LogLevel.ErrorLevel, "vrrp", $"{path} was not reloaded, because it has errors. The virtual routers keep their previous configuration.");
             }
 
             // The sockets still refer to the old interface. A reload reopens them, and moves no other router's address.
@@ -237,7 +237,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             {
                 if (repaired is not null)
                 {
-                    log.Write(LogLevel.WarningLevel, "guard", $"A network device of router '{repaired}' was deleted or re-created. Reloading the virtual routers so that they use the new device.");
+                    log.Write(LogLevel.WarningLevel, "vrrp", $"A network interface of router '{repaired}' was deleted or re-created. The virtual routers are being reloaded automatically to use the new interface.");
                 }
 
                 return file with { Waiting = waiting };
@@ -258,7 +258,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             .Where(routers => routers.TrueForAll(HasInterface)).SelectMany(routers => routers)
             .Select(router => router.Source.Id).Where(reloaded.Waiting.ContainsKey).Distinct().ToList();
         lost.ForEach(id => log.Write(
-            LogLevel.ErrorLevel, "guard", $"Router '{id}' keeps its current configuration, because a reload would stop it until this problem is fixed: {reloaded.Waiting[id]}"));
+            LogLevel.ErrorLevel, "vrrp", $"The configuration was not reloaded, because the new one would stop router '{id}'. Fix this problem and reload again: {reloaded.Waiting[id]}"));
         return lost.Count == 0;
 
         static bool HasInterface(ResolvedRouter router) => InterfaceAddresses.Of(router.Settings.Interface)
@@ -275,7 +275,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         }
         catch (LinkException e)
         {
-            log.Write(LogLevel.ErrorLevel, "guard", e.Message);
+            log.Write(LogLevel.ErrorLevel, "vrrp", e.Message);
             return false;
         }
     }
@@ -284,7 +284,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
     {
         foreach (var error in errors.Where(_reported.Add))
         {
-            log.Write(LogLevel.ErrorLevel, "guard", error);
+            log.Write(LogLevel.ErrorLevel, "vrrp", error);
         }
     }
 
@@ -308,7 +308,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         ReportOnce([.. ScriptChecks.Of(config)]);
         foreach (var (router, reason) in waiting)
         {
-            log.Write(LogLevel.WarningLevel, "guard", $"Router '{router}' is waiting to start. {reason}");
+            log.Write(LogLevel.WarningLevel, "vrrp", $"Router '{router}' is waiting to start. It starts automatically once this problem is fixed: {reason}");
         }
 
         return new RouterFile(bytes, config, waiting);
