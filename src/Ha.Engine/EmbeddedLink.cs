@@ -210,7 +210,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
         catch (SocketException e)
         {
-            return $"the ha daemon cannot listen on TCP port {list.Port}: {e.Message}";
+            return $"the ha daemon cannot listen on TCP port {list.Port}: {e.Message}. This node cannot join the cluster until the port is available; the daemon keeps retrying";
         }
         finally
         {
@@ -255,7 +255,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
                 SendNodeList(known.Nodes);
                 if (_list.Nodes.All(node => node.Id != member.NodeId) || _list.Port != known.Port)
                 {
-                    return _list.Port == known.Port ? $"'{self}' was removed from the cluster" : "the port in nodes.conf has changed";
+                    return _list.Port == known.Port ? $"'{self}' was removed from the cluster"
+                        : "the port in nodes.conf has changed, so the ha daemon is reconnecting to the other nodes on the new port";
                 }
 
                 _mesh!.Change(MeshOf(member, key));
@@ -419,7 +420,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         var error = files.WriteNodes(list);
         if (error.Length > 0)
         {
-            OnWarning($"Cannot save the new nodes.conf: {error}");
+            OnWarning($"Cannot save the new nodes.conf, so the file is out of date, although the ha daemon already uses the new node list: {error}");
         }
 
         _stamp = files.Stamp;
@@ -480,7 +481,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             }
             else
             {
-                link.OnWarning($"The node with ID {from.NodeId} sent a message that cannot be decoded ({error}). Install the same version of ha on all hosts.");
+                link.OnWarning($"The node with ID {from.NodeId} (see nodes.conf) sent a message that cannot be decoded ({error}). Install the same version of ha on all hosts.");
             }
         }
 

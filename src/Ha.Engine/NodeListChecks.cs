@@ -31,7 +31,7 @@ public static class NodeListChecks
             _ when nodes.FirstOrDefault(node => node.Addresses.Count is 0 or > NodeList.MaxNetworks) is { } node =>
                 $"'{node.Name}' has {node.Addresses.Count} addresses; give one for each network, up to {NodeList.MaxNetworks}",
             _ when FirstDuplicate(addresses.Select(address => address.ToString())) is { } address => $"the address {address} is listed twice",
-            _ when addresses.FirstOrDefault(IsNotUnicast) is { } address => $"{address} is not a unicast address",
+            _ when addresses.FirstOrDefault(IsNotUnicast) is { } address => $"{address} is not a unicast address; use the host's own IP address",
             _ => "",
         };
     }

@@ -32,7 +32,7 @@ internal static class HistoryFile
 
         var place = SetAside(path);
         Problem(path);
-        return $"{path} was damaged ({problem}) and was moved to {place}. Starting a new event history.";
+        return $"{path} was damaged ({problem}) and was moved to {place}. Starting a new event history. Resources are not affected.";
     }
 
     /// <summary>True if the SQLite error means that the file is corrupt or not a database.</summary>

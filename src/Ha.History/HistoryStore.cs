@@ -256,7 +256,7 @@ public sealed class HistoryStore : IDisposable
         _error = error;
         if (error.Length > 0 && before.Length == 0)
         {
-            _report(new HistoryStatusMessage(IsError: true, $"Cannot write the event history ({error}). Retrying until the write succeeds."));
+            _report(new HistoryStatusMessage(IsError: true, $"Cannot write the event history ({error}). Retrying until the write succeeds. Resources are not affected."));
         }
         else if (error.Length == 0 && before.Length > 0)
         {

@@ -63,7 +63,7 @@ internal static class Handshake
         await stream.WriteAsync(EncodeIdentity(self, wanted), cancel);
         var (peer, _) = await ReadIdentity(stream, cancel);
         return peer.NodeId == wanted ? peer
-            : throw new InvalidDataException($"the node that answered has ID {peer.NodeId}, but nodes.conf lists ID {wanted} for that address");
+            : throw new InvalidDataException($"the node that answered has ID {peer.NodeId}, but nodes.conf lists ID {wanted} for that address; compare nodes.conf on both hosts");
     }
 
     /// <summary>Performs the client side of the TLS handshake.</summary>

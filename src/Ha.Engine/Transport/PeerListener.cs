@@ -207,7 +207,8 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         }
 
         await stream.ShutdownAsync();
-        throw new InvalidDataException($"the connecting host has the cluster key, but its node ID {daemon.NodeId} is not in this node's nodes.conf");
+        throw new InvalidDataException($"the connecting host has the cluster key, but its node ID {daemon.NodeId} is not in this node's nodes.conf. "
+            + "If that node was just added, it will connect once the new node list has arrived here; if it was removed, stop ha on it");
     }
 
     private async Task Read(SslStream stream, LinkMember daemon, CancellationToken cancel)

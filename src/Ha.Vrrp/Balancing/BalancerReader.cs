@@ -25,7 +25,8 @@ internal static class BalancerReader
         {
             if (body.Raw("servers-of") is HoconScalar { IsNull: false })
             {
-                ReportError(body, "servers-of", $"{body.Join("servers-of")} needs a cluster", "list the servers in servers { NAME { address = ... } }");
+                ReportError(body, "servers-of", $"{body.Join("servers-of")} needs a cluster, because it names a cluster resource; 'ha vrrp run' runs without one",
+                    "list the servers in servers { NAME { address = ... } }");
             }
 
             if (Read(id, body) is { } balancer)
@@ -90,7 +91,8 @@ internal static class BalancerReader
             : one.Servers.Any(server => IsBare(server.Check, server.Target?.Port))))
         {
             diagnostics.Warning(
-                "HA2183", PlaceOf(balancer.Origin), $"MariaDB and MySQL count each TCP check of '{balancer.Id}' as a connection error, and block the load balancer's host after max_connect_errors",
+                "HA2183", PlaceOf(balancer.Origin),
+                $"MariaDB and MySQL count each TCP check of the balancer '{balancer.Id}' as a connection error, and block the load balancer's host after max_connect_errors such errors",
                 "set skip-name-resolve on the servers, or use a check command that logs in");
         }
 

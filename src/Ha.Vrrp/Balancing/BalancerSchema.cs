@@ -14,11 +14,12 @@ internal static class BalancerSchema
         Of("servers", ValueKind.Object, "", "The backend servers, by name; at most 64"),
         Of("servers-of", ValueKind.Text, "", "ID of a resource, usually a clone; the cluster nodes that run it become the backend servers. Use this instead of 'servers'"),
         Of("port", ValueKind.Integer, "", "Port of the backend servers, if it differs from the port in 'listen'"),
-        Of("check", ValueKind.Object, "", "Health check of the servers; by default a TCP connection for a TCP service, and none for a UDP service"),
+        Of("check", ValueKind.Object, "", "Health check of the backend servers; by default a TCP connection for a TCP service, and none for a UDP service"),
         Of("persistence", ValueKind.Duration, "0", "Keep sending a client to the same backend server for this long after its last new connection, up to 1d; 0 disables persistence"),
         Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every load balancer host selects the same one"),
         Of("fallback", ValueKind.Text, "", "Backend server to use while no other one is available, as ADDRESS or ADDRESS:PORT; it has no health check"),
-        Of("stop-delay", ValueKind.Duration, "2s", "How long to delay stopping the 'servers-of' resource on a node while that node gets no new connections, so that open requests can finish; up to 30s"),
+        Of("stop-delay", ValueKind.Duration, "2s",
+            "If the backend servers are a cluster resource (setting 'servers-of'), the time between taking a node out of rotation and stopping that resource there, so that open requests can finish; up to 30s"),
     ]);
 
     public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A backend server of a load balancer",
@@ -37,7 +38,7 @@ internal static class BalancerSchema
         Of("status", ValueKind.List, "", "Status codes that mean success in an HTTP health check, such as [200, 300-399]; by default 200-299"),
         Of("command", ValueKind.List, "",
             "Script and its arguments, run without a shell; exit status 0 means success. It gets the environment variables HA_BALANCER, HA_SERVER, HA_SERVER_ADDRESS and HA_SERVER_PORT"),
-        Of("user", ValueKind.Text, "", "Account that runs the script, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
+        Of("user", ValueKind.Text, "", "Account that runs the check's script, as USER or USER:GROUP; by default the user keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
         Of("address", ValueKind.Text, "", "Address that the health check connects to, if it differs from the backend server's address"),
         Of("port", ValueKind.Integer, "", "Port that the health check connects to, if it differs from the backend server's port"),
         Of("interval", ValueKind.Duration, "300ms", "Pause between runs of the check, at least 100ms; for a script the default is 1s"),

@@ -36,7 +36,7 @@ internal static class ClusterServerRules
             servers.Add(target is null && state == ServerState.In
                 ? status.Out(
                     ServerState.Unreachable,
-                    $"its node has no {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address of its own; set the node attribute {AddressAttribute}")
+                    $"its node has no {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address of its own; set the node attribute {AddressAttribute} to the address that the load balancer should forward to")
                 : status);
         }
 
@@ -101,7 +101,7 @@ internal static class ClusterServerRules
                 .MaxBy(entry => entry.CallId);
             if (IsPending(OperationName.Start))
             {
-                return (ServerState.Stopped, $"{part} is starting");
+                return (ServerState.Stopped, $"{part} is starting on the server's node");
             }
 
             if (last is not null && !IsServing(last))
@@ -113,7 +113,7 @@ internal static class ClusterServerRules
             (isKnown, isStopping) = (isKnown && last is not null, isStopping || IsPending(OperationName.Stop));
         }
 
-        return parts.Count == 0 ? (ServerState.Stopped, $"there is no resource {resource}")
+        return parts.Count == 0 ? (ServerState.Stopped, $"there is no resource {resource}, which the balancer's setting 'servers-of' names")
             : isStopping ? (ServerState.Stopping, $"the cluster is stopping {resource} on the server's node")
             : isKnown ? (ServerState.In, "") : null;
     }

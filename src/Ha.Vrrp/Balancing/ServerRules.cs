@@ -133,8 +133,8 @@ internal static class ServerRules
         if (route == ServerRoute.None || (route == ServerRoute.Gateway && balancer.Forward == Forwarding.Direct))
         {
             return status.Out(
-                ServerState.Unreachable, route == ServerRoute.None ? "the director has no route to it"
-                    : "it is behind a router, but direct routing needs it on one of the director's networks");
+                ServerState.Unreachable, route == ServerRoute.None ? "the load balancer's host has no route to it"
+                    : "it is behind a router, but direct routing needs it on the same network as the load balancer's host");
         }
 
         return status.Server.Check is not { } check ? status : healthOf(status.Server) switch

@@ -127,7 +127,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
 
         if (runner.Configured.Servers.All(one => one.Name != server))
         {
-            return Answer("The fallback server cannot be drained. Remove it from the configuration file instead.");
+            return Answer("The fallback server cannot be drained. Remove the balancer's setting 'fallback' from the configuration file instead.");
         }
 
         var key = KeyOf(id, server);
@@ -148,7 +148,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"Cannot save the list of drained servers: {e.Message}";
+            return $"Cannot save the list of drained servers, so nothing was changed: {e.Message}";
         }
     }
 }

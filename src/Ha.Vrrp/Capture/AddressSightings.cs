@@ -92,9 +92,9 @@ public sealed class AddressSightings(VrrpAddress? address)
             ClaimChange.Moved => [new Sighting(
                 now, "moved", $"{shown}", mac, string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{shown}: moved to {mac}; last seen at {before!.Owner} {(now - before.At).TotalSeconds:0.0} s ago"))],
+                    $"{shown}: moved to {mac}; last seen at the previous MAC address {before!.Owner} {(now - before.At).TotalSeconds:0.0} s ago"))],
             ClaimChange.Fight => [new Sighting(
-                now, "fight", $"{shown}", mac, $"{shown}: address conflict between {mac} and {claim.Former}. Remove the address from one of them.")],
+                now, "fight", $"{shown}", mac, $"{shown}: address conflict between {mac} and {claim.Former}. The hosts with these MAC addresses both claim the IP address; remove it from one of them.")],
             ClaimChange.Settled => [new Sighting(now, "has", $"{shown}", mac, $"{shown}: conflict resolved; only {mac} has the address")],
             _ => [],
         };

@@ -90,7 +90,7 @@ public sealed class RouterSightings
         if (router.HasResigned)
         {
             return wasResigned && before?.Owner == sender ? []
-                : [new Sighting(now, "resigned", name, sender, $"{name}: {sender} gave up the active role (priority 0)")];
+                : [new Sighting(now, "resigned", name, sender, $"{name}: {sender} gave up the active role (priority 0), so a backup can take over at once")];
         }
 
         router.LastAdvertText = description;

@@ -98,12 +98,12 @@ internal sealed class RouterInstance : IDisposable
         {
             if (!_facts.IsFencingEnabled)
             {
-                return (OcfExit.Failed, "the router's parameter class = fenced (only the promoted node may become master) requires fencing, but fencing is disabled in the cluster");
+                return (OcfExit.Failed, "the router has the parameter class = fenced (a node takes the virtual IPs only when the cluster allows it), which requires fencing, but fencing is disabled in the cluster");
             }
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "the router's parameter class = fenced lets it become master only when the scheduler promotes it, but the CIB does not show that the scheduler ordered this promotion");
+                return (OcfExit.Failed, "the router has the parameter class = fenced, so it may take the virtual IPs only on the scheduler's order, but the CIB shows no such order for this node");
             }
         }
 
@@ -159,7 +159,7 @@ internal sealed class RouterInstance : IDisposable
 
         if (!await WaitForRole(role => role is not VirtualRouterRole.Active, limit / 2, cancel))
         {
-            return (OcfExit.Failed, "the router did not leave the active role in time");
+            return (OcfExit.Failed, "the router did not leave the active role in time, so this node may still hold the virtual IPs");
         }
 
         return router.Class == "fenced" ? await AwaitRelease(limit / 3, cancel) : (Ok, "");
@@ -188,7 +188,8 @@ internal sealed class RouterInstance : IDisposable
 
         if (!_isWanted)
         {
-            _log(status.Role == VirtualRouterRole.Active ? "Reconnected to the running VRRP process, whose router is active (MASTER)." : "Reconnected to the running VRRP process.");
+            _log(status.Role == VirtualRouterRole.Active ? "Reconnected to the running VRRP process, whose router is active (MASTER). The virtual IPs stay on this node."
+                : "Reconnected to the running VRRP process. Its router is not active (not MASTER) on this node.");
             _reconciler.Adopt(_router!, status);
             _isWanted = true;
         }
@@ -233,7 +234,7 @@ internal sealed class RouterInstance : IDisposable
     }
 
     private string DescribeRole(VirtualRouterRole? role) =>
-        $"{role?.ToString().ToLowerInvariant() ?? "unknown"} ({Ha.Vrrp.Notify.RoleChange.CauseText(_process.Cause)})";
+        $"{role?.ToString().ToLowerInvariant() ?? "unknown"} (cause: {Ha.Vrrp.Notify.RoleChange.CauseText(_process.Cause)})";
 
     // Polls the kernel until the addresses are gone, instead of trusting the process's report.
     private async Task<(int Code, string Reason)> AwaitRelease(TimeSpan limit, CancellationToken cancel)
@@ -291,7 +292,7 @@ internal sealed class RouterInstance : IDisposable
             {
                 if (e is not OperationCanceledException)
                 {
-                    _log(SafeText.Of(e.Message));
+                    _log($"Cannot synchronize the virtual router with the cluster state (will retry): {SafeText.Of(e.Message)}");
                 }
             }
         }

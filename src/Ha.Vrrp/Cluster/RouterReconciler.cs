@@ -66,7 +66,7 @@ internal sealed class RouterReconciler(
     public RouterOrder BeginGrant(ClusterRouter router, ulong grantNumber)
     {
         (_grantNumber, _renewedAt) = (grantNumber, Now);
-        log($"The cluster promoted the router on this node, so the router is allowed to become VRRP master (internal sequence number of this promotion: {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
+        log($"The cluster promoted the router on this node, so this node may now take the virtual IPs (internal sequence number of this promotion: {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
         return new RouterOrder(RouterOrderKind.Grant, GrantNumber: grantNumber, Length: router.GrantLength);
     }
 
@@ -205,7 +205,7 @@ internal sealed class RouterReconciler(
         {
             if (await process.Send(order, cancel) is { Length: > 0 } error)
             {
-                log($"{order.Kind}: {error}");
+                log($"Cannot pass a change of the cluster state to the VRRP process (will retry): {error}");
                 _applied = null;
             }
         }
@@ -221,8 +221,9 @@ internal sealed class RouterReconciler(
         var why = Ha.Vrrp.Notify.RoleChange.CauseText(process.Cause);
         var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel);
         _isReported = error.Length == 0;
-        log(_isReported ? $"The router on this node became active through VRRP election ({why})."
-            : $"The router on this node became active through VRRP election, but the cluster does not list this node as promoted yet: {error}");
+        log(_isReported ? $"The router on this node became active through VRRP election ({why}). This node now holds the virtual IPs."
+            : "The router on this node became active through VRRP election and holds the virtual IPs, but the cluster does not list this node as promoted yet. "
+                + $"The ha daemon will retry recording the promotion in the CIB. Result of the last attempt: {error}");
     }
 
     private bool IsForeign(RouterStatus? status) => status is { ActivePeer: { Length: > 0 } peer }

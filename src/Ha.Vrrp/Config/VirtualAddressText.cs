@@ -63,7 +63,8 @@ internal static class VirtualAddressText
             "label" => (null, $"has an invalid label; labels are supported only for IPv4 addresses, with at most {MaxDeviceName} characters"),
             "brd" when !isIpv6 && VrrpAddress.TryParse(value, out var broadcast) && !broadcast.IsIpv6 =>
                 (address with { Broadcast = broadcast }, ""),
-            "brd" => (null, "has an invalid broadcast address; brd is supported only for IPv4, as in brd 192.0.2.255"),
+            "brd" when isIpv6 => (null, "has an invalid broadcast address; brd is supported only for IPv4"),
+            "brd" => (null, "has an invalid broadcast address; write a complete IPv4 address after brd, as in brd 192.0.2.255"),
             "preferred_lft" when isIpv6 && value == "forever" => (address with { IsPreferred = true }, ""),
             "preferred_lft" => (null, "has an invalid preferred_lft; only the value forever is supported, and only for IPv6 addresses"),
             _ => (null, WrongForm),

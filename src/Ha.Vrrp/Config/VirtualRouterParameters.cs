@@ -26,9 +26,9 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "interface", IsRequired = true, ShortDescription = "Interface on which advertisements are sent and received" },
             new AgentParameter { Name = "addresses", IsRequired = true, ShortDescription = "Virtual IP addresses, comma-separated, such as 192.0.2.1/24 or 192.0.2.1/24 dev eth1" },
             new AgentParameter { Name = "more_addresses", ShortDescription = "Additional virtual IP addresses that are not listed in advertisements" },
-            Select("class", "Which node may become active (master). free: any node that VRRP elects; bound: only a node that runs the bound_to resource; fenced: only the node that the cluster promotes",
+            Select("class", "Which node may hold the virtual IPs. free: any node that VRRP elects; bound: only a node that runs the bound_to resource; fenced: only the node that the cluster promotes",
                 "free", "free", "bound", "fenced"),
-            new AgentParameter { Name = "bound_to", ShortDescription = "With class = bound, the resource that must run on the active node" },
+            new AgentParameter { Name = "bound_to", ShortDescription = "With class = bound, the resource that a node must run in order to hold the virtual IPs" },
             new AgentParameter
             {
                 Name = "track_resources",
@@ -47,7 +47,7 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
             Select("without_quorum", "With class = free, whether an active node that loses quorum keeps the virtual IPs (keep) or releases them (yield)", "keep", "keep", "yield"),
-            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long the promoted node stays VRRP master after its ha daemon hangs or exits, 1s to 120s" },
+            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long the promoted node keeps the virtual IPs after its ha daemon hangs or exits, 1s to 120s" },
             new AgentParameter
             {
                 Name = "announcements", Type = "integer", Default = "5",
@@ -175,20 +175,20 @@ public static class VirtualRouterParameters
     {
         if (router.Class == "bound" && router.BoundTo.Length == 0)
         {
-            from.AddError("class", "class = bound requires bound_to, the resource that must run on the active (master) node", "set bound_to = RESOURCE");
+            from.AddError("class", "class = bound requires bound_to, the resource that a node must run in order to hold the virtual IPs", "set bound_to = RESOURCE");
         }
 
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
             from.AddError(
-                "bound_to", "bound_to cannot be used with class = free (any node may become master)",
-                "set class = bound, so that only a node that runs the bound_to resource can become master, or list that resource in track_resources");
+                "bound_to", "bound_to cannot be used with class = free (any node may hold the virtual IPs)",
+                "set class = bound, so that only a node that runs the bound_to resource can hold them, or list that resource in track_resources");
         }
 
         if (router.HasForeignPeers && router.Class != "free")
         {
             from.AddError(
-                "foreign", $"routers outside the cluster are supported only with class = free (any node may become master), but the parameter 'class' is {router.Class}",
+                "foreign", $"routers outside the cluster are supported only with class = free (any node may hold the virtual IPs), but the parameter 'class' is {router.Class}",
                 "remove the parameter 'foreign', or set class = free");
         }
 

@@ -96,7 +96,7 @@ public static class VrrpConfigResolver
                 if (router.Settings is { Source.IsNone: false } settings
                     && addressesOf(settings.Interface)?.Any(one => one.Address == settings.Source) is false)
                 {
-                    missing.Add($"{member.Origin}: {settings.Interface} does not have the address {settings.Source}");
+                    missing.Add($"{member.Origin}: {settings.Interface} does not have the address {settings.Source}, which is configured as this host's source address for advertisements");
                 }
             }
 
@@ -383,7 +383,7 @@ public static class VrrpConfigResolver
                 var here = own.FirstOrDefault(one => one.Address == address.Address);
                 if (plan.Settings.IsOwner && here == default)
                 {
-                    missing.Add($"{member.Origin}: priority 255 is reserved for the address owner, but {name} does not have "
+                    missing.Add($"{member.Origin}: priority 255 is reserved for the address owner (the host that has the virtual IP permanently), but {name} does not have "
                         + $"{address.Address} as a permanent address; use a priority of 254 or less");
                 }
                 else if (!plan.Settings.IsOwner && here.IsHostsOwn)

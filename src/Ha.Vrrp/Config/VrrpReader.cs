@@ -166,7 +166,7 @@ public static class VrrpReader
         var (target, request) = (EndpointText.Endpoint(tcp), EndpointText.Url(url));
         if (tcp.Length > 0 && target is null)
         {
-            ReportError(scope, "tcp", $"{scope.Join("tcp")} is '{NameChecks.ForDisplay(tcp)}'", "write an IP address and a port, such as \"127.0.0.1:3306\"");
+            ReportError(scope, "tcp", $"{scope.Join("tcp")} is '{NameChecks.ForDisplay(tcp)}', which is not an IP address with a port", "write an IP address and a port, such as \"127.0.0.1:3306\"");
         }
 
         if (url.Length > 0 && request is null)
@@ -288,7 +288,7 @@ public static class VrrpReader
         if (text.Length > 0 && (text.Split(':') is not [{ Length: > 0 }, ..] and not [_, { Length: > 0 }]
             || text.Split(':').Any(part => NameChecks.Problem(part) is not null)))
         {
-            ReportError(scope, name, $"{scope.Join(name)} is '{text}'", "use USER or USER:GROUP");
+            ReportError(scope, name, $"{scope.Join(name)} is '{text}', which is not a valid account name", "use USER or USER:GROUP");
         }
 
         return text;
@@ -406,7 +406,7 @@ public static class VrrpReader
         }
 
         ReportError(
-            scope, name, $"{scope.Join(name)} is '{HoconUnits.Show(length)}'",
+            scope, name, $"{scope.Join(name)} is '{HoconUnits.Show(length)}', which is out of range",
             $"use a duration from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
         return null;
     }

@@ -13,14 +13,15 @@ public static class VrrpSchema
         Of("routers", ValueKind.Object, "", "Virtual routers, by ID"),
         Of("sync-groups", ValueKind.Object, "", "Sync groups (virtual routers that fail over together), by ID"),
         Of("alerts", ValueKind.Object, "", "Where to send an alert when a router changes its role"),
-        Of("script-user", ValueKind.Text, "", "Account for track and notify scripts, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (the script must then be writable only by root)"),
+        Of("script-user", ValueKind.Text, "",
+            "Account for track and notify scripts, as USER or USER:GROUP; by default the user keepalived_script if it exists, otherwise root (the script must then be writable only by root)"),
     ]);
 
     /// <summary>The schema of a check (track script, interface, process or file).</summary>
     public static SchemaSection Check { get; } = new("vrrp.checks.ID", "A health check; set exactly one of command, interface, process, file, tcp and http",
     [
         Of("command", ValueKind.List, "", "Track script and its arguments, run without a shell; exit status 0 means success"),
-        Of("user", ValueKind.Text, "", "Account that runs the track script; overrides script-user"),
+        Of("user", ValueKind.Text, "", "Account that runs the track script; overrides the setting vrrp.script-user"),
         Of("interface", ValueKind.Text, "", "Interface that must be up"),
         Of("process", ValueKind.Text, "", "Name of a process that must be running"),
         Of("file", ValueKind.Text, "", "File that contains a number, where 0 means success; if the check has a weight, the priority changes by the weight times this number"),
@@ -31,7 +32,7 @@ public static class VrrpSchema
         Of("timeout", ValueKind.Duration, "1s", "Timeout of the track script, TCP connection or HTTP request"),
         Of("rise", ValueKind.Integer, "1", "Number of consecutive successes after which the check passes"),
         Of("fall", ValueKind.Integer, "1", "Number of consecutive failures after which the check fails"),
-        new("on-fail", ValueKind.Word, "fault", "Whether a failed check puts the router in the fault state", ["fault", "nothing"]),
+        new("on-fail", ValueKind.Word, "fault", "Whether a failed check puts the router in the fault state, in which it gives up the virtual IPs", ["fault", "nothing"]),
         Of("weight", ValueKind.Integer, "",
             "Amount (-253 to 253) by which the check changes the priority, instead of causing the fault state; a negative weight applies while the check fails, a positive one while it passes"),
         Of("reverse", ValueKind.Boolean, "false", "Invert the result of the check"),
@@ -50,7 +51,7 @@ public static class VrrpSchema
         Of("advertise-interval", ValueKind.Duration, "1s", "Time between advertisements from the active (master) router, 10ms to 40950ms"),
         Of("down-after", ValueKind.Integer, "3", "Number of missed advertisements after which a backup takes over; must be the same on all members"),
         Of("preempt", ValueKind.Boolean, "true", "Take over from an active router that has a lower priority"),
-        Of("preempt-delay", ValueKind.Duration, "0", "Time that a backup waits before it preempts"),
+        Of("preempt-delay", ValueKind.Duration, "0", "Time that a backup waits before it takes over from an active router that has a lower priority"),
         Of("startup-delay", ValueKind.Duration, "0", "Time after startup during which advertisements are neither sent nor processed"),
         Of("virtual-mac", ValueKind.Boolean, "false", "Use the VRRP virtual MAC address instead of the interface's MAC address"),
         Of("virtual-mac-prefix", ValueKind.Boolean, "false", "With virtual-mac, add each virtual IP with its prefix length, which adds a route to its subnet; needed if the interface has no address in that subnet"),
@@ -62,7 +63,8 @@ public static class VrrpSchema
         Of("password", ValueKind.Text, "", "VRRP version 2 password, at most 8 characters; sent in plain text, so it protects only against misconfiguration"),
         Of("key", ValueKind.Text, "", "Shared key that signs advertisements, at least 16 characters; only routers that run ha support signed advertisements"),
         new("key-mode", ValueKind.Word, "enforce",
-            "How the shared key is used. receive: only verify signed advertisements; permissive: also sign outgoing advertisements; enforce: also drop unsigned advertisements", ["receive", "permissive", "enforce"]),
+            "How the shared key (setting 'key') is used. receive: only verify signed advertisements; permissive: also sign outgoing advertisements; enforce: also drop unsigned advertisements",
+            ["receive", "permissive", "enforce"]),
         Of("members", ValueKind.Object, "", "Settings for each node, as members.NODE { priority = ... }; required"),
         Of("track", ValueKind.Object, "", "Checks and interfaces that the router tracks"),
         Of("garp", ValueKind.Object, "", "Gratuitous ARP and unsolicited neighbor advertisement settings"),
@@ -74,7 +76,7 @@ public static class VrrpSchema
         Of("notify-fault", ValueKind.List, "", "Script to run when the router enters the fault state; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-stopped", ValueKind.List, "", "Script to run when the router stops; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-backup-on-stop", ValueKind.Boolean, "true", "When an active router stops, run the notify scripts twice: first for a change to backup, and then for the stop"),
-        Of("notify-user", ValueKind.Text, "", "Account that runs the notify scripts; overrides script-user"),
+        Of("notify-user", ValueKind.Text, "", "Account that runs the notify scripts; overrides the setting vrrp.script-user"),
         Of("notify-timeout", ValueKind.Duration, "10s", "Timeout of a notify script; with 0 a script is never killed, but the next script waits at most 10s for it to finish"),
     ]);
 

@@ -69,8 +69,8 @@ internal sealed class VrrpProcess : IAsyncDisposable
 
         _tracks = new TrackWatch(
             config, (router, faults, weight) => UpdateTracking(router, (faults, weight), null),
-            text => _log.Write(LogLevel.WarningLevel, "track", text));
-        _notifier = new RoleNotifier(config, host, text => _log.Write(LogLevel.WarningLevel, "notify", text));
+            text => _log.Write(LogLevel.WarningLevel, "vrrp", text));
+        _notifier = new RoleNotifier(config, host, text => _log.Write(LogLevel.WarningLevel, "vrrp", text));
     }
 
     /// <summary>Returns the path of the file that saves the original kernel settings.</summary>
@@ -112,12 +112,12 @@ internal sealed class VrrpProcess : IAsyncDisposable
     {
         foreach (var problem in _link.Problems)
         {
-            _log.Write(LogLevel.WarningLevel, "kernel", problem);
+            _log.Write(LogLevel.WarningLevel, "vrrp", problem);
         }
 
         if (RealTime.LockMemory() is { Length: > 0 } unlocked)
         {
-            _log.Write(LogLevel.WarningLevel, "link", unlocked);
+            _log.Write(LogLevel.WarningLevel, "vrrp", unlocked);
         }
 
         // The result is ignored; the router loop reports if real-time priority is denied.
@@ -191,7 +191,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _tracks.Start();
         _control.Start();
         _log.Write(
-            LogLevel.InfoLevel, "link", string.Create(CultureInfo.InvariantCulture, $"Virtual routers started: {_config.Routers.Count}"));
+            LogLevel.InfoLevel, "vrrp", string.Create(CultureInfo.InvariantCulture, $"Virtual routers started: {_config.Routers.Count}"));
     }
 
     // An active router that does not continue in the next configuration becomes a backup here, before it stops.
@@ -246,7 +246,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             if (!isPriorityLogged && _link.PriorityProblem.Length > 0)
             {
                 isPriorityLogged = true;
-                _log.Write(LogLevel.WarningLevel, "link", _link.PriorityProblem);
+                _log.Write(LogLevel.WarningLevel, "vrrp", _link.PriorityProblem);
             }
 
             if (VrrpLink.Now > verifyAt)
@@ -254,7 +254,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 verifyAt = VrrpLink.Now + (s_verifyInterval.Ticks * 100);
                 foreach (var changed in _link.Verify())
                 {
-                    _log.Write(LogLevel.WarningLevel, "kernel", changed);
+                    _log.Write(LogLevel.WarningLevel, "vrrp", changed);
                 }
             }
 
@@ -262,7 +262,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             if (!IsOutdated && !_ended.Task.IsCompleted && _sharedMemory is null && _link.IsOutdated)
             {
                 IsOutdated = true;
-                _log.Write(LogLevel.WarningLevel, "link", "A network interface that a virtual router uses was deleted and created again. Restarting the virtual routers.");
+                _log.Write(LogLevel.WarningLevel, "vrrp", "A network interface that a virtual router uses was deleted and created again. Restarting the virtual routers.");
                 Leave();
             }
 
@@ -284,7 +284,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 HandleRoleChange(what);
                 break;
             case VrrpLinkEventKind.Note:
-                _log.Write(LevelOf(what.Note), id, Describe(what.Note));
+                _log.Write(LevelOf(what.Note), id, Describe(what.Note) + AdviceFor(what.Note));
                 _control.Broadcast(what, id);
                 break;
             case VrrpLinkEventKind.Discarded when ShouldLog(what):
@@ -293,7 +293,9 @@ internal sealed class VrrpProcess : IAsyncDisposable
                     $"Discarded an advertisement from {what.Address}, because {DiscardText.Of((VrrpDiscard)what.Number)}. Compare the VRRP settings of both hosts.");
                 break;
             case VrrpLinkEventKind.Conflict:
-                _log.Write(LogLevel.WarningLevel, id, $"Another host claims {what.Address}. Sent a gratuitous ARP or neighbor advertisement to reclaim it.");
+                _log.Write(
+                    LogLevel.WarningLevel, id,
+                    $"Another host claims {what.Address}. Sent a gratuitous ARP or neighbor advertisement to reclaim it. If this message repeats, remove the address from the other host.");
                 break;
             case VrrpLinkEventKind.Restored:
                 _log.Write(LogLevel.WarningLevel, id, $"{what.Address} was removed from the interface by another process, and has been restored.");
@@ -311,7 +313,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 break;
             case VrrpLinkEventKind.Link:
                 _log.Write(
-                    LogLevel.WarningLevel, "link", string.Create(
+                    LogLevel.WarningLevel, "vrrp", string.Create(
                         CultureInfo.InvariantCulture, $"The network interface with index {what.Router} (see 'ip link') is {(what.Number == 1 ? "up" : "down")}."));
                 break;
             case VrrpLinkEventKind.Addresses:
@@ -320,7 +322,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             case VrrpLinkEventKind.SendFailed when ShouldLog(what):
                 _log.Write(
                     LogLevel.WarningLevel, id, string.Create(
-                        CultureInfo.InvariantCulture, $"Cannot send an advertisement: {Marshal.GetPInvokeErrorMessage(what.Number)}."));
+                        CultureInfo.InvariantCulture, $"Cannot send an advertisement: {Marshal.GetPInvokeErrorMessage(what.Number)}. If this continues, a backup may also take the virtual IPs."));
                 break;
         }
     }
@@ -342,7 +344,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             IsStopping = _isHandingOver && (_next is null || _next.IndexOf(settings) < 0),
         };
 #pragma warning restore RS0030
-        _log.Write(LogLevel.InfoLevel, "role", change.ToString());
+        _log.Write(LogLevel.InfoLevel, "vrrp", change.Describe());
         _notifier.Enqueue(what.Router, change);
         _control.Broadcast(what, settings.Id);
     }
@@ -386,6 +388,17 @@ internal sealed class VrrpProcess : IAsyncDisposable
     {
         VirtualRouterNote.IntervalDiffers or VirtualRouterNote.PriorityChanged => LogLevel.InfoLevel,
         _ => LogLevel.WarningLevel,
+    };
+
+    // Returns what the journal adds to a diagnostic: its consequence, and what to do.
+    private static string AdviceFor(VirtualRouterNote note) => note switch
+    {
+        VirtualRouterNote.LowerActive => ". This host keeps the virtual IPs. If this message repeats, check that the other host receives this host's VRRP advertisements.",
+        VirtualRouterNote.SecondOwner => ". Only one host may have that priority; lower it on the other hosts.",
+        VirtualRouterNote.DuplicateAddress => ". They are ignored, so both hosts may hold the virtual IPs. Check the network for a duplicate IP address.",
+        VirtualRouterNote.ActiveBesideGrant => ". This node keeps the virtual IPs, so two hosts may hold them. Run 'ha vrrp watch' to find the other host.",
+        VirtualRouterNote.IntervalDiffers => ". Configure the same interval on all hosts of this virtual router.",
+        _ => "",
     };
 
     /// <summary>Returns the log text for a diagnostic from a router's state machine.</summary>

@@ -80,7 +80,7 @@ internal static class VrrpView
 
         var timing = reply.Timing;
         text.Append(CultureInfo.InvariantCulture,
-            $"  timer delay median {timing.LateP50Us} us, p99.9 {timing.LateP999Us} us, max {timing.LateWorstUs} us; "
+            $"  timer delay (how late VRRP timers fire on this host) median {timing.LateP50Us} us, p99.9 {timing.LateP999Us} us, max {timing.LateWorstUs} us; "
             + $"shortest safe advertisement interval {timing.FloorMs} ms{(timing.RealTime ? "" : "; NO real-time priority")}\n");
         return text.ToString();
     }

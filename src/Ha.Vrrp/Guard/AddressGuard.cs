@@ -214,7 +214,8 @@ internal sealed class AddressGuard : IDisposable
             _ = held.Router.Sender.Send(resignation, last.Own);
         }
 
-        _log($"Router '{held.Router.Settings.Id}' gave up the active role, because the VRRP process is not running.");
+        _log($"Router '{held.Router.Settings.Id}' gave up the active role, because the VRRP process is not running. "
+            + "Its virtual IPs will be removed from this host as soon as a backup host takes over, and within 3 s at the latest.");
     }
 
     private void Renew(Held held)

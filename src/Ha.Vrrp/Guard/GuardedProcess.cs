@@ -161,12 +161,12 @@ public sealed class GuardedProcess : IDisposable
         {
             _log(string.Create(
                 CultureInfo.InvariantCulture,
-                $"The VRRP process was killed by signal {signal}. {(restarts ? "Restarting it." : "It will not be restarted.")}"));
+                $"The VRRP process was killed by signal {signal}. {(restarts ? "Restarting it." : "It will not be restarted, so this host gives up its virtual IPs.")}"));
         }
         else if (exitCode != 0)
         {
             _log(string.Create(
-                CultureInfo.InvariantCulture, $"The VRRP process exited with status {exitCode}."));
+                CultureInfo.InvariantCulture, $"The VRRP process exited with status {exitCode}. The virtual routers on this host have stopped; see the preceding messages for the reason."));
         }
     }
 
@@ -175,7 +175,7 @@ public sealed class GuardedProcess : IDisposable
         var spawned = SpawnedProcess.Start(_program, [.. _arguments, "--guarded", _sharedMemory.Name], s_environment);
         if (spawned is null)
         {
-            _log($"Cannot start the VRRP process ({_program}).");
+            _log($"Cannot start the VRRP process ({_program}). No virtual router is running on this host.");
         }
 
         return spawned;

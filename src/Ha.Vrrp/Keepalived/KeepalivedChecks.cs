@@ -127,7 +127,7 @@ internal static class KeepalivedChecks
     {
         if (statement.Name == name && check.Exists(entry => entry.Item1 == name))
         {
-            file.Note(statement, "was skipped, because the same block already sets it; keepalived also ignores the repetition");
+            file.Note(statement, $"{value} was skipped, because the same block already has an earlier '{name}' line; keepalived also ignores the repetition");
         }
         else if (statement.Name == name)
         {
@@ -149,7 +149,7 @@ internal static class KeepalivedChecks
         var words = KeepalivedTokenizer.OfCommand(text);
         if (ProcessOf(words) is { } process)
         {
-            file.Note(statement, $"was converted to a built-in check for the process {process}");
+            file.Note(statement, $"was converted to a built-in check for the process {process}, which passes while a process with that name is running");
             Add(check, "process", HoconWriter.Text(process));
         }
         else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))

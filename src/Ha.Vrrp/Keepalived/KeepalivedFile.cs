@@ -123,7 +123,7 @@ internal sealed class KeepalivedFile(
         }
         else if (statement.Name.StartsWith("lvs_sync_daemon", StringComparison.Ordinal))
         {
-            Lose(statement, "was skipped, so IPVS connections are no longer synchronized, and NAT connections end at a failover; remove this setting");
+            Lose(statement, "was skipped, so IPVS connections are no longer synchronized between hosts, and NAT connections end at a failover; ha has no equivalent, so remove this setting if that is acceptable");
         }
         else if (KeepalivedImport.IsMinor(statement.Name))
         {

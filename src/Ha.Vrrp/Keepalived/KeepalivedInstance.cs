@@ -265,7 +265,7 @@ internal sealed class KeepalivedInstance
 
         if (kind?.Value is not ("PASS" or "1") || pass is null)
         {
-            _file.Note(block, "was skipped, because only auth_type PASS with an auth_pass can be imported");
+            _file.Note(block, "was skipped, because only auth_type PASS with an auth_pass can be imported; the router uses no password");
             return;
         }
 
@@ -403,7 +403,7 @@ internal sealed class KeepalivedInstance
         {
             if (!_router.Exists(item => item.Name == need))
             {
-                _file.Problems.Add($"{instance.Line}: vrrp_instance {instance.Value} has no {need}");
+                _file.Problems.Add($"{instance.Line}: vrrp_instance {instance.Value} has no {(need == "vrid" ? "virtual_router_id" : need)}");
             }
         }
 

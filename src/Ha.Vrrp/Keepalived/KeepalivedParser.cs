@@ -61,7 +61,7 @@ public static class KeepalivedParser
                         statement = [];
                         if (stack.Count == 1)
                         {
-                            notes.Add($"{number}: unexpected closing }}");
+                            notes.Add($"{number}: unexpected closing }} was ignored");
                             break;
                         }
 

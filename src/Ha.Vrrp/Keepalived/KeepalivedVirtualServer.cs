@@ -75,7 +75,7 @@ internal static class KeepalivedVirtualServer
     }
 
     private static void Skip(KeepalivedFile file, KeepalivedStatement block, string why) => file.Lose(
-        block, $"{block.Value} was skipped, because {why}; change this virtual_server, or let keepalived continue to manage it with 'keepalived -C' (load balancing only, no VRRP)");
+        block, $"{string.Join(' ', block.Words.Skip(1))} was skipped, because {why}; change this virtual_server, or let keepalived continue to manage it with 'keepalived -C' (load balancing only, no VRRP)");
 
     private static string NameOf(IPEndPoint target) =>
         $"{target.Address.ToString().Replace('.', '-').Replace(':', '-')}-{target.Port}";

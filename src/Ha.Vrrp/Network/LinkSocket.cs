@@ -138,16 +138,24 @@ internal sealed unsafe class LinkSocket : IDisposable
                 Libc.setsockopt(
                     descriptor, LinkNative.LevelSocket, LinkNative.AttachFilter, &program,
                     (uint)sizeof(LinkNative.FilterProgram)),
-                "attach a packet filter");
+                "attach a packet filter to the VRRP socket");
         }
     }
 
     /// <summary>Returns a system call's result, or throws a <see cref="LinkException"/> with the errno text if it is
     /// negative.</summary>
-    internal static int Check(int result, string what) => result >= 0
-        ? result
-        : throw new LinkException(
-            $"Cannot {what}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}. VRRP requires root, or CAP_NET_RAW and CAP_NET_ADMIN.");
+    internal static int Check(int result, string what)
+    {
+        const int NotPermitted = 1, AccessDenied = 13;
+        if (result >= 0)
+        {
+            return result;
+        }
+
+        var error = Marshal.GetLastPInvokeError();
+        var advice = error is NotPermitted or AccessDenied ? " VRRP requires root, or CAP_NET_RAW and CAP_NET_ADMIN." : "";
+        throw new LinkException($"Cannot {what}: {Marshal.GetPInvokeErrorMessage(error)}.{advice}");
+    }
 
     private static int Join4(int device)
     {

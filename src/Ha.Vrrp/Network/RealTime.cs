@@ -44,7 +44,8 @@ public static unsafe class RealTime
     public static string Enter(int priority) => TryEnter(priority)
         ? ""
         : $"Cannot set real-time priority: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}. "
-            + "This requires root or CAP_SYS_NICE, and a real-time CPU budget in the process's cgroup.";
+            + "This requires root or CAP_SYS_NICE, and a real-time CPU budget in the process's cgroup. "
+            + "VRRP keeps running, but high CPU load can delay advertisements and cause an unnecessary failover.";
 
     /// <summary>Returns the calling thread to normal scheduling.</summary>
     public static void Leave()
@@ -74,7 +75,8 @@ public static unsafe class RealTime
     /// <returns>An error message, or empty on success.</returns>
     public static string LockMemory() => Libc.mlockall(LinkNative.LockOnFault) == 0
         ? ""
-        : $"Cannot lock memory: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}. This requires CAP_IPC_LOCK.";
+        : $"Cannot lock memory: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}. This requires CAP_IPC_LOCK. "
+            + "VRRP keeps running, but swapping can delay advertisements and cause an unnecessary failover.";
 
     /// <summary>The types whose code the VRRP process may run between two advertisements, and which are therefore
     /// compiled in advance. They are the types of this assembly, except the configuration readers, plus the netlink and

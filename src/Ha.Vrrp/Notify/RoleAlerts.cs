@@ -44,7 +44,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
     {
         foreach (var recipient in _recipients.Where(recipient => !recipient.Waiting.Writer.TryWrite(change)))
         {
-            _log($"Dropped a {recipient.Name} alert, because {MaxQueued} alerts are already queued: {change}");
+            _log($"Dropped a {recipient.Name} alert, because {MaxQueued} alerts are already queued: {change.Describe()}");
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
             }
             catch (OperationCanceledException)
             {
-                _log($"Sending a {name} alert timed out after {_timeout.TotalSeconds:0.#} s: {change}");
+                _log($"Sending a {name} alert timed out after {_timeout.TotalSeconds:0.#} s: {change.Describe()}");
             }
             catch (Exception e) when (e is IOException or HttpRequestException or SocketException
                 or UnauthorizedAccessException)
@@ -129,7 +129,7 @@ internal sealed class RoleAlerts : IAsyncDisposable
         using var answer = await _web.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit);
         if (!answer.IsSuccessStatusCode)
         {
-            _log($"The webhook returned HTTP status {(int)answer.StatusCode}.");
+            _log($"The webhook returned HTTP status {(int)answer.StatusCode}, so this alert may be lost: {change.Describe()}");
         }
     }
 }

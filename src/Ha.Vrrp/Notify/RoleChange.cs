@@ -52,7 +52,12 @@ public sealed record RoleChange(
         _ => "another router in its sync group changed role",
     };
 
-    /// <summary>Formats the change as the line that is written to the journal and the named pipe.</summary>
+    /// <summary>Describes the change for the journal.</summary>
+    public string Describe() => PlainText.Line(string.Create(
+        CultureInfo.InvariantCulture,
+        $"router '{Router}' changed from {RoleName(From)} to {RoleName(To)} on this host (cause: {CauseText(Cause)}; VRRP priority: {Priority})"));
+
+    /// <summary>Formats the change as the line that is written to the named pipe and to alert mails.</summary>
     public override string ToString() => PlainText.Line(string.Create(
         CultureInfo.InvariantCulture,
         $"router \"{Router}\" {RoleName(From)} {RoleName(To)} {Priority} \"{CauseText(Cause)}\""));

@@ -54,7 +54,7 @@ public sealed class RoleNotifier : IAsyncDisposable
     {
         if (HasNotifyScript(_config.Routers[router].Source) && !_programs[router].Writer.TryWrite(change))
         {
-            _log($"Skipped the notify script of '{change.Router}', because {MaxQueued} calls are already queued: {change}");
+            _log($"Skipped the notify script of '{change.Router}', because {MaxQueued} calls are already queued: {change.Describe()}");
         }
 
         _alerts.Enqueue(change);
@@ -96,7 +96,7 @@ public sealed class RoleNotifier : IAsyncDisposable
     {
         if (await Call(router, command) is { Length: > 0 } problem)
         {
-            _log($"The notify script of '{change.Router}' ({RoleChange.RoleName(change.From)} to {RoleChange.RoleName(change.To)}) failed: {problem}");
+            _log($"The notify script of '{change.Router}' (role change from {RoleChange.RoleName(change.From)} to {RoleChange.RoleName(change.To)}) failed: {problem}");
         }
     }
 
