@@ -151,7 +151,7 @@ internal sealed class NodeClient : IDisposable
     }
 
     private static ErrorReply GenericError(HttpStatusCode status) =>
-        new() { Code = ExitCode.Failed, Text = $"The ha daemon replied with HTTP status {(int)status}." };
+        new() { Code = ExitCode.Failed, Text = $"The ha daemon replied with HTTP status {(int)status}. The request failed; run 'journalctl -u ha' to look for the cause." };
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
     {
@@ -162,7 +162,7 @@ internal sealed class NodeClient : IDisposable
             if (PeerCredentials.Of(socket) is { UserId: not 0 } peer && peer.UserId != PeerCredentials.OwnUserId)
             {
                 // An untrusted user who created this socket could read the request and forge the response.
-                throw new UntrustedServerException($"The process that listens on {_socket} runs as user {peer.UserId}, not as root. The request was not sent.");
+                throw new UntrustedServerException($"The process that listens on {_socket} runs as user {peer.UserId}, not as root. The request was not sent, because that process may not be the ha daemon.");
             }
 
             return new NetworkStream(socket, ownsSocket: true);

@@ -19,7 +19,7 @@ public static class CauseText
     public const int MaxListedNodes = 3;
 
     /// <summary>Explains the choice between nodes with equal scores.</summary>
-    public const string TieBreak = "a tie goes to the node with the fewest resources, then to the current node, then to the first node by name";
+    public const string TieBreak = "a tie goes to the node with the fewest resources (if that is also equal, to the node where the resource already runs, or else to the first node by name)";
 
     /// <summary>Returns true if the text describes a wait for another action of the same resource.</summary>
     public static bool IsOwnWait(string text) => text.StartsWith(OwnWait, StringComparison.Ordinal);

@@ -211,7 +211,7 @@ public sealed partial class FencerActor
 
     // Explains a job's delay for the journal.
     private string DelayReason(ReplicaView view, FencingJob work) =>
-        work.WaitedForBoot ? "because the node to be fenced was fenced a moment ago and may still be booting"
+        work.WaitedForBoot ? "because that node was already fenced a moment ago and may still be booting"
         : !work.IsInRace ? "because of priority-fencing-delay"
         : FenceRaceRules.Loses(view.Cib, _self, work.Target)
             ? "to avoid a fence race, because the node to be fenced runs at least as many resources as this node"

@@ -178,7 +178,7 @@ public sealed class UnfencingActor(IActorRef replica, NodePorts ports) : Untyped
         {
             _log.Warning(report.State == UnfencingState.CutOff
                 ? $"This node must be unfenced, because {report.Problem}. Its resources are stopped first."
-                : $"This node is not unfenced and starts no resources, because {report.Problem}.");
+                : $"This node could not be unfenced (given access to the shared storage) and starts no resources, because {report.Problem}.");
         }
 
         _isWorking = true;

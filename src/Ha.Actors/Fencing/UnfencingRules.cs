@@ -103,7 +103,7 @@ public static class UnfencingRules
         var where = call.Parameters.GetValueOrDefault(StorageFencing.DisksParameter) ?? call.DeviceId;
         return call.Action != Status || result.Text != "off" ? null
             : call.Target == self ? known with { State = UnfencingState.CutOff, Problem = $"it is not registered with {where}" }
-            : Failed(known, $"{call.Target} runs resources and is not registered with {where}, so a reservation would block its writes");
+            : Failed(known, $"{call.Target} runs resources and is not registered with {where}, so a SCSI reservation by this node would block the writes of {call.Target}");
     }
 
     /// <summary>Returns the report of a node whose key may be about to be removed.</summary>

@@ -21,7 +21,7 @@ public static class MemberRequestRules
     {
         if (list.Find(name) is not null)
         {
-            return Refuse($"{name} is already a node of this cluster. For a new join token (the secret with which its host joins the cluster), run 'ha node add {name}' without an address.");
+            return Refuse($"{name} is already a node of this cluster. If its host still has to join and needs a new join token (the secret for 'ha cluster join'), run 'ha node add {name}' without an address.");
         }
 
         var learner = new ClusterMember(list.LastId + 1, name, 0, addresses)

@@ -33,7 +33,7 @@ public static class ShutdownRules
 
         // Exactly half of the votes suffice if all other voters have shut down cleanly.
         var keepsQuorum = remaining * 2 > total || (remaining * 2 == total && !Unclean(cib, present).Any());
-        return others.Count == 0 ? "This is the only node. Run 'ha cluster dissolve' instead."
+        return others.Count == 0 ? "This is the only node, so it cannot leave the cluster. Run 'ha cluster dissolve' instead, which removes the cluster itself."
             : keepsQuorum ? UnmanagedRefusal(cib, [node])
             : $"The other nodes would lose quorum without {node}. Start or remove the offline nodes first.";
     }
@@ -66,6 +66,6 @@ public static class ShutdownRules
     // The time does not matter, because the coordinator removes expired failures from the CIB.
     private static string BlockedRefusal(Cib cib, ValueList<string> nodes) => PolicyEngine.Plan(cib, now: 0).Resources
         .FirstOrDefault(one => one.IsBlocked && one.ActiveOn.Any(nodes.Contains)) is { } blocked
-            ? $"{blocked.Id} is blocked, so the cluster cannot stop it. Stop it by hand, and run 'ha cleanup {blocked.Id}' first."
+            ? $"{blocked.Id} is blocked, so the cluster cannot stop it. Stop it by hand, run 'ha cleanup {blocked.Id}', and then repeat this command."
             : "";
 }

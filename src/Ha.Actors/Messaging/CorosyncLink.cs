@@ -146,7 +146,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
 
         why = read.Nodes.IsEmpty ? "corosync is running without a nodelist. Add one to corosync.conf if it is missing, then restart corosync."
             : read.IsEncrypted || allowPlaintext ? ""
-            : "corosync traffic is not encrypted. Set crypto_cipher and crypto_hash in corosync.conf and restart corosync "
+            : "corosync traffic is not encrypted, so this node does not join the cluster. Set crypto_cipher and crypto_hash in corosync.conf and restart corosync "
                 + "(a reload is not enough). To accept unencrypted traffic instead, set 'allow-plaintext-ring = true' in /etc/ha/node.conf.";
         return why.Length == 0 ? read : null;
     }
@@ -324,10 +324,10 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
 
     private static string Explain(string call, int code) => code switch
     {
-        2 => $"corosync is not running, or the connection to it was lost ({call}).",
+        2 => $"corosync is not running, or the connection to it was lost (failed library call: {call}).",
         6 => $"corosync is busy ({call}).",
-        11 => $"corosync denied access ({call}). Run ha as root, or add its user to /etc/corosync/uidgid.d.",
-        _ => $"The connection to corosync failed with error {code} ({call}).",
+        11 => $"corosync denied access (failed library call: {call}). Run ha as root, or add its user to /etc/corosync/uidgid.d.",
+        _ => $"The connection to corosync failed with error {code} (failed library call: {call}). Run 'systemctl status corosync'.",
     };
 
     private static CorosyncLink LinkOf(nint context) => (CorosyncLink)GCHandle.FromIntPtr(context).Target!;

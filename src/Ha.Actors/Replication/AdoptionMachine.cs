@@ -121,7 +121,7 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on, so that node is not yet synchronized with the cluster.");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on. That node is not yet synchronized with the cluster.");
                     return state;
                 }
 
@@ -229,7 +229,10 @@ internal static class AdoptionMachine
         {
             if (!SnapshotCodec.TryDecode(snapshot, out var read, out var error))
             {
-                step.Log(LogLevel.ErrorLevel, $"Cannot read the snapshot of the cluster state that another node sent: {error}");
+                step.Log(
+                    LogLevel.ErrorLevel,
+                    $"Cannot read the snapshot of the cluster state that another node sent: {error}. This node cannot rejoin the cluster until it "
+                    + "receives a readable snapshot. If this repeats, run 'ha version' to compare the nodes' versions.");
                 return state with { Phase = adopting with { Received = null } };
             }
 

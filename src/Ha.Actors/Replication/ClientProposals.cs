@@ -50,7 +50,7 @@ internal static class ClientProposals
             return false;
         }
 
-        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("the cluster membership changed before the requested change took effect") { IsLate = true });
+        step.Answer(waiting.RequestId, new ChangeOutcome.Fail("the cluster membership changed before the requested change took effect, so it was not applied") { IsLate = true });
         return true;
     }
 
@@ -74,5 +74,5 @@ internal static class ClientProposals
     }
 
     public static string WhyNot(ReplicaState state) =>
-        state.Epoch is EpochState.Inactive inactive ? $"this node cannot accept changes. {inactive.Reason}" : "the cluster did not accept the change in time";
+        state.Epoch is EpochState.Inactive inactive ? $"this node cannot accept changes. {inactive.Reason}" : "the cluster did not accept the change in time, so it was not applied";
 }

@@ -104,7 +104,7 @@ internal static class CommitMachine
         var entry = SharedWork.Of(message, (object?)null, s_entryOf);
         if (!entry.TryRead(out var change, out var error))
         {
-            step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update from {message.Principal} ({error}). This node no longer counts toward quorum. Run 'ha version' to compare the nodes' versions.");
+            step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update requested by {message.Principal} ({error}). This node no longer counts toward quorum. Run 'ha version' to compare the nodes' versions.");
             return ready with
             {
                 Disk = DiskState.Failed,
@@ -209,7 +209,7 @@ internal static class CommitMachine
             return message.Index > state.Log.CommitIndex ? Commit(step, next) : next;
         }
 
-        step.Log(LogLevel.ErrorLevel, $"{DivergenceErrors.OfLog} {state.NameOf(sender)}.");
+        step.Log(LogLevel.ErrorLevel, $"{DivergenceErrors.OfLog} {state.NameOf(sender)}. {DivergenceErrors.Outlook}");
         var others = ((ReplicaPhase.Working)next.Phase).Persisted
             .Where(persisted => !CommitRules.Agrees(state.Log, persisted.Value))
             .Select(persisted => persisted.Key);
@@ -251,7 +251,7 @@ internal static class CommitMachine
         }
 
         step.Log(
-            LogLevel.ErrorLevel, $"{DivergenceErrors.OfState} {state.NameOf(sender)}.");
+            LogLevel.ErrorLevel, $"{DivergenceErrors.OfState} {state.NameOf(sender)}. {DivergenceErrors.Outlook}");
         var others = compared.Others.SetItem(sender, message.Value);
         var alike = others.Where(other => other.Value == message.Value).Select(other => other.Key);
         return VoteChecks.Votes(state, alike) >= VoteChecks.Quorum(state)

@@ -10,6 +10,10 @@ public static class DivergenceErrors
     /// <summary>The start of the error for a different CIB. The peer's name follows.</summary>
     public const string OfState = "The cluster state (CIB) differs between this node and";
 
+    /// <summary>What happens after either of these errors. It follows the peer's name.</summary>
+    public const string Outlook =
+        "A node that differs from the majority copies the CIB from the majority automatically. If this message repeats, report it as a bug in ha.";
+
     /// <summary>The error of a node that discards its log.</summary>
     public const string FromMajority =
         "This node's cluster state (CIB) differs from that of most nodes. The node takes no actions until it has automatically copied the CIB from those nodes.";

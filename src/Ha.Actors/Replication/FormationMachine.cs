@@ -293,7 +293,7 @@ internal static class FormationMachine
         };
         if (!FormationChecks.MayClose(state, promising))
         {
-            step.Log(LogLevel.WarningLevel, "The cluster cannot reach quorum, because too few nodes responded. Retrying.");
+            step.Log(LogLevel.WarningLevel, "The cluster cannot reach quorum, because too few nodes responded. It retries automatically.");
             return Gather(step, state, promising.View);
         }
 

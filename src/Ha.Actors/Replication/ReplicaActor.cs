@@ -190,7 +190,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         var (log, damage) = ReplicaLog.Read(opening);
         if (damage.Length > 0)
         {
-            _log.Warning($"The cluster state (CIB) on this node's disk is damaged ({damage}). The node does not count toward quorum until it has received an intact CIB from another node.");
+            _log.Warning($"The cluster state (CIB) on this node's disk is damaged ({damage}). The node does not count toward quorum until it has received an intact CIB from another node, which happens automatically.");
         }
 
         _state = ReplicaMachine.Start(log, damage, Context.Now);
@@ -333,7 +333,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         if (!_hasLoggedDrop)
         {
             _hasLoggedDrop = true;
-            _log.Warning($"Dropped an invalid message from node ID {delivered.Sender.NodeId} ({error}). Further invalid messages are not logged.");
+            _log.Warning($"Dropped an invalid message from node ID {delivered.Sender.NodeId} ({error}). Further invalid messages are not logged. Check the network, and run 'ha version' to compare the nodes' versions.");
         }
     }
 

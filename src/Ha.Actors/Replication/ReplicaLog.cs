@@ -104,7 +104,7 @@ public sealed record ReplicaLog
         {
             if (!SnapshotCodec.TryDecode(snapshot, out var read, out var error))
             {
-                return (new ReplicaLog(), $"the CIB snapshot at change number {snapshot.Index} cannot be read: {error}");
+                return (new ReplicaLog(), $"the saved copy of the CIB, as of change number {snapshot.Index}, cannot be read: {error}");
             }
 
             log = read!;

@@ -33,7 +33,7 @@ public sealed partial class ReplicaActor
 
         if (!state.IsSilent && Context.Now - _selfDeliveredAt >= _config.SilenceTimeout)
         {
-            _log.Warning($"Cluster communication has stalled. This node's messages have not been delivered for {_config.SilenceTimeout.TotalSeconds:0} s.");
+            _log.Warning($"Cluster communication has stalled. This node's messages have not been delivered for {_config.SilenceTimeout.TotalSeconds:0} s. Check the network between the nodes.");
             Step(new ReplicaInput.Silence(IsSilent: true));
         }
 

@@ -301,7 +301,7 @@ public sealed record ReplicaState
         (not ReplicaPhase.Working, DiskState.Failed) => new EpochState.Inactive(
             "This node cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the file system that holds /var/lib/ha, and run 'journalctl -u ha'.", IsQuorateNow, InactiveSince),
         (not ReplicaPhase.Working, DiskState.Lost) => new EpochState.Inactive(
-            "The cluster state (CIB) on this node's disk was damaged or lost. The node does not count toward quorum until it has received an intact CIB from another node.", IsQuorateNow,
+            "The cluster state (CIB) on this node's disk was damaged or lost. The node does not count toward quorum until it has received an intact CIB from another node, which happens automatically.", IsQuorateNow,
             InactiveSince),
         _ => PhaseEpoch is var epoch && epoch is EpochState.Inactive { IsQuorate: true } inactive
             ? inactive with { HasVotes = HasVotes } : epoch,

@@ -212,7 +212,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         var version = Convert.ToInt64(Scalar("PRAGMA user_version"), CultureInfo.InvariantCulture);
         if (version > SchemaVersion)
         {
-            return new LogOpening.Unusable($"{path} was written by a newer version of ha (format {version}, but this version supports up to {SchemaVersion})");
+            return new LogOpening.Unusable($"{path} was written by a newer version of ha (format {version}, but this version supports up to {SchemaVersion}); upgrade ha on this node");
         }
 
         Execute(

@@ -77,7 +77,7 @@ internal sealed record HostAnswer(string Node, string State, string Text = "")
         Unreachable => $"The ha daemon on {Node} is unreachable.",
         Unsupported => $"{Node} does not support this request, because it uses corosync or an older version of ha.",
         NotMember => $"{Node} does not list this node as a member.",
-        _ => $"The request failed on {Node}.",
+        _ => $"The request failed on {Node}. Run 'journalctl -u ha' there to look for the cause.",
     };
 }
 

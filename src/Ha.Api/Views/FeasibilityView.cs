@@ -44,7 +44,7 @@ internal static class FeasibilityView
         where history.Entries.Any(one => one is { Operation: OperationName.MigrateTo, Status: OperationStatus.Pending })
             && !MaintenanceRules.IsUnmanaged(cib, history.ResourceId, node.Name)
             && MaintenanceRules.IsUnmanaged(CibChanges.Apply(cib, change).Cib, history.ResourceId, node.Name)
-        select $"{history.ResourceId} is being migrated, and maintenance mode would leave that migration incomplete")
+        select $"{history.ResourceId} is being migrated, and maintenance mode would leave that migration incomplete. Try again when the migration has finished")
         .FirstOrDefault();
 
     /// <summary>Returns a warning if the change stops resources while all starts wait for fencing, or null.</summary>
@@ -53,7 +53,7 @@ internal static class FeasibilityView
         && PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now).Nodes.FirstOrDefault(node => node.IsUnclean)
             is { } lost
         && PreviewView.Of(cib, change, now).Stops
-            ? $"Resources that stop now cannot start again until {lost.Name} is fenced. For details, run 'ha why {lost.Name}'"
+            ? $"Resources that this command stops cannot start again until {lost.Name} is fenced. For details, run 'ha why {lost.Name}'"
             : null;
 
     /// <summary>Returns the command that ends a node's standby after a failure with on-fail=standby.</summary>
@@ -89,7 +89,8 @@ internal static class FeasibilityView
     private static string? WhyStillStandby(Cib cib, string name, long now) =>
         PolicyEngine.Plan(cib, now).Nodes.Any(node => node.Name == name && node.Code == Cause.OnFailStandby)
         && cib.Configuration.Nodes.All(node => node.Name != name || !BooleanText.IsTrue(node.Attributes.EffectiveValue("standby")))
-            ? $"{name} is not drained. It is in standby because an operation with on-fail = standby failed there. Run '{CleanupCommand(cib, name)}'"
+            ? $"{name} would stay in standby, because an operation with on-fail = standby failed there. Undraining ends only a standby that an administrator set. "
+                + $"To clear the failure, run '{CleanupCommand(cib, name)}'"
             : null;
 
     // A move outweighs any promotion score. The agent would refuse the promotion only after the primary was demoted.

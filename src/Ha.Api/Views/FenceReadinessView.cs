@@ -22,7 +22,7 @@ internal static class FenceReadinessView
                 yield return new AttentionReply(
                     report.State == UnfencingState.CutOff
                         ? $"{state.Name} cannot write to the shared storage, because {report.Problem}. It will be unfenced once its resources have stopped."
-                        : $"{state.Name} is not unfenced and starts no resources, because {report.Problem}.",
+                        : $"{state.Name} is not unfenced (has not been given access to the shared storage) and starts no resources, because {report.Problem}.",
                     $"ha fence test  (on {state.Name})");
             }
         }
@@ -31,7 +31,7 @@ internal static class FenceReadinessView
             .Where(reset => cib.Status.Find(reset.Target) is { IsMember: true }))
         {
             yield return new AttentionReply(
-                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset it. No resource starts on {target} while that fence agent could still reboot or power off {target}.",
+                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset it. No resource starts on {target} until that risk has passed.",
                 "ha fence history");
         }
     }

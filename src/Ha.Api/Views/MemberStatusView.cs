@@ -37,7 +37,7 @@ internal static class MemberStatusView
             if (!view.LinkMembers.Contains(member.Name) && !member.IsLeaving && (member.IsLearner || !hasJoined))
             {
                 attention.Add(new AttentionReply(
-                    $"{member.Name} has not joined the cluster yet. Run 'ha cluster join' on it, or remove it with 'ha node remove {member.Name}'.",
+                    $"{member.Name} has not joined the cluster yet. Run 'ha cluster join' on it, or remove it with 'ha node remove {member.Name}'. 'ha node add {member.Name}' prints the full join command.",
                     $"ha node add {member.Name}"));
             }
         }
@@ -124,7 +124,8 @@ internal static class MemberStatusView
         [
             new AttentionReply(
                 $"The cluster configuration lists {string.Join(", ", unknown)} as voting nodes, but the actual node list (nodes.conf or corosync.conf) has only "
-                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If quorum cannot be reached, run 'ha cluster recover' on one node, which makes it the cluster's only node.",
+                + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If the missing nodes still exist, add them to that list. "
+                + "If they are permanently lost, run 'ha cluster recover' on one node, which makes it the cluster's only node.",
                 "ha cluster recover --help"),
         ];
     }

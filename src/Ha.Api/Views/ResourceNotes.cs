@@ -28,6 +28,6 @@ internal static class ResourceNotes
         var configured = cib.Configuration.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id).ToHashSet();
         return plan.Resources.Where(one => !one.ActiveOn.IsEmpty && !configured.Contains(one.Id))
             .Select(one => new AttentionReply(
-                $"{one.Id} was removed from the configuration, but still runs on {string.Join(", ", one.ActiveOn)}. It is stopped when maintenance mode ends.", $"ha why {one.Id}"));
+                $"{one.Id} was removed from the configuration, but still runs on {string.Join(", ", one.ActiveOn)}. It will be stopped when maintenance mode ends.", $"ha why {one.Id}"));
     }
 }

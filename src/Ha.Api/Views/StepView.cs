@@ -61,12 +61,12 @@ internal static class StepView
         foreach (var wait in waits.Take(MaxWaitsShown))
         {
             var text = withCodes ? $"{wait.Text} [{wait.Code}]" : wait.Text;
-            parts.Add(step.Number == 0 ? WithSource(text, wait.Source) : text);
+            parts.Add(step.Number == 0 ? WithSource(text, wait.Source) : AsWait(text));
         }
 
         if (waits.Count > MaxWaitsShown)
         {
-            parts.Add($"and {waits.Count - MaxWaitsShown} more");
+            parts.Add($"and {waits.Count - MaxWaitsShown} more to wait for");
         }
 
         return string.Join("; ", parts);
@@ -86,6 +86,13 @@ internal static class StepView
         var rest = isNamed ? source[(comma + 2)..] : source;
         return rest.Length == 0 || text.Contains(rest, StringComparison.Ordinal) ? text : $"{text} ({rest})";
     }
+
+    // Without the label, a text such as "its state on n2 is not known yet" reads as the reason for the action.
+    private static string AsWait(string text) =>
+        text.Contains(" must first be ", StringComparison.Ordinal)
+        || text.Contains(" is waiting ", StringComparison.Ordinal)
+            ? text
+            : $"delayed because {text}";
 
     private static string Seconds(long milliseconds) => milliseconds % 1000 == 0
         ? string.Create(CultureInfo.InvariantCulture, $"{milliseconds / 1000}s")

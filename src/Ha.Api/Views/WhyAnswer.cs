@@ -147,7 +147,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         Cause.Running => DescribePending(view, resource),
         Cause.Location => ByRule(view, resource),
         Cause.AntiColocation when WhyNext.OnlyDrained(view, resource).ToList() is [_, ..] drained =>
-            $"; {CauseText.Join(drained)}, where the resource could otherwise run, {(drained.Count == 1 ? "is" : "are")} drained, that is, in standby",
+            $"; {CauseText.Join(drained)}, where the resource could otherwise run, {(drained.Count == 1 ? "is" : "are")} drained (in standby)",
         _ => "",
     };
 

@@ -20,6 +20,12 @@ internal sealed class JournalLogger(ConsoleLog log) : MinimalLogger
         ? Uri.UnescapeDataString(source[(at + Actors.Length)..])
         : source;
 
+    // Only debug lines name the actor. To an administrator, "n1/replica" would suggest a database replica.
+    private static string PrefixOf(LogEvent line) =>
+        line.LogLevel() != LogLevel.DebugLevel && line.LogSource.Contains(Actors, StringComparison.Ordinal)
+            ? NameOf(line.LogSource).Split('/')[0]
+            : NameOf(line.LogSource);
+
     private static bool IsOfAkka(string source) => source.Contains("akka://", StringComparison.Ordinal)
         && !source.Contains(Actors, StringComparison.Ordinal);
 
@@ -29,8 +35,8 @@ internal sealed class JournalLogger(ConsoleLog log) : MinimalLogger
         // Drop Akka's own informational messages, which are of no use to administrators.
         if (message is LogEvent line && !(line is Info && IsOfAkka(line.LogSource)))
         {
-            log.Write(
-                line.LogLevel(), NameOf(line.LogSource), line.Cause is { } cause ? $"{line.Message}: {cause}" : $"{line.Message}");
+            var text = line.Cause is { } cause ? $"{line.Message}: {cause}" : $"{line.Message}";
+            log.Write(line.LogLevel(), PrefixOf(line), text);
         }
     }
 }

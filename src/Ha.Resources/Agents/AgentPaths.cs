@@ -53,7 +53,7 @@ internal static partial class AgentPaths
         var mode = File.GetUnixFileMode(path);
         if ((mode & OthersMayWrite) != 0)
         {
-            return ("", $"{path} is writable by users other than its owner; run 'chmod go-w {path}'", 4);
+            return ("", $"{path} is writable by users other than its owner, so the cluster refuses to execute it; run 'chmod go-w {path}'", 4);
         }
 
         return (mode & UnixFileMode.UserExecute) == 0

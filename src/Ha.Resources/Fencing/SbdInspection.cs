@@ -26,7 +26,7 @@ internal static class SbdInspection
             if (Timeout(header, "watchdog") is not { } watchdog || Timeout(header, "msgwait") is not { } wait)
             {
                 findings.Add(new HostFinding(
-                    "HA2190", $"the SBD header of {disk} cannot be read",
+                    "HA2190", $"the SBD header of {disk} cannot be read, so fencing through this disk may not work",
                     "install the package sbd, and check that the disk is attached and was initialized with sbd's create command"));
                 continue;
             }
@@ -43,8 +43,8 @@ internal static class SbdInspection
                 && slots.GetValueOrDefault(number) is { } watched && watched != own)
             {
                 findings.Add(new HostFinding(
-                    "HA2179", $"the sbd daemon watches the slot of {watched} on {disk}, but the fence device writes to the slot of {own}",
-                    $"write target-map {{ {self} = {watched} }}"));
+                    "HA2179", $"the sbd daemon watches the slot of {watched} on {disk}, but the fence device writes to the slot of {own}, so fencing would not reset this node",
+                    $"write target-map {{ {self} = {watched} }} in the fence device's definition"));
             }
         }
 
@@ -85,7 +85,7 @@ internal static class SbdInspection
         {
             yield return new HostFinding(
                 "HA2191", $"the fence device's power_timeout is {power} s, so the fence agent gives up before the msgwait of {wait} s on {disk} has passed",
-                $"write params.power_timeout = {needed}");
+                $"write params.power_timeout = {needed} in the fence device's definition");
         }
 
         var limit = ((string[])["reboot", "off"]).Min(action => FencingDevices.TimeoutOf(action, parameters, configuration));

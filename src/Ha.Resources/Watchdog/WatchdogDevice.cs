@@ -53,7 +53,7 @@ public sealed class WatchdogDevice : IWatchdog
                 refused.Disarm();
             }
 
-            throw new IOException($"the driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s (errno {error})");
+            throw new IOException($"the driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s (errno {error}); choose another watchdog-timeout in /etc/ha/node.conf");
         }
 
         return new WatchdogDevice(file, TimeSpan.FromSeconds(seconds));

@@ -26,7 +26,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             action.Code.Length > 0 ? action.Code : Cause.WaitsFor,
             action.Resource is { } resource && action.Node is null
                 ? $"{resource.Id} cannot run on any node"
-                : "this action is ordered after another action, which is blocked");
+                : $"its {action.Task} action must follow another action that cannot run; check the ordering constraints and the resources that it depends on");
 
     /// <summary>Returns what a runnable action waits for, in this order: holds, fencing, the resource's own probes,
     /// actions of other resources, and the resource's other actions.</summary>

@@ -57,7 +57,8 @@ internal static class BlockedCauses
             return new Why(
                 Cause.ActiveOnSeveral,
                 $"it is active on {CauseText.Join(SchedulerReport.Names(resource.ActiveOn))}, "
-                    + "and multiple-active is block",
+                    + "and multiple-active is block, so the cluster leaves it alone. Stop it by hand on all nodes but one, and "
+                    + $"run 'ha cleanup {resource.Source.Id}'",
                 SettingOrigins.OfMeta(run, resource, "multiple-active"));
         }
 
@@ -69,7 +70,7 @@ internal static class BlockedCauses
                 {
                     return new Why(
                         Cause.TicketLost,
-                        $"ticket {ticket.TicketName} is not granted or is in standby, and the loss-policy of constraint {ticket.Id} is freeze",
+                        $"ticket {ticket.TicketName} is not granted or is in standby, and the loss-policy of constraint {ticket.Id} is freeze, so the resource is left as it is",
                         ticket.Origin);
                 }
             }

@@ -57,7 +57,7 @@ internal static class PromotionCauses
             null => new Why(
                 Cause.NoPromotionScore, $"the agent has set no promotion score on {node?.Name ?? "any node"}"),
             < 0 => new Why(
-                Cause.PromotionScoreNegative, $"its promotion score on {node!.Name} is {Scores.Text(score.Value)}"),
+                Cause.PromotionScoreNegative, $"its promotion score on {node!.Name} is {Scores.Text(score.Value)}, and a negative score prevents promotion"),
             _ => new Why(Cause.PromotedMax, "the instance cannot be promoted on the node where it is placed"),
         };
     }

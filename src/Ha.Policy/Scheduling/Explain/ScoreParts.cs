@@ -85,7 +85,7 @@ internal static class ScoreParts
         var isAllowed = resource.Allowed.Has(node.Index);
         if (isAllowed && run.Options.IsSymmetric && node.Configured is { Score.Value: not 0 } configured)
         {
-            Add(Cause.NodeScore, configured.Score.Value, "the node's own score attribute in the CIB applies to all resources", configured.Origin);
+            Add(Cause.NodeScore, configured.Score.Value, "the node's definition in the CIB sets a score, which is added for every resource", configured.Origin);
         }
 
         var score = resource.Allowed[node.Index];

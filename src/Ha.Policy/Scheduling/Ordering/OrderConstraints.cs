@@ -327,7 +327,7 @@ internal static class OrderConstraints
         {
             if (written == true)
             {
-                run.Warnings.Add($"order '{id}': 'symmetrical' has no meaning with kind=Serialize");
+                run.Warnings.Add($"order '{id}': 'symmetrical' has no meaning with kind=Serialize, and is ignored");
             }
 
             return Symmetry.Asymmetric;

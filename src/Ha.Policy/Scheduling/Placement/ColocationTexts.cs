@@ -85,8 +85,8 @@ internal static class ColocationTexts
 
         var isWith = colocation.Score >= 0;
         var relation = colocation.IsExplicit
-            ? $"{colocation.Dependent.Id} {(isWith ? "is colocated with this resource" : "is anti-colocated with this resource")} (constraint {colocation.Id})"
-            : $"{colocation.Dependent.Id} must run with this resource";
+            ? $"{colocation.Dependent.Id} is {(isWith ? "colocated" : "anti-colocated")} with {colocation.Primary.Id} (constraint {colocation.Id})"
+            : $"{colocation.Dependent.Id} must run with {colocation.Primary.Id}";
         foreach (var node in run.Nodes)
         {
             if (!before.Has(node.Index) || before[node.Index] == primary.Allowed[node.Index])
@@ -96,9 +96,10 @@ internal static class ColocationTexts
 
             var after = primary.Allowed[node.Index];
             var change = after <= Scores.MinusInfinity || after >= Scores.Infinity ? after : after - before[node.Index];
-            var preference = change <= Scores.MinusInfinity && isWith ? "and cannot run on the node"
-                : (change > 0) == isWith ? "and prefers the node"
-                : "and prefers another node";
+            var effect = $"so {colocation.Primary.Id} scores {(change > 0 ? "higher" : "lower")} on the node";
+            var preference = change <= Scores.MinusInfinity && isWith ? $"and cannot run on that node, so {colocation.Primary.Id} avoids that node too"
+                : (change > 0) == isWith ? $"and prefers the node, {effect}"
+                : $"and prefers another node, {effect}";
             run.Explain(
                 primary, node, Cause.DependentWishes, change, $"{relation} {preference}",
                 OriginOf(colocation.Dependent, colocation));

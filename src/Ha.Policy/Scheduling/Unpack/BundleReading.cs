@@ -28,7 +28,7 @@ internal static class BundleReading
     {
         if (bundle.Child is not null && !HasNetwork(bundle))
         {
-            run.Warnings.Add($"{bundle.Id}: a resource inside a bundle needs ip-range-start or control-port");
+            run.Warnings.Add($"{bundle.Id}: a resource inside a bundle needs ip-range-start or control-port in the bundle's network settings");
             return false;
         }
 

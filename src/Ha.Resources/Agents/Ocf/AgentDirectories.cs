@@ -18,7 +18,7 @@ public static class AgentDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"Cannot create the runtime directory for resource agents: {e.Message}";
+            return $"Cannot create the runtime directory for resource agents: {e.Message.TrimEnd('.')}. Agents that keep their state files there may fail.";
         }
     }
 }

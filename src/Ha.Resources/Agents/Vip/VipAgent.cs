@@ -40,7 +40,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
                 Name = "announce", Type = "select", Default = "arp", Words = ["arp", "bgp"],
                 ShortDescription = "How the IP address is announced: 'arp' sends gratuitous ARP or IPv6 neighbor advertisements, 'bgp' has the host's FRR or BIRD advertise a route",
             },
-            new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long (5s to 120s) the IP address stays on the interface if the ha daemon hangs or is down" },
+            new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long (5s to 120s) the IP address stays on the interface if the ha daemon hangs or is down. The kernel then removes it" },
         ],
         Actions =
         [
