@@ -61,7 +61,7 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
             }
             else
             {
-                diagnostics.Error("HA1203", new Position(file, 1, 1), $"'{file}' contains a list, but an object is expected");
+                diagnostics.Error("HA1203", new Position(file, 1, 1), $"'{file}' contains a list, but an object is expected (settings written as key = value)");
             }
         }
 
@@ -86,7 +86,7 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
         if (bytes.Length > MaxBytes)
         {
             diagnostics.Error(
-                "HA1301", new Position(file, 1, 1), $"the file has {bytes.Length} bytes, but the limit is {MaxBytes}");
+                "HA1301", new Position(file, 1, 1), $"the file has {bytes.Length} bytes, but the limit is {MaxBytes} bytes");
             return null;
         }
 

@@ -38,7 +38,7 @@ internal sealed class HoconIncludes(
             || name.Split('/').Contains("..") || name.Contains("://", StringComparison.Ordinal))
         {
             diagnostics.Error(
-                "HA1201", at, $"'{name}' is not a path inside the configuration directory",
+                "HA1201", at, $"cannot include '{name}', because it is not a relative path inside the configuration directory",
                 "copy the file into the configuration directory and include it by a relative path");
             return [];
         }
@@ -62,7 +62,7 @@ internal sealed class HoconIncludes(
             {
                 _tally.HasTimedOut = true;
                 diagnostics.Error(
-                    "HA1205", at, $"'{name}' cannot be read because {timedOutPath} {StatWithTimeout.NoAnswer}",
+                    "HA1205", at, $"the included file '{name}' cannot be read because {timedOutPath} {StatWithTimeout.NoAnswer}",
                     "keep included files on a local disk");
                 return [];
             }
@@ -97,8 +97,8 @@ internal sealed class HoconIncludes(
     private string Refusal(string full) =>
         chain.Contains(full, StringComparer.Ordinal)
             ? $"this file includes itself: {string.Join(" -> ", chain)} -> {full}"
-        : chain.Count > MaxDepth ? $"includes are nested more than {MaxDepth} levels deep"
-        : ++_tally.Files > MaxFiles ? $"more than {MaxFiles} files are included"
+        : chain.Count > MaxDepth ? $"includes are nested more than {MaxDepth} levels deep, which exceeds the limit"
+        : ++_tally.Files > MaxFiles ? $"more than {MaxFiles} files are included, which exceeds the limit; merge some of them"
         : "";
 
     private IReadOnlyList<HoconNode.Entry> ReadOne(
@@ -123,7 +123,7 @@ internal sealed class HoconIncludes(
         }
 
         diagnostics.Error(
-            "HA1203", node.At, $"'{full}' contains a list, but only an object can be included",
+            "HA1203", node.At, $"'{full}' contains a list, but only an object can be included (settings written as key = value)",
             related: new RelatedPlace(at, "included here"));
         return [];
     }
@@ -134,7 +134,7 @@ internal sealed class HoconIncludes(
         {
             diagnostics.Error(
                 "HA1204", at,
-                    $"'{name}' cannot be read: it is missing, too large, not a regular file, or outside the configuration directory");
+                    $"the included file '{name}' cannot be read: it is missing, too large, not a regular file, or outside the configuration directory");
         }
         else if (name.Contains('*', StringComparison.Ordinal) || name.Contains('?', StringComparison.Ordinal))
         {
@@ -146,7 +146,7 @@ internal sealed class HoconIncludes(
         {
             diagnostics.Warning(
                 "HA1104", at, $"the included file '{name}' does not exist and is skipped",
-                    $"use include required(\"{name}\") to make this an error");
+                    $"correct the name or remove the include; if a missing file should be an error, write include required(\"{name}\")");
         }
     }
 

@@ -106,7 +106,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
             return false;
         }
 
-        diagnostics.Error("HA1003", at, $"values are nested more than {MaxDepth} levels deep");
+        diagnostics.Error("HA1003", at, $"values are nested more than {MaxDepth} levels deep, which exceeds the limit", "check for a missing } or ]");
         text.SkipToEnd();
         _isGivenUp = true;
         return true;

@@ -102,7 +102,7 @@ internal static class HoconPaths
         {
             diagnostics.Error(
                 isKey ? "HA1013" : "HA1022", text.At,
-                $"a {(isKey ? "key" : "path")} may not contain '{HoconText.Show(text.Here)}'",
+                $"a {(isKey ? "key" : "key name in ${...}")} may not contain '{HoconText.Show(text.Here)}'",
                 "put the key name in quotes");
         }
         else
@@ -116,7 +116,7 @@ internal static class HoconPaths
     private static void Refuse(
         HoconText text, List<PathPart> parts, bool isLast, bool isKey, DiagnosticList diagnostics)
     {
-        var what = isKey ? "key" : "path";
+        var what = isKey ? "key" : "key name in ${...}";
         var (message, fix) = (parts.Count, isLast) switch
         {
             (0, false) => ($"a {what} may not begin with a dot", "remove the dot, or write \"\" before it if you mean a key with an empty name"),

@@ -364,7 +364,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
             return true;
         }
 
-        diagnostics.Error("HA1401", at, $"substitutions are nested more than {MaxDepth} levels deep");
+        diagnostics.Error("HA1401", at, $"${{...}} substitutions are nested more than {MaxDepth} levels deep, which exceeds the limit");
         _isGivenUp = true;
         return false;
     }
@@ -382,7 +382,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
             return null;
         }
 
-        diagnostics.Error("HA1404", at, $"substitutions expand to more than {MaxExpandedLength} characters");
+        diagnostics.Error("HA1404", at, $"${{...}} substitutions expand to more than {MaxExpandedLength} characters, which exceeds the limit");
         _isGivenUp = true;
         return null;
     }

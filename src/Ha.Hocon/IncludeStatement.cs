@@ -22,7 +22,7 @@ internal static class IncludeStatement
         if (text.Here is '=' or ':' or '{')
         {
             diagnostics.Error(
-                "HA1008", at, "a key cannot begin with the word include", "write \"include\" in quotes", length: 7);
+                "HA1008", at, "a key cannot begin with the word include", "write \"include\" in quotes if it is a key, or write include \"name.conf\" to include a file", length: 7);
             return false;
         }
 
@@ -35,7 +35,7 @@ internal static class IncludeStatement
         if (text.Here != '"')
         {
             diagnostics.Error(
-                "HA1009", nameAt, "an include statement needs the name of one file in quotes", "include \"name.conf\"");
+                "HA1009", nameAt, "an include statement needs the name of one file in quotes", "write include \"name.conf\"");
             return false;
         }
 
@@ -85,7 +85,7 @@ internal static class IncludeStatement
             text.SkipBlanks(overLines: true);
             if (text.Here != ')')
             {
-                diagnostics.Error("HA1010", text.At, "a ) is missing after the file name", "add )");
+                diagnostics.Error("HA1010", text.At, "a ) is missing after the file name in this include statement", "add )");
                 return false;
             }
 

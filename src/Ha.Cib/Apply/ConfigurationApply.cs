@@ -7,7 +7,7 @@ internal static class ConfigurationApply
 {
     public static ApplyResult Set(Cib cib, CibChange.SetConfiguration set) =>
         set.ExpectedRevision is { } expected && expected != cib.Revision
-            ? CibChanges.Refuse(cib, $"{CibChanges.RevisionMoved}{cib.Revision}, not {expected} as this change expects")
+            ? CibChanges.Refuse(cib, $"{CibChanges.RevisionMoved}{cib.Revision}, not {expected} as this change expects. Another change was probably applied first; review the current configuration, then try again")
             : DuplicateId(set.Configuration) is { } id
             ? CibChanges.Refuse(cib, $"the id '{id}' is used twice")
             : TooManyVoters(cib.Configuration, set.Configuration) is { Length: > 0 } changed

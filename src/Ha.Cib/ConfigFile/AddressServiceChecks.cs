@@ -50,12 +50,13 @@ internal static class AddressServiceChecks
         {
             yield return (
                 "HA2189",
-                $"this resource is not last in group '{group.Id}'. The cluster starts it again after each restart of the ha daemon, which would also restart the group members that follow it",
+                $"this resource is not last in group '{group.Id}', so each restart of the ha daemon would restart the members after it (the cluster starts a dnsupdate resource again whenever the daemon restarts)",
                 $"make '{primitive.Id}' the group's last member");
         }
         else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))
         {
-            yield return ("HA2189", $"if the DNS server does not answer when this resource starts, the cluster moves all of group '{group.Id}' to another node", "set meta.critical = false");
+            yield return ("HA2189", $"if the DNS server does not answer when this resource starts, the cluster moves all of group '{group.Id}' to another node",
+                "set meta.critical = false on this resource, so that its failure does not move the group");
         }
     }
 

@@ -71,7 +71,7 @@ internal static class AlertReader
             {
                 parameters!.Diagnostics.PrivateError(
                     "HA2104", parameters.PlaceOf(name), $"{parameters.Join(name)} is a secret in plain text",
-                    $"write {name} = \"secret://NAME\" and run 'ha secret set NAME'");
+                    $"store the value in the cluster with 'ha secret set NAME', and write {name} = \"secret://NAME\" to refer to it");
             }
         }
     }

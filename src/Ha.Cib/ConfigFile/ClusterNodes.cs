@@ -41,7 +41,7 @@ public sealed record ClusterNodes(Configuration Committed, MemberList Members, b
                     $"'{node.Name}' is not a node of this cluster; the nodes are {string.Join(", ", Members.Members.Select(member => member.Name))}",
                     IsCommitted
                         ? $"correct the name, or add the node first with 'ha node add {node.Name}=ADDRESS'"
-                        : "correct the name, or first add the node to nodes.conf (or to corosync.conf if you use corosync)");
+                        : "correct the name, or first add the node to the member list in /etc/ha/nodes.conf (or to corosync.conf if you use corosync)");
             }
             else if (IsCommitted && node.Votes != 1 && VotesOf(node) != node.Votes
                 && Members.Find(node.Name)?.WantedVotes != node.Votes)

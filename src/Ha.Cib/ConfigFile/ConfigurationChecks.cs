@@ -92,7 +92,8 @@ internal static class ConfigurationChecks
             .Where(group => group.Count() > 1))
         {
             diagnostics.Error(
-                "HA2037", PlaceOf(same.Last().node.Origin), $"the node address {same.Key} is listed more than once");
+                "HA2037", PlaceOf(same.Last().node.Origin), $"the node address {same.Key} is listed more than once",
+                "give each node its own addresses, and list each address only once");
         }
 
         if (configuration.Nodes.Select(node => node.Addresses.Count).Distinct().Count() > 1)

@@ -34,7 +34,7 @@ internal static class ExposureChecks
             && roles.All(role => string.IsNullOrWhiteSpace(configuration.Property(role))))
         {
             diagnostics.Warning(
-                "HA2103", At(acl.Origin), "enable-acl has no effect, so every member of the Unix group haclient has full access to the cluster",
+                "HA2103", At(acl.Origin), "enable-acl has no effect (Pacemaker's ACLs are not supported), so every member of the Unix group haclient has full access to the cluster",
                 "to limit access, list users in the cluster options access-admins, access-operators and access-viewers");
         }
     }

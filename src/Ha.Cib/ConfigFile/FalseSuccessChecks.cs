@@ -42,7 +42,7 @@ internal static class FalseSuccessChecks
             if (device.Parameters.FindFirst(name) is { Value: "diag" } diag)
             {
                 Warn(
-                    diag.Origin, $"{name}=diag only sends a diagnostic interrupt (NMI) to the node, and the agent cannot verify that the kernel has stopped",
+                    diag.Origin, $"{name}=diag only sends a diagnostic interrupt (NMI) to the node, and the agent cannot verify that the kernel has stopped, so a running node could count as fenced",
                     $"set {name} = off, and use fence_kdump in an earlier fencing level to get a crash dump");
             }
         }
@@ -68,8 +68,8 @@ internal static class FalseSuccessChecks
             "cannot tell a guest that is logged off from one that does not exist, so a node with a wrong guest name counts as fenced while it still runs",
             "run 'ha fence test' after each change of a guest's name or z/VM host"),
         "fence_skalar" => (
-            "counts a virtual machine as off if it is suspended or in an error state, or if its hypervisor is offline",
-            "put a second fence device in the same fencing level"),
+            "counts a virtual machine as off if it is suspended or in an error state, or if its hypervisor is offline, so a node that is still running, or resumes later, could count as fenced",
+            "put a second fence device in the same fencing level, so that both must succeed"),
         _ => null,
     };
 

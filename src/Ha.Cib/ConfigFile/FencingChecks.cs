@@ -88,7 +88,7 @@ internal static class FencingChecks
                 Targets(first) is [var one] && Targets(other) is [var two] && one != two))
             {
                 Warn(
-                    "HA2137", other.Origin, $"fence device '{other.Id}' has the same address ('ip' parameter) as '{first.Id}', but fences a different node",
+                    "HA2137", other.Origin, $"fence device '{other.Id}' has the same address ('ip' parameter) as '{first.Id}', but fences a different node, so one of the two devices may power off the wrong host",
                     "set each device's 'ip' parameter to the BMC address of the node that it fences", diagnostics);
             }
         }

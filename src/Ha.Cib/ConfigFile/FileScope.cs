@@ -309,7 +309,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             if (seen.TryGetValue(name, out var before))
             {
                 Diagnostics.Warning(
-                    "HA2101", item.At, $"{before.Name} and {item.Name} in {path} are the same option, and the value of {item.Name} is used",
+                    "HA2101", item.At, $"{before.Name} and {item.Name} in {path} are two names for the same option, and the value of {item.Name} is used",
                         "remove one of the two settings",
                     new RelatedPlace(before.At, $"{before.Name} is set here"));
                 values.RemoveAll(value => value.Name == name);

@@ -65,7 +65,7 @@ public static class PropertyCatalog
             Alias: "stonith-enabled"),
         new("fencing-action", ValueKind.Word, "reboot", "Whether a fenced node is rebooted or stays powered off", ["reboot", "off", "poweroff"],
             "stonith-action"),
-        new("fencing-timeout", ValueKind.Duration, "60s", "Time limit for a fence device, including retries, unless the device sets its own timeout",
+        new("fencing-timeout", ValueKind.Duration, "60s", "Time limit for one fencing action on a fence device, including retries, unless the device sets its own timeout",
             Alias: "stonith-timeout"),
         new("fencing-max-attempts", ValueKind.Integer, "", "After this many failed attempts to fence a node, fencing is retried only once per cluster-recheck-interval. If unset, retries are at most a minute apart",
             Alias: "stonith-max-attempts"),
@@ -74,7 +74,8 @@ public static class PropertyCatalog
         new("fencing-watchdog-timeout", ValueKind.Duration, "0",
             "Time after which an unreachable node is assumed to have been reset by its watchdog. 0 disables watchdog fencing, and -1 means twice the watchdog's timeout",
             ["-1"], "stonith-watchdog-timeout"),
-        new("startup-fencing", ValueKind.Boolean, "true", "Whether to fence nodes that have never joined the cluster. The default (true) applies only with corosync; otherwise the default is false"),
+        new("startup-fencing", ValueKind.Boolean, "true", "Whether to fence nodes that have never joined the cluster. The default is true if the cluster "
+            + "uses corosync, and false if it uses ha's built-in cluster communication"),
         new("concurrent-fencing", ValueKind.Boolean, "true", "Whether several nodes may be fenced at the same time"),
         new("priority-fencing-delay", ValueKind.Duration, "0",
             "Delay before fencing the node whose resources have the higher total priority, so that it survives when two nodes try to fence each other"),
@@ -103,7 +104,8 @@ public static class PropertyCatalog
         new("shutdown-escalation", ValueKind.Duration, "20m", "In Pacemaker, the time limit for the clean shutdown of a node; has no effect (see leave-timeout in node.conf)"),
         new("join-integration-timeout", ValueKind.Duration, "3m", "Read for compatibility with Pacemaker configurations only. Setting this option has no effect"),
         new("join-finalization-timeout", ValueKind.Duration, "30m", "Read for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("node-pending-timeout", ValueKind.Duration, "0", "How long a node may be a cluster member without its ha daemon joining, before the node is fenced; 0 for no limit"),
+        new("node-pending-timeout", ValueKind.Duration, "0", "How long a node may be in the membership (for example, corosync's) while its ha daemon has "
+            + "not joined the cluster, before the node is fenced; 0 for no limit"),
         new("fence-remote-without-quorum", ValueKind.Boolean, "false",
             "In Pacemaker, whether a partition without quorum may fence its remote nodes; has no effect"),
         new("shutdown-lock", ValueKind.Boolean, "false", "Whether resources stay locked to a node that was shut down cleanly, instead of failing over"),
@@ -111,7 +113,8 @@ public static class PropertyCatalog
         new("placement-strategy", ValueKind.Word, "default",
             "How node capacity affects placement: ignore it (default), require enough of it (utilization), also spread the load (balanced), or use few nodes (minimal)",
             ["default", "utilization", "balanced", "minimal"]),
-        new("node-health-strategy", ValueKind.Word, "none", "How node attributes whose names start with #health affect placement",
+        new("node-health-strategy", ValueKind.Word, "none", "How node attributes named #health... affect placement: not at all (none), red bans resources "
+            + "(migrate-on-red), red and yellow ban them (only-green), or they add scores (progressive, custom)",
             ["none", "migrate-on-red", "only-green", "progressive", "custom"]),
         new("node-health-base", ValueKind.Score, "0", "Score to which a node's #health attributes are added. Used only if node-health-strategy is progressive"),
         new("node-health-green", ValueKind.Score, "0", "Score of a #health node attribute whose value is green. Used if node-health-strategy is progressive or custom"),
@@ -126,7 +129,8 @@ public static class PropertyCatalog
         new("access-viewers", ValueKind.Text, "", "Unix users and groups (written @NAME) that have read-only access, with secrets hidden"),
         new("enable-acl", ValueKind.Boolean, "false", "Read for compatibility with Pacemaker configurations, but has no effect. To restrict access, use access-admins, access-operators and access-viewers instead"),
         new("cluster-ipc-limit", ValueKind.Integer, "500", "Read for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("have-watchdog", ValueKind.Boolean, "false", "Whether the nodes have watchdogs. If fencing-watchdog-timeout is set, the cluster detects watchdogs itself and ignores this option"),
+        new("have-watchdog", ValueKind.Boolean, "false", "Whether the nodes have watchdogs, as in Pacemaker. Watchdog fencing does not need this option: "
+            + "set fencing-watchdog-timeout, and the cluster detects the watchdogs itself"),
     ];
 
     /// <summary>True for a cluster property in which an agent stores its own data, such as replication state. Such a
@@ -151,7 +155,7 @@ public static class PropertyCatalog
     [
         new("priority", ValueKind.Score, "0", "If not all resources can run, those with a higher priority are placed first"),
         new("critical", ValueKind.Boolean, "true",
-            "If this resource is colocated with another, whether it influences where the other runs. If false, the other resource is not moved to keep this one running"),
+            "Whether the cluster may move a resource that this one is colocated with, in order to keep this one running. If false, this resource stops instead when it reaches its migration-threshold"),
         new("target-role", ValueKind.Word, "Started", "Whether the cluster should keep the resource started, stopped, promoted or unpromoted",
             ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"]),
         new("is-managed", ValueKind.Boolean, "true", "Whether the cluster may start and stop the resource. An unmanaged resource is still monitored"),
@@ -160,7 +164,8 @@ public static class PropertyCatalog
         new("requires", ValueKind.Word, "fencing",
             "What is needed before the resource can start: nothing, quorum, or quorum and the fencing of failed nodes (fencing). The value unfencing has the same effect as fencing",
             ["nothing", "quorum", "fencing", "unfencing"]),
-        new("provides", ValueKind.Word, "", "For a fence device, unfencing means that each node must turn its own access on before it starts resources. fence_scsi and fence_mpath imply it",
+        new("provides", ValueKind.Word, "", "Set to unfencing on a fence device that cuts off storage or network access, so that each node is unfenced "
+            + "(regains access) before it starts resources. Automatic for fence_scsi and fence_mpath",
             ["unfencing"]),
         new("migration-threshold", ValueKind.Score, "INFINITY", "Number of failures on a node after which the resource is banned from that node"),
         new("failure-timeout", ValueKind.Duration, "0", "Time after the last failure at which the fail count is reset; 0 for never"),
@@ -170,8 +175,8 @@ public static class PropertyCatalog
             "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected)",
             ["stop_start", "block", "stop_only", "stop_unexpected"]),
         new("allow-migrate", ValueKind.Boolean, "false", "Whether to move the resource by live migration instead of a stop and a start. The agent must support it"),
-        new("limit-memory", ValueKind.Size, "", "Total memory that the resource's processes may use. Same as the resource's limits.memory setting"),
-        new("limit-tasks", ValueKind.Integer, "", "Maximum number of the resource's processes and threads. Same as the resource's limits.tasks setting"),
+        new("limit-memory", ValueKind.Size, "", "Total memory that the resource's processes may use. This meta attribute is another way to write limits { memory = ... } in the resource"),
+        new("limit-tasks", ValueKind.Integer, "", "Maximum number of the resource's processes and threads. This meta attribute is another way to write limits { tasks = ... } in the resource"),
         new("allow-unhealthy-nodes", ValueKind.Boolean, "false", "Whether the resource may run on nodes that node-health-strategy would ban"),
         new("container-attribute-target", ValueKind.Text, "", "In Pacemaker, whether a resource in a bundle uses the node attributes of its host. Accepted for compatibility; has no effect"),
         new("remote-node", ValueKind.Text, "", "In Pacemaker, the name of the guest node that this resource provides; not supported"),
@@ -195,7 +200,7 @@ public static class PropertyCatalog
     /// <summary>The settings of an operation, which are set in a resource's op section or in op-defaults.</summary>
     public static IReadOnlyList<PropertyDefinition> Operation { get; } =
     [
-        new("name", ValueKind.Text, "", "The agent action to run (default: the name of the operation's section). For example, deep-check { name = monitor } defines a second monitor"),
+        new("name", ValueKind.Text, "", "The agent action to run (default: the operation's key under 'op'). For example, op { deep-check { name = monitor } } defines a monitor operation labeled deep-check"),
         new("interval", ValueKind.Duration, "0", "Time between runs of a recurring operation; 0 if it does not recur"),
         new("timeout", ValueKind.Duration, "20s", "Time after which the agent is killed and the operation fails"),
         new("role", ValueKind.Word, "", "The role that the resource must have for this recurring operation to run",

@@ -82,7 +82,7 @@ internal static class ResourceReader
             {
                 operation.Diagnostics.Error(
                     "HA2024", at, $"{operation.Path} is a second {name} operation with the interval {HoconUnits.Show(interval)}",
-                    "use different intervals, such as 10s and 11s",
+                    "operations with the same action need different intervals, such as 10s and 11s",
                         new RelatedPlace(seen[(name, interval)], "first defined here"));
             }
 

@@ -27,13 +27,13 @@ public static class SchemaCatalog
         Object("rsc-defaults-sets", "Named sets of default meta attributes for resources. Each set applies only while its rule matches"),
         Object("op-defaults", "Default settings for all operations"),
         Object("op-defaults-sets", "Named sets of default operation settings. Each set applies only while its rule matches"),
-        Object("templates", "Shared resource definitions, by id. A resource uses one with its template key"),
+        Object("templates", "Resource templates (settings that several resources share), by id. A resource uses one by setting template = ID"),
         Object("resources", "The resources that the cluster manages, such as virtual IPs and services, by id"),
         Object("groups", "Groups of resources that run on the same node and start in order, by id"),
         Object("clones", "Resources that run on several nodes, by id"),
         Object("bundles", "Pacemaker's container bundles; not supported"),
         Object("fencing", "Fence devices, by id"),
-        Object("fencing-levels", "Levels of fence devices to try in order, such as n1 = [[ipmi], [pdu1, pdu2]]. All devices of a level must succeed. Each key is a node name, \"/PATTERN/\" or \"ATTRIBUTE=VALUE\""),
+        Object("fencing-levels", "Fencing topology. With n1 = [[ipmi], [pdu1, pdu2]], n1 is fenced by ipmi or, if that fails, by both pdu1 and pdu2. Each key selects nodes: a name, \"/PATTERN/\" or \"ATTRIBUTE=VALUE\""),
         Object("constraints", "Location, colocation, ordering and ticket constraints"),
         Object("alerts", "Notifications about cluster events, by id"),
         Object("tags", "Named lists of resource ids, for use in constraints"),
@@ -53,8 +53,8 @@ public static class SchemaCatalog
     /// <summary>The schema of a node.</summary>
     public static SchemaSection Node { get; } = new("nodes.NAME", "Settings of one cluster node. To add a node, run 'ha node add'",
     [
-        Text("id", "The node's ID (default: its ID in nodes.conf, or in corosync.conf if you use corosync)"),
-        List("addresses", "One address for each cluster network (default: those in nodes.conf)"),
+        Text("id", "The node's numeric ID (default: its ID in the member list /etc/ha/nodes.conf, or in corosync.conf if you use corosync)"),
+        List("addresses", "The node's addresses for cluster communication, one for each network (default: those in the member list /etc/ha/nodes.conf)"),
         new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. To change them in a running cluster, run 'ha node add NAME --votes N'"),
         new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node added with 'ha node add --witness' is already a witness"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
@@ -102,7 +102,7 @@ public static class SchemaCatalog
         List("targets", "The nodes that the device can fence (default: those in target-map, or those that the device reports)"),
         Object("target-map", "For each node, its plug number or name on the device, such as n1 = 3"),
         new("delay-base", ValueKind.Duration, "0", "Fixed delay before fencing, so that two nodes do not fence each other at the same time"),
-        new("delay-max", ValueKind.Duration, "0", "Upper limit of a random delay before fencing"),
+        new("delay-max", ValueKind.Duration, "0", "Upper limit of a random delay before fencing, so that two nodes do not fence each other at the same time"),
         .. BlocksOf("params", "Parameters of the agent"),
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the device. The keys are listed under rsc-defaults"),
         Object("op", "Operations, such as monitor { interval = 60s } to check the device regularly"),
@@ -123,10 +123,10 @@ public static class SchemaCatalog
         Text("path", "How the alert is sent: ha:mail, ha:webhook, ha:journal, or the path of a program that exists on every node and is run as root on the coordinator node (Pacemaker's DC); required"),
         List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. To keep a recipient out of the file, store it with 'ha secret set NAME' and write secret://NAME"),
         List("events", "The event types to send: nodes, fencing, resources, attributes (default: nodes, fencing and resources)"),
-        List("attributes", "Send attribute events only for these node attributes (default: all)"),
+        List("attributes", "Send alerts about changes of these node attributes only (default: all). Requires 'attributes' in the alert's 'events' list"),
         new("timeout", ValueKind.Duration, "30s", "Time limit for one delivery attempt"),
         new("retry-for", ValueKind.Duration, "1h", "How long a failed delivery is retried. Later events for that recipient wait meanwhile"),
-        Text("timestamp-format", "The format of CRM_alert_timestamp, as for date(1) (default: %H:%M:%S.%06N)"),
+        Text("timestamp-format", "The format of the time that an alert program gets in the variable CRM_alert_timestamp, as for date(1) (default: %H:%M:%S.%06N)"),
         Object("params", "Environment variables for an alert program, or the settings of ha:mail and ha:webhook, such as the SMTP server (see alerts.ID.params)"),
     ]);
 
@@ -137,9 +137,9 @@ public static class SchemaCatalog
         Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: 'always' if a password is set, otherwise 'auto')"),
         Text("from", "For ha:mail, the sender's address (default: ha@HOST)"),
         Text("user", "For ha:mail, the user name for SMTP authentication"),
-        Text("password", "For ha:mail, the SMTP password, as secret://NAME, file:///PATH or cred://NAME (a systemd credential)"),
+        Text("password", "For ha:mail, the SMTP password, as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
         Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization"),
-        Text("secret", "For ha:webhook, the value of the HTTP header that the 'header' parameter names, as secret://NAME, file:///PATH or cred://NAME (a systemd credential)"),
+        Text("secret", "For ha:webhook, the value of the HTTP header named in 'header', as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
     ]);
 
     /// <summary>All sections, in the order in which reference.conf lists them.</summary>
@@ -157,5 +157,5 @@ public static class SchemaCatalog
     private static PropertyDefinition Object(string name, string meaning) => new(name, ValueKind.Object, "", meaning);
 
     private static PropertyDefinition[] BlocksOf(string name, string meaning) =>
-        [Object(name, meaning), Object($"{name}-sets", $"Named sets of additional '{name}' values. Each set applies only while its rule matches")];
+        [Object(name, meaning), Object($"{name}-sets", $"Conditional '{name}' settings, written as ID {{ rule {{ ... }}, values {{ ... }} }}. Each such set applies only while its rule matches")];
 }

@@ -25,7 +25,7 @@ internal static class SiteChecks
             is [_, ..] essential)
         {
             diagnostics.Warning(
-                "HA2193", at, $"if the site {string.Join(" or ", essential)} is lost, the other nodes have no majority of the {total} votes, so no resource fails over",
+                "HA2193", at, $"if the site {string.Join(" or ", essential)} is lost, the other nodes have no majority of the {total} votes, so they lose quorum and no resource fails over",
                 "give each site the same number of votes, and add a witness (a node that only votes) at a third site with 'ha node add NAME=ADDRESS --witness'");
         }
         else if (configuration.IsFencingEnabled && !WatchdogPromise.IsUsable(configuration))

@@ -8,7 +8,7 @@ namespace Ha.InformationBase.ConfigFile;
 internal static class StorageFencingChecks
 {
     private const string WatchdogFix =
-        "set up watchdog fencing (fencing-watchdog-timeout, with three nodes or a witness), or put a power fence device in the same fencing level";
+        "set up watchdog fencing (fencing-watchdog-timeout, which needs at least three voting nodes), or put a power fence device in the same fencing level";
 
     private const int MaxKeyDigits = 16;
 
@@ -85,7 +85,7 @@ internal static class StorageFencingChecks
             {
                 diagnostics.Error(
                     "HA2211", PlaceOf(device.Origin), $"'{device.Id}': {problem}",
-                    $"give each node its own key in target-map, as up to {MaxKeyDigits} lowercase hexadecimal digits without 0x or leading zeros");
+                    $"give each node its own SCSI reservation key in the device's target-map (NODE = KEY), as up to {MaxKeyDigits} lowercase hexadecimal digits without 0x or leading zeros");
                 return;
             }
         }

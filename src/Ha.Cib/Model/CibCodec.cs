@@ -28,8 +28,12 @@ public static class CibCodec
 
     /// <summary>Decodes a CIB. Never throws.</summary>
     /// <returns>False, with the reason in <paramref name="error"/>, if the bytes are not a valid CIB.</returns>
-    public static bool TryDecode(ReadOnlySpan<byte> bytes, out Cib? cib, out string error) =>
-        TryDecodeAny(bytes, out cib, out error);
+    public static bool TryDecode(ReadOnlySpan<byte> bytes, out Cib? cib, out string error)
+    {
+        var isRead = TryDecodeAny(bytes, out cib, out var detail);
+        error = isRead ? "" : $"the data is damaged or comes from an incompatible version of ha; compare the versions with 'ha version' (decoding error: {detail})";
+        return isRead;
+    }
 
     /// <summary>Decodes a change. Never throws.</summary>
     /// <returns>False, with the reason in <paramref name="error"/>, if the bytes are invalid or the kind of change is

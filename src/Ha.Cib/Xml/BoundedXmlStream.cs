@@ -93,7 +93,7 @@ internal sealed class BoundedXmlStream(Stream inner, int maxTagBytes, int maxAtt
         _tagBytes = _state is State.Tag or State.Value ? _tagBytes + bytes : 0;
         if (_tagBytes > maxTagBytes)
         {
-            Refuse($"a start tag is longer than {maxTagBytes} bytes");
+            Refuse($"the XML cannot be read, because a start tag is longer than {maxTagBytes} bytes (the limit); check for a missing quote or '>'");
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class BoundedXmlStream(Stream inner, int maxTagBytes, int maxAtt
                 _quote = next;
                 return State.Value;
             case (byte)'=' when ++_attributes > maxAttributes:
-                Refuse($"an element has more than {maxAttributes} attributes");
+                Refuse($"the XML cannot be read, because an element has more than {maxAttributes} attributes (the limit)");
                 break;
         }
 

@@ -171,7 +171,8 @@ internal sealed class CibScope(DiagnosticList diagnostics)
             return number;
         }
 
-        Warning("HA4018", element, $"its {attribute} '{text}' is not a whole number and is ignored");
+        Warning("HA4018", element, $"its {attribute} '{text}' is not a whole number, so the attribute is treated as unset",
+            "write a whole number");
         return null;
     }
 
@@ -206,7 +207,8 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         else
         {
             Diagnostics.Warning(
-                "HA4021", PlaceOf(element), $"{element}: an earlier <{first.Name}> element has the same id", "", related);
+                "HA4021", PlaceOf(element), $"{element}: an earlier <{first.Name}> element has the same id, so an id-ref with this id refers to the earlier element",
+                "give the element a unique id", related);
         }
     }
 }

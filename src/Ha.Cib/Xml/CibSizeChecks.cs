@@ -85,7 +85,8 @@ internal static class CibSizeChecks
                 return Refuse(diagnostics, constraint.Origin, $"constraint '{constraint.Id}'", pairs > MaxPairs
                     ? $"the resource sets are too large: their constraints expand to more than the limit of {MaxPairs} pairs of resources"
                     : $"the number of rsc-pattern constraints times the number of resources exceeds the limit of {MaxMatches}",
-                    "use groups instead of large resource sets, or put a set with a single resource (such as a Dummy) between two large sets");
+                    pairs <= MaxPairs ? "use fewer rsc-pattern constraints, for example by combining their patterns"
+                    : "use groups instead of large resource sets, or put a set with a single resource (such as a Dummy) between two large sets");
             }
         }
 

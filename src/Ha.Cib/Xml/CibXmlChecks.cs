@@ -54,7 +54,7 @@ internal static class CibXmlChecks
                 .Where(device => !known.Contains(device) && ++unknown <= Diagnostic.Limit))
             {
                 diagnostics.Warning("HA4066", PlaceOf(level.Origin),
-                    $"fencing level '{level.Id}': there is no device '{device}'", Suggestion.For(device, known));
+                    $"fencing level '{level.Id}': there is no device '{device}', so this level cannot fence a node", Suggestion.For(device, known));
             }
         }
     }

@@ -82,8 +82,8 @@ internal sealed class GeneralXmlSource : CibXmlSource, IDisposable
         var name = _reader.Name;
         IsEmpty = _reader.IsEmptyElement;
         Depth = _reader.Depth;
-        Check(_reader.Depth < MaxDepth, $"<{name}> is nested more than {MaxDepth} elements deep");
-        Check(++_elements <= MaxElements, $"the file has more than {MaxElements} elements");
+        Check(_reader.Depth < MaxDepth, $"the XML cannot be read, because <{name}> is nested more than {MaxDepth} elements deep (the limit)");
+        Check(++_elements <= MaxElements, $"the XML cannot be read, because the file has more than {MaxElements} elements (the limit)");
 
         var attributes = new KeyValuePair<string, string>[_reader.AttributeCount];
         string? id = null;

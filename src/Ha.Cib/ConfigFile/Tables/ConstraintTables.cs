@@ -42,23 +42,23 @@ internal static class ConstraintTables
         "location", "rsc_location", "Constraints that place resources on nodes or ban them from nodes",
         (id, at) => new LocationConstraint { Id = id, Origin = at },
         new ElementTable<LocationConstraint>("constraints.location.ID", "Makes a resource prefer or avoid a node")
-            .Key("rsc", new TargetForm("set rsc to the resource that the constraint applies to", "rsc-pattern"), "The id of the resource or tag",
+            .Key("rsc", new TargetForm("set rsc to the resource that the constraint applies to", "rsc-pattern"), "The id of the resource (or tag) to place",
                 one => one.Resource, (one, name) => one with { Resource = name })
             .Key("rsc-pattern", s_text, "Instead of rsc, a regular expression that matches resource ids. A leading ! inverts the match",
                 one => one.ResourcePattern, (one, pattern) => one with { ResourcePattern = pattern })
-            .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets })
-            .Key("node", new NodeForm(), "The name of the node", one => one.Node, (one, node) => one with { Node = node })
+            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to apply the constraint to several resources instead of naming single ones", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("node", new NodeForm(), "The node that the resource prefers or avoids", one => one.Node, (one, node) => one with { Node = node })
             .Key("score", s_score, "Preference for the node. Positive scores attract the resource, negative ones repel it, and -INFINITY bans it",
                 one => one.Score, (one, score) => one with { Score = score }, "0")
             .Key("role", s_role, "Apply the constraint only to this role of the resource, such as Promoted",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
-                "Whether to probe the resource on the node. 'never' is ignored if the score is 0 or more. 'exclusive' restricts the resource, and its probes, to the nodes marked 'exclusive' in its location constraints",
+                "Whether to probe the resource on the node. 'never' works only with a negative score. With 'exclusive', the resource is probed and run only on nodes for which it has such an 'exclusive' constraint",
                 one => one.ResourceDiscovery, (one, word) => one with { ResourceDiscovery = word }, "always")
             .SchemaOnly("rule", "Instead of node, a rule that gives a score to the nodes that match it", ValueKind.Object)
             .Key("rules", new RulesForm("rule", "rule"), "Instead of a single node, a list of rules, each of which gives a score to the nodes that match it",
                 one => one.Rules, (one, rules) => one with { Rules = rules })
-            .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",
+            .Key("lifetime", s_lifetime, "Rules, such as date ranges, that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
         AfterReading = NodeOrRules,
@@ -90,8 +90,8 @@ internal static class ConstraintTables
                 one => one.NodeAttribute, (one, name) => one with { NodeAttribute = name })
             .Key("influence", s_flag, "Whether the location preferences of rsc influence the placement of with-rsc (default: the value of rsc's meta attribute 'critical')",
                 one => one.Influence, (one, flag) => one with { Influence = flag })
-            .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets })
-            .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",
+            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to apply the constraint to several resources instead of naming single ones", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("lifetime", s_lifetime, "Rules, such as date ranges, that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
         SetsOverrideNames = true,
@@ -125,8 +125,8 @@ internal static class ConstraintTables
                 one => one.Symmetrical, (one, flag) => one with { Symmetrical = flag }, "true")
             .Key("require-all", s_flag, "If the 'first' resource is a clone, whether all its instances must be active before the 'then' resource starts. If false, one is enough",
                 one => one.RequireAll, (one, flag) => one with { RequireAll = flag }, "true")
-            .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets })
-            .Key("lifetime", s_lifetime, "Rules that limit when the constraint applies",
+            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to apply the constraint to several resources instead of naming single ones", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("lifetime", s_lifetime, "Rules, such as date ranges, that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
         SetsOverrideNames = true,
@@ -146,7 +146,7 @@ internal static class ConstraintTables
             .Key("loss-policy", new WordForm(["stop", "demote", "fence", "freeze"], "loss-policy"),
                 "What happens to the resource when the ticket is revoked",
                 one => one.LossPolicy, (one, policy) => one with { LossPolicy = policy }, "stop")
-            .Key("sets", s_sets, "Resource sets, instead of single resources (see constraints.KIND.ID.sets[])", one => one.Sets, (one, sets) => one with { Sets = sets }))
+            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to apply the constraint to several resources instead of naming single ones", one => one.Sets, (one, sets) => one with { Sets = sets }))
     {
         SetsOverrideNames = true,
     };

@@ -29,7 +29,7 @@ internal static class RuleTables
             .Key("attribute", new RequiredForm("set the key 'attribute' to the name of the node attribute to test"),
                 "The name of a node attribute, or a built-in one such as #uname (the node's name) or #kind",
                 one => one.Attribute, (one, name) => one with { Attribute = name ?? "" })
-            .Key("operation", new ComparisonForm(), "How the node attribute is compared with the given value, or whether it must be defined",
+            .Key("operation", new ComparisonForm(), "How the node attribute is compared with the key 'value'. 'defined' and 'not_defined' test only whether the node has the attribute",
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })
             .Key("value", s_text, "The value to compare the attribute with",
                 one => one.Value, (one, value) => one with { Value = value })
@@ -45,8 +45,28 @@ internal static class RuleTables
     [
         .. ((string[])["seconds", "minutes", "hours", "monthdays", "weekdays", "yeardays", "months", "weeks", "years",
             "weekyears", "moon"])
-            .Select(name => new PropertyDefinition(name, ValueKind.Text, "", $"Match only when the '{name}' field of the current date and time equals this number or is in this range, such as 1-5")),
+            .Select(name => new PropertyDefinition(name, ValueKind.Text, "", MeaningOfRange(name))),
     ]);
+
+    private static string MeaningOfRange(string name)
+    {
+        var field = name switch
+        {
+            "seconds" => "second (0 to 59)",
+            "minutes" => "minute (0 to 59)",
+            "hours" => "hour (0 to 23)",
+            "monthdays" => "day of the month (1 to 31)",
+            "weekdays" => "day of the week (1 is Monday, 7 is Sunday)",
+            "yeardays" => "day of the year (1 to 366)",
+            "months" => "month (1 to 12)",
+            "weeks" => "ISO week number (1 to 53)",
+            "years" => "year",
+            "weekyears" => "ISO week-numbering year",
+            _ => null,
+        };
+        return field is null ? "In Pacemaker, the phase of the moon. Accepted for compatibility; has no effect"
+            : $"Match only when the current {field} equals this number or is in this range (FIRST-LAST)";
+    }
 
     /// <summary>The keys of a duration in a date expression.</summary>
     public static SchemaSection Length { get; } = new("duration", "The length of a period that begins at the date expression's 'start'. The given keys are added up",

@@ -122,7 +122,8 @@ public static class CibImport
             if (!areNumbers)
             {
                 notes.Add("HA4102", node.Origin,
-                    $"node '{node.Name}' was given the id {nodes.Count + 1} because not all node IDs in the CIB are positive integers; in the imported file, use the node's ID from ha's nodes.conf or corosync.conf");
+                    $"node '{node.Name}' was given the id {nodes.Count + 1} because not all node IDs in the CIB are positive integers; in the imported file, replace this id with the node's ID in "
+                        + "/etc/ha/nodes.conf (ha's member list), or in corosync.conf if you use corosync");
             }
 
             nodes.Add(node with
@@ -147,7 +148,8 @@ public static class CibImport
         {
             var references = tag.References.Where(name => names.IsResource(name)).ToValueList();
             notes.AddIf(references.Count < tag.References.Count, "HA4103", tag.Origin,
-                $"tag '{tag.Id}' has members that are not among the imported resources, so it keeps only these: {string.Join(", ", references)}");
+                references.IsEmpty ? $"tag '{tag.Id}' is not imported, because its members are not among the imported resources"
+                    : $"tag '{tag.Id}' has members that are not among the imported resources, so it keeps only these: {string.Join(", ", references)}");
             if (!references.IsEmpty)
             {
                 tags.Add(tag with { References = references });
@@ -181,7 +183,9 @@ public static class CibImport
                 || (target is null && level.TargetPattern is null && level.TargetAttribute is null))
             {
                 notes.Add("HA4104", level.Origin,
-                    $"fencing level '{level.Id}' is not imported: it needs existing devices and a target (an existing node, a pattern or an attribute)");
+                    $"fencing level '{level.Id}' is not imported: " + (missing.Count == level.Devices.Count
+                        ? "none of its devices is among the imported fence devices"
+                        : "its target is not an imported node, a pattern or a node attribute"));
             }
             else if (missing.Count == 0 || !hasComplete)
             {

@@ -69,7 +69,7 @@ internal static class ImportedDevices
 
         var unknown = HostsOf(list).Where(host => NodeOf(host) is null).ToList();
         notes.AddIf(unknown.Count > 0, "HA4117", device.Origin,
-            $"these targets of fence device '{device.Id}' are not cluster nodes and were removed: {string.Join(' ', unknown)}");
+            $"these targets of fence device '{device.Id}' are not cluster nodes and were removed from its list of targets: {string.Join(' ', unknown)}");
         return device with
         {
             Parameters = device.Parameters.Select(set => set with
@@ -91,7 +91,7 @@ internal static class ImportedDevices
 
         if (!s_instead.TryGetValue(type[Glue.Length..], out var agent))
         {
-            notes.Add("HA4126", device.Origin, $"'{device.Id}': the agent {type} is not supported; replace it with a fence_* agent");
+            notes.Add("HA4126", device.Origin, $"'{device.Id}': the agent {type} is not supported, so this device cannot fence; in the imported file, replace it with a fence_* agent");
             return device;
         }
 
@@ -99,7 +99,7 @@ internal static class ImportedDevices
         {
             notes.Add(
                 "HA4126", device.Origin,
-                $"'{device.Id}': the agent {type} is not supported; use agent = {agent}, with that agent's parameters");
+                $"'{device.Id}': the agent {type} is not supported, so this device cannot fence; in the imported file, use agent = {agent}, with that agent's parameters");
             return device;
         }
 

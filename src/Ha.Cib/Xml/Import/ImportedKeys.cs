@@ -43,8 +43,8 @@ internal static class ImportedKeys
 
         notes.Add(
             "HA4125", device.Origin,
-            $"'{device.Id}': the reservation keys in target-map were computed from the cluster's name and its nodes, as fence_scsi does",
-            "before you apply the file, compare each node's key with /run/cluster.key on that node");
+            $"'{device.Id}': the nodes' SCSI reservation keys in this device's target-map were computed from the cluster's name and its nodes, as fence_scsi does. Fencing relies on these being the keys in use",
+            "before you apply the file, compare each node's key with /run/cluster.key on that node, and correct target-map if they differ");
         var sets = device.Parameters
             .Select(set => set with { Values = set.Values.Where(pair => pair.Name != HostMapName).ToValueList() })
             .ToValueList();

@@ -30,7 +30,8 @@ internal static class ImportedResources
         var isAsBefore = ordered.Where(one => one is not Primitive { IsFencingDevice: true })
             .Select(one => one.Id).SequenceEqual(resources.Select(one => one.Id));
         notes.AddIf(!isAsBefore, "HA4110", resources.Count > 0 ? resources[0].Origin : Origin.None,
-            "the resources were reordered in the imported file (primitives, then groups, then clones), which can change the placement of resources with equal priority");
+            "the resources were reordered in the imported file (primitives, then groups, then clones), which can change the placement of resources with "
+                + "equal priority; set the meta attribute 'priority' where the order matters");
         var used = ordered.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(primitive => primitive.TemplateId)
             .ToHashSet(StringComparer.Ordinal);
         return new ResourcesAndTemplates(
@@ -127,16 +128,17 @@ internal static class ImportedResources
         foreach (var device in members.Where(member => member.IsFencingDevice))
         {
             notes.Add("HA4113", device.Origin,
-                $"fence device '{device.Id}' was moved out of '{owner.Id}' into the fencing section of the imported file");
+                $"fence device '{device.Id}' was moved out of '{owner.Id}' into the fencing section of the imported file, because a fence device cannot be in a group or clone");
         }
     }
 
     private static void NoteDroppedSettings(Resource collective, ImportNotes notes)
     {
+        var (kind, inside) = collective is Group ? ("group", "its members") : ("clone", "the cloned resource");
         notes.AddIf(!collective.Parameters.IsEmpty, "HA4114", collective.Origin,
-            $"the parameters of '{collective.Id}' are not imported; set them on its members");
+            $"the parameters of '{collective.Id}' are not imported, because a {kind} cannot have its own parameters; set them on {inside}");
         notes.AddIf(!collective.Utilization.IsEmpty, "HA4114", collective.Origin,
-            $"the utilization of '{collective.Id}' is not imported; set it on its members");
+            $"the utilization of '{collective.Id}' is not imported, because a {kind} cannot have its own utilization; set it on {inside}");
     }
 
     private static ValueList<AttributeSet> MetaOf(Resource resource, ImportNotes notes)

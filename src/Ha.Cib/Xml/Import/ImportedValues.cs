@@ -112,7 +112,7 @@ internal static class ImportedValues
         else
         {
             notes.Add("HA4107", pair.Origin,
-                $"{owner}: '{pair.Name} = {pair.Value}' is not imported because the value is invalid");
+                $"{owner}: '{pair.Name} = {pair.Value}' is not imported because the value is invalid; see /usr/share/doc/ha/hocon/reference.conf for the valid values");
         }
     }
 

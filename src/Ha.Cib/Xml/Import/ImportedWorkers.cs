@@ -36,7 +36,7 @@ internal static class ImportedWorkers
             notes.Add(
                 "HA4128", connection.Origin,
                 $"the remote node '{name}' is imported as a non-voting cluster member (votes = 0), and its connection resource is not imported. Rules that test #kind now treat this node as a cluster node",
-                $"install ha on {name} in place of pacemaker-remote, and add the host to corosync.conf with 'quorum_votes: 0', or run 'ha node add {name}={address} --votes 0'");
+                $"install ha on {name} in place of pacemaker-remote, then run 'ha node add {name}={address} --votes 0' (if you use corosync, add the host to corosync.conf with 'quorum_votes: 0' instead)");
         }
 
         return imported with { Nodes = nodes.ToValueList() };
@@ -52,7 +52,7 @@ internal static class ImportedWorkers
         {
             notes.Add(
                 "HA4104", level.Origin,
-                $"fencing level '{level.Id}' no longer notifies OpenStack, because its fence_compute device is not imported");
+                $"fencing level '{level.Id}' no longer notifies OpenStack, because its fence_compute device is not imported. Instances of a fenced compute node are therefore not evacuated automatically");
         }
 
         return imported with
