@@ -71,7 +71,7 @@ internal static class AlertReader
             {
                 parameters!.Diagnostics.PrivateError(
                     "HA2104", parameters.PlaceOf(name), $"{parameters.Join(name)} is a secret in plain text",
-                    $"store the value in the cluster with 'ha secret set NAME', and write {name} = \"secret://NAME\" to refer to it");
+                    $"store the value with 'ha secret set NAME', and write {name} = \"secret://NAME\" to refer to it");
             }
         }
     }

@@ -119,7 +119,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
         if (body.Get(name) is null or HoconScalar)
         {
-            Diagnostics.Error("HA2003", body.At, $"{path} has no {name}", what);
+            Diagnostics.Error("HA2003", body.At, $"{path} has no '{name}' setting", what);
         }
 
         return "";

@@ -32,7 +32,7 @@ public static class SecretChecks
             {
                 parameters!.Diagnostics.PrivateWarning(
                     "HA2104", item.At, $"{parameters.Join(item.Name)} is a secret in plain text",
-                    $"store the value in the cluster with 'ha secret set NAME', and write {item.Name} = \"secret://NAME\" to refer to it");
+                    $"store the value with 'ha secret set NAME', and write {item.Name} = \"secret://NAME\" to refer to it");
             }
         }
     }

@@ -99,7 +99,7 @@ internal sealed class ConstraintKind<T>(
             var name = target.Key.Name;
             if (!IsNamed(one, target) && !HasSets(one))
             {
-                body.Diagnostics.Error("HA2003", body.Place, $"{body.Path} has no {name}", target.Form.Fix);
+                body.Diagnostics.Error("HA2003", body.Place, $"{body.Path} has no '{name}' setting", target.Form.Fix);
             }
             else if (IsNamed(one, target) && HasSets(one))
             {
