@@ -35,7 +35,7 @@ internal static class AdoptionFindings
         ServerDialect dialect, IReadOnlyList<string> configured, IReadOnlyList<string> running)
     {
         var isConfigured = dialect.RunsEvents(configured);
-        var names = running.Count == 0 ? "scheduled events" : $"the events {SafeText.Of(string.Join(", ", running))}";
+        var names = running.Count == 0 ? "scheduled SQL events" : $"the scheduled SQL events {SafeText.Of(string.Join(", ", running))}";
         if (running.Count > 0 && !isConfigured)
         {
             yield return new HostFinding(

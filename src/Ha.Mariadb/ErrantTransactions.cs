@@ -44,7 +44,7 @@ internal sealed class ErrantTransactions(MariadbServer server)
             return new Divergence($"the replica has errant transactions, which no primary wrote (GTIDs {errant})") { HasOwnWrites = true };
         }
 
-        Drifts = [new SettingDrift(DriftName, "the replica's binlog has local statements that were run on the replica and not on the primary; they change no data (for example, FLUSH)", true)];
+        Drifts = [new SettingDrift(DriftName, "the replica's binlog has statements that were not run on the primary. They change no data (for example, FLUSH), so no action is needed", true)];
         return null;
     }
 

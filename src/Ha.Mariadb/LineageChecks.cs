@@ -57,6 +57,7 @@ public static class LineageChecks
             : cluster.Accepted is not null ? allowed with { IsLossAccepted = true, Unchecked = [node] }
             : new PromotionAnswer.No(
                 $"{node} has transactions that {cluster.Self} lacks (GTIDs {lacking.Text})",
-                $"Start {record.Primary}, the last primary. To allow a promotion without those transactions and accept the possible data loss, run '{cluster.AcceptLossCommand}'");
+                $"Bring {record.Primary}, the last primary, back online so that it can be promoted instead. "
+                + $"To allow a promotion without those transactions and accept the possible data loss, run '{cluster.AcceptLossCommand}'");
     }
 }

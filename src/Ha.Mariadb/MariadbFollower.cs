@@ -168,7 +168,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         var error = await server.StopApplying(cancel);
         if (error.Length > 0 || await server.QueryStatus(cancel) is not { } status || !Errant.IsHarmless(status))
         {
-            return error.Length > 0 ? error : "the replica's errant transactions were not removed, because a final check could not confirm that they change no data";
+            return error.Length > 0 ? error : "the cluster left the errant transactions in the replica's binlog, because it could no longer confirm that they change no data. It will check them again";
         }
 
         // The next errant transaction can get the same GTID, so the result of the examination must not outlive these.
@@ -262,7 +262,7 @@ internal sealed class MariadbFollower(MariadbServer server)
             + $"set global {sql.SemiSyncReplica} = {(mayAcknowledge ? 1 : 0)}; {server.StartSql(sql)}", cancel);
         if (Error.Length == 0)
         {
-            server.Log($"replicating from {record.Primary}{(mayAcknowledge ? "" : ", but not yet as a semi-synchronous replica")}");
+            server.Log($"replicating from {record.Primary}{(mayAcknowledge ? "" : ", asynchronously until the cluster makes this node a semi-synchronous replica")}");
             (_followed, _healthyAt) = (record.PromotionId, server.Time.GetTimestamp());
         }
     }

@@ -96,9 +96,9 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         [
             await SetWaiting(view, status, cancel),
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
-            lineageError.Length > 0 ? $"replicas cannot connect, because the resource agent could not send the primary's GTID history to the other nodes: {lineageError}" : "",
+            lineageError.Length > 0 ? $"replicas wait to connect until they can compare their GTIDs with the primary's, which could not be sent to their nodes. The cluster will retry. Cause: {lineageError}" : "",
             wasHolding ? "the primary refuses writes until a replica has a copy of its data. Wait for the running copy to finish"
-                : status.IsReadOnly ? "the primary was made read-only outside the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
+                : status.IsReadOnly ? "the primary was made read-only, but not by the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
@@ -146,7 +146,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
                     server.Log($"the primary now has these synchronous replicas: {PromotionChecks.Names(commit.Record.SyncStandbys)}");
                 }
 
-                return error.Length > 0 ? $"the list of replicas that acknowledge commits (the synchronous replicas) could not be recorded in the CIB: {error}" : "";
+                return error.Length > 0 ? $"the new list of synchronous replicas could not be recorded in the CIB. The cluster will retry. Cause: {error}" : "";
             case SyncStandbyStep.NewPoint point:
                 await PublishPoint(record, point.Number, cancel);
                 return "";

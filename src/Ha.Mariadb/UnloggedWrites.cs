@@ -28,7 +28,7 @@ internal static class UnloggedWrites
         var identity = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
         server.DataDirectory.Write(marker with { Identity = identity });
         var text = "the server was started outside the cluster without a binary log, and has changes that no replica can get. "
-            + $"To keep these changes, stop the server and run 'ha db adopt {server.Facts.Resource} {record.Primary}', which makes that node the primary with its current data";
+            + $"To keep these changes, stop the server and run 'ha db adopt {server.Facts.Resource} {record.Primary}', which makes {record.Primary} the primary with its current data";
         server.Log(text);
         _ = server.Facts.PublishEvent(text, CancellationToken.None);
         return true;

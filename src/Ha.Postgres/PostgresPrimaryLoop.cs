@@ -149,7 +149,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         {
             case SyncStep.Commit commit:
                 var error = await facts.CommitRecord(record, commit.Record, cancel);
-                return error.Length > 0 ? $"the list of synchronous standbys could not be recorded in the CIB: {error}" : "";
+                return error.Length > 0 ? $"the new list of synchronous standbys could not be recorded in the CIB. The cluster will retry. Cause: {error}" : "";
             case SyncStep.Apply obey:
                 server.Log(obey.List.Text.Length > 0 ? $"commits now wait for {obey.List.Text} (the new value of synchronous_standby_names)" : "commits no longer wait for a standby");
                 server.Configure(("synchronous_standby_names", obey.List.Text));

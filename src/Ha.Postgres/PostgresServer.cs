@@ -153,7 +153,7 @@ internal sealed class PostgresServer : DatabaseServer
             + "then pg_terminate_backend(client.pid) end";
         if (await Session(cancel) is { } session && await session.QueryText(sql, cancel) is { Length: > 0 } ended)
         {
-            Log($"terminated the sessions with the PIDs {ended} to unblock WAL replay");
+            Log($"terminated the sessions with the PIDs {ended} to unblock WAL replay, which was waiting for their locks or open transactions");
         }
     }
 

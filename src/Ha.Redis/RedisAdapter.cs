@@ -328,7 +328,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
 
     private Divergence? FindDivergence(RedisStatus status) => server.Files.Marker?.Run == RedisMarker.Written
         ? new Divergence("replica-read-only was set to no or REPLICAOF was run by hand, so the data of this replica may have changed") { HasOwnWrites = true }
-        : _follower.MustKeepData(status) ? new Divergence("a full resync from the primary will replace this replica's data") { IsRoutine = true } : null;
+        : _follower.MustKeepData(status) ? new Divergence("this replica may have data that the primary lacks") { IsRoutine = true } : null;
 
     private List<(string Name, string Value)> Required(bool isPrimary) =>
     [
