@@ -20,7 +20,7 @@ internal static class BalancerCommands
     private static Command Drain(string verb, string description, string? value)
     {
         var (balancer, server) = (Arguments.Name("balancer", "The load balancer"),
-            Arguments.Name("server", "The backend server's name, or a node name if the balancer's backends are the cluster nodes that run a resource"));
+            Arguments.Name("server", "The backend server's name. If the backends are cluster nodes, use the node name"));
         var flags = new ChangeFlags();
         var command = new Command(verb, description) { balancer, server };
         flags.AddTo(command);

@@ -42,11 +42,11 @@ internal static class DatabaseCommands
         database.Cib.Status.Find(node) is not { IsMember: true } ? $"{node} is not online."
         : request == DatabaseNames.PurgeRequest ? null
         : MaintenanceRules.IsUnmanaged(database.Cib, database.Id, node) ? Paused(database, node)
-        : database.Primary is not { } primary ? $"{database.Id} has no primary to copy from, and the data on {node} may still be needed. Run 'ha why {database.Id}' for details."
+        : database.Primary is not { } primary ? $"{database.Id} has no primary to copy from. The server on {node} is not rebuilt, because it may have the most recent data. Run 'ha why {database.Id}' for details."
         : primary == node ? $"{node} is the primary of {database.Id}, and this command works only on a replica. Run 'ha move {database.CloneId}' to switch over first."
         : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
         : request == DatabaseNames.RecloneRequest && database.HasFailedOn(node) ? null
-        : $"{database.Id} is not running on {node}. Run 'ha why {database.Id}' for details.";
+        : $"{database.Id} is not running on {node}, and this command needs a running replica there. Run 'ha why {database.Id}' for details.";
 
     /// <summary>Returns the refusal for a node on which the agent changes nothing.</summary>
     public static string Paused(DatabaseView database, string node) =>
@@ -81,7 +81,7 @@ internal static class DatabaseCommands
             var isPurge = request == DatabaseNames.PurgeRequest;
             if (isPurge && database.Published(node, DatabaseNames.Request) == DatabaseNames.RecloneRequest)
             {
-                call.Note($"The replica on {node} is about to be rebuilt ('ha db reclone'), which keeps a copy of its current data. To delete that copy too, run 'ha db purge' again after the rebuild.");
+                call.Note($"This purges only data from earlier rebuilds. A pending 'ha db reclone' will keep a copy of the current data on {node}. To delete that copy, run 'ha db purge' again after the rebuild.");
             }
 
             // A replica whose server does not start is banned from its node. The agent can re-clone it only after a
@@ -130,7 +130,7 @@ internal static class DatabaseCommands
             {
                 return call.Fail(ExitCode.Refused, database.Primary is { } primary
                     ? $"{database.Id} has a primary on {primary}. This command is only for a database without a primary. To replace the primary's data, for example with a backup, run 'ha stop {database.CloneId}' first."
-                    : $"{database.Id} has never had a primary. Run 'ha db adopt {database.Id} NODE' instead, which promotes NODE with the data that it has now.");
+                    : $"{database.Id} has never had a primary, so you must choose the first one. Run 'ha db adopt {database.Id} NODE' instead, which promotes the server on NODE with the data that it has now.");
             }
 
             // Refused promotions may have banned the candidates, so their failures are cleared as well.

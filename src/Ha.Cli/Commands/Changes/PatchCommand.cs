@@ -64,7 +64,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var obstacle = Held is { } held ? $"an earlier 'ha node patch' is still running or has failed on {held.Node}" : WhyNotReady(reboots);
         return Done(
             (obstacle is null ? "" : $"'ha node patch' cannot begin now, because {obstacle}. ")
-                + $"Would drain {Self}, run the given command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
+                + $"{(obstacle is null ? "Would" : "Once that is resolved, it would")} drain {Self}, run the given command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
             isChanged: false);
     }
 
@@ -90,7 +90,9 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (Held is not { } held || isDryRun)
         {
-            return Done($"{(Held is null ? "No node holds the 'ha node patch' lock." : $"Would release the lock of {Held.Node}, so that other nodes can run 'ha node patch'.")} Nothing was changed.", isChanged: false);
+            return Done(
+                $"{(Held is null ? "No node holds the 'ha node patch' lock." : $"Would release the cluster-wide patch lock that {Held.Node} holds, so that other nodes can run 'ha node patch'.")} Nothing was changed.",
+                isChanged: false);
         }
 
         if (!await Commit(PatchLock.Replace(_cib, null, $"released the 'ha node patch' lock of {held.Node}")))
@@ -253,7 +255,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the command given to 'ha node patch' on {Self}") : null)
-            ? null : "'ha node patch' could not record its progress: the cluster did not accept the update, or the cluster-wide patch lock was released in the meantime";
+            ? null : "only the last step, the reboot or undrain, was not done. The time limit (--within) was exceeded, someone ran 'ha node patch --unlock', or the cluster did not accept the request";
     }
 
     private async Task<int> WaitForRelease()

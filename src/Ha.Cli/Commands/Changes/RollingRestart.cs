@@ -62,7 +62,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
         if (replicas.TrueForAll(node => database.WhyNotPromotable(node) is not null))
         {
             return _call.Fail(
-                ExitCode.Refused, $"A rolling restart needs a switchover, but {string.Join(", and ", replicas.Select(database.WhyNotPromotable))}.");
+                ExitCode.Refused, $"A rolling restart needs a switchover, but {string.Join(", and ", replicas.Select(database.WhyNotPromotable))}. Nothing was restarted. Run 'ha why {database.Id}' for details.");
         }
 
         if (replicas is [var only])
@@ -101,7 +101,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
             _call.Note(pending.Count == 0 ? "The rolling restart is complete."
                 : $"All servers were restarted, but a restart is still pending on {string.Join(", ", pending.Select(server => server.Node))} "
                     + $"({pending[0].RestartPending}). This can happen after you lower max_connections or a similar limit, "
-                + "because a PostgreSQL standby needs at least its primary's value. See /usr/share/doc/ha/docs/postgresql.md.");
+                + "because a PostgreSQL standby needs at least its primary's value. To lower such a limit, follow the steps in /usr/share/doc/ha/docs/postgresql.md.");
         }
 
         return code;

@@ -86,7 +86,7 @@ internal static class ConfigCommands
         var target = output ?? "the result";
         call.Note(reply.Problems.Length > 0
             ? string.Create(CultureInfo.InvariantCulture,
-                $"Converted {path}. Before you apply {target}, fix the errors listed above ({reply.Problems.Length} in total).")
+                $"Converted {path}. Before you apply {target}, edit it to fix the errors listed above ({reply.Problems.Length} in total).")
             : reply.Notes.Length > 0
                 ? string.Create(CultureInfo.InvariantCulture,
                     $"Converted {path}. Read the messages above ({reply.Notes.Length} in total), then run 'ha check {output ?? "FILE"}'.")

@@ -13,7 +13,7 @@ internal static class KeepalivedCommand
     public static Command Import()
     {
         var file = new Argument<string>("file") { Description = "The keepalived.conf to convert" };
-        var name = Arguments.NameOption("--name", "The name of the host that keepalived.conf comes from, for use in the converted file (default: this host's name)");
+        var name = Arguments.NameOption("--name", "The name of the host that keepalived.conf comes from. The converted file lists that host's VRRP settings under this name (default: this host's name)");
         var output = new Option<string?>("--out") { Description = "Write the result to this file, readable only by its owner" };
         var force = new Option<bool>("--force") { Description = "Overwrite the --out file if it exists" };
         var configId = new Option<string?>("--config-id", "-i")

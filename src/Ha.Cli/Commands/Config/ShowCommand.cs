@@ -48,7 +48,8 @@ internal static class ShowCommand
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {
-            call.Note("Warning: This file is not the whole configuration. The rest came from conf.d, included files, environment variables or cibadmin. Run 'ha config export --as conf' to see all of it.");
+            call.Note("Warning: The output is only the applied file, not the whole configuration. Other settings were made in conf.d, included files or environment variables, or with cibadmin. "
+                + "Run 'ha config export --as conf' to see all settings.");
         }
 
         if (output is not null)

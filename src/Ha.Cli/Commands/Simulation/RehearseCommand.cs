@@ -42,11 +42,12 @@ internal static class RehearseCommand
         "--operation-time", "Assume that starting or stopping a resource normally takes at most this long (default: 2s)");
 
     private static readonly Option<string> s_detection = Arguments.DurationOption(
-        "--detection-time", "Assume that a failed node is detected after this long (default: the running cluster's detection time if FILE lists that cluster's nodes, otherwise corosync's token plus consensus timeout)");
+        "--detection-time", "Assume that a failed node is detected after this long (default: as in the running cluster if FILE describes it, otherwise the sum of corosync's token and consensus timeouts)");
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Replay one simulation run and show its timeline. Use a seed number that 'ha rehearse' printed, and name the same FILE. Without FILE, a run of HaCluster's own test suite is replayed",
+        Description = "Replay one simulation run and show its timeline. Use a seed number that 'ha rehearse' printed, and name the same FILE, even if it is the default. "
+            + "Without FILE, a built-in test cluster is simulated instead of yours, which is useful only to HaCluster developers",
     };
 
     private static readonly Option<int> s_lines = new("--lines")
@@ -70,7 +71,7 @@ internal static class RehearseCommand
 
     public static void AddTo(RootCommand root)
     {
-        var command = new Command("rehearse", "Simulate failures against a configuration, and report the outages")
+        var command = new Command("rehearse", "Simulate failures against a configuration, and report the outages. The running cluster is not affected")
         {
             s_file, s_runs, s_faults, s_operation, s_detection, s_seed, s_lines, s_html, s_exitCode, s_allow,
         };
