@@ -43,7 +43,8 @@ public sealed record PostgresSettings
             new AgentParameter
             {
                 Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
-                ShortDescription = "How to repair data that has diverged from the primary: 'clone' runs pg_rewind and, if that fails, copies the whole database again, 'rewind' only runs pg_rewind, 'none' does nothing",
+                ShortDescription = "How to repair a standby or former primary whose data has diverged from the primary's: 'clone' runs pg_rewind and, if that fails, "
+                    + "copies the whole database again, 'rewind' only runs pg_rewind, 'none' waits until you run 'ha db reclone'",
             },
             new AgentParameter
             {

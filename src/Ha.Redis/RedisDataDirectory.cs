@@ -118,7 +118,8 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     /// <summary>Returns a warning if the ACL file has the users with which replicas connect, otherwise empty.</summary>
     public string SavedReplicaUsers(RedisConfig config) => config.Value("aclfile") is { Length: > 0 } file
         && Read(file).Split('\n').Any(line => line.StartsWith($"user {RedisServer.UserOf("")}", StringComparison.Ordinal))
-            ? SafeText.Of($"ACL SAVE has saved the cluster's replication users in the ACL file. If this server is started by hand, replicas could log in to it and have their data overwritten. "
+            ? SafeText.Of($"ACL SAVE has saved the cluster's replication users in the ACL file. If this server is started by hand, "
+            + "replicas could log in to it and replace their data with this server's outdated copy. "
             + $"In {file}, remove the lines that begin with 'user ha-'")
             : "";
 

@@ -15,8 +15,8 @@ internal static class RedisFileChecks
             if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
-                    "HA2170", alone.Origin, $"'{primitive.Id}': while no replica is connected, writes exist only on the primary, and a former primary whose host "
-                    + "was frozen (such as a paused VM) may accept writes when it resumes", "set when_alone = wait, or accept that risk and keep fencing enabled", diagnostics);
+                    "HA2170", alone.Origin, $"'{primitive.Id}': with when_alone = go-on, a failover can lose the writes that the primary accepted while no replica was connected. Also, a former primary whose host "
+                    + "was frozen (such as a paused VM) may accept writes when it resumes, and those are lost too", "set when_alone = wait, or accept that risk and keep fencing enabled", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("accept_loss") is not { Value: "true" })

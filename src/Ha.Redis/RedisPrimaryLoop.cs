@@ -98,7 +98,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length > 0)
                 {
-                    return $"the cluster's list of replicas that may be promoted in a failover could not be recorded in the CIB: {error}";
+                    return $"the cluster's list of replicas that may be promoted in a failover could not be recorded in the CIB, so the previous list applies until an automatic retry succeeds: {error}";
                 }
 
                 var listed = commit.Record.SyncStandbys.Where(node => node != self).ToList();

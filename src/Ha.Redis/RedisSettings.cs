@@ -41,7 +41,8 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "If set to any duration, a replica that is disconnected from the primary fails the HTTP health check /replica, which load balancers use. The length of the duration makes no difference",
+                ShortDescription = "If set, a replica that is disconnected from the primary fails the HTTP health check /replica, which load balancers use. "
+                    + "The agent does not measure the lag of Redis replicas, so every duration has the same effect",
             },
         ],
         Actions =

@@ -11,7 +11,7 @@ internal static class DataPlans
     /// <param name="contents">What the directory has, such as "the databases shop, blog".</param>
     public static string Filled(string directory, string contents) =>
         $"{directory} has {contents}. No action is needed if the other nodes have no data or have replicas of the same database: the cluster promotes the node with the newest "
-        + $"data. Otherwise the data in this directory stays untouched until you run 'ha db adopt' to make this node the primary, or 'ha db reclone' to replace the data with a copy of the primary's";
+        + $"data. In any other case, this node's data stays untouched until you run 'ha db adopt' to make this node the primary, or 'ha db reclone' to replace the data with a copy of the primary's";
 
     /// <summary>Describes a directory with the data of a replica.</summary>
     public static string Replica(string directory, string source) =>

@@ -124,7 +124,7 @@ internal sealed partial class DatabaseInstance
         {
             _isRoleAssumed = found != ServerRole.Primary;
             observed = !_isRoleAssumed ? observed
-                : observed with { Failure = "this node was the most recent primary, but its database server was restarted as a replica, and has not been promoted again" };
+                : observed with { Failure = "the cluster treated this node's unresponsive database server as the primary, which was its last known role. The server now responds, but is not running as the primary" };
         }
 
         if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)

@@ -149,7 +149,7 @@ public static class DatabaseMachine
     {
         if (server is { Phase: ServerPhase.Up, IsWritable: true })
         {
-            return new DatabaseDecision(DatabaseAction.Seal, "the server accepts writes although it was not promoted");
+            return new DatabaseDecision(DatabaseAction.Seal, "the server accepts writes although the cluster did not promote it, so the cluster is stopping further writes to it");
         }
 
         if (server is { Phase: ServerPhase.Down, DiskWarning: "", Divergence: null } && state.WasUp)
@@ -222,7 +222,7 @@ public static class DatabaseMachine
         }
 
         return !isKnown && server.Divergence is null ? null : Hold(
-            "this node may have acknowledged transactions that the new primary lacks, because the two nodes' data was not compared before the promotion",
+            "this node's data may contain committed transactions that the new primary lacks, because the two nodes' data was not compared before the promotion",
             cluster);
     }
 

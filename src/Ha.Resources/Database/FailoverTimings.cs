@@ -50,7 +50,7 @@ internal sealed class FailoverTimings(
             return;
         }
 
-        var end = now > before ? $"first commit {Ms(promoted, time.GetTimestamp())} later" : "no client has committed a write yet";
+        var end = now > before ? $"and clients made their first commit {Ms(promoted, time.GetTimestamp())} later" : "no client has committed a write yet";
         await facts.PublishEvent($"{text}, {end}", CancellationToken.None);
     }
 

@@ -70,7 +70,7 @@ public static class PromotionChecks
         {
             return chosen == cluster.Self
                 ? AcceptLoss($"the administrator chose the data of {chosen} for the new primary", Others(cluster))
-                : new PromotionAnswer.No($"the administrator chose the data of {chosen} for the new primary", $"Make sure that the resource runs on {chosen}, so that {chosen} can be promoted");
+                : new PromotionAnswer.No($"an administrator chose {chosen} as the new primary with 'ha db adopt'", $"Make sure that the resource runs on {chosen}, so that {chosen} can be promoted");
         }
 
         if (cluster.NeverPromotes)
@@ -202,7 +202,7 @@ public static class PromotionChecks
         return awaited.Count > 0
             ? new PromotionAnswer.No($"{Names(awaited)} may have newer data than {own.Node}", $"Start the resource on {Names(awaited)}. {orAccept}")
             : new PromotionAnswer.Yes(own.Trust == DataTrust.Partial
-                ? "all database servers have restarted, and this node was the last primary. Writes from the last second before the restart may be lost"
+                ? "all database servers have restarted and lost the data in memory, so the last primary, this node, continues with the data on its disk. Writes from the last second before the restart may be lost"
                 : "this node was the last primary, and no standby that reported its replication position has newer data")
             {
                 Unchecked = Others(cluster).Where(node => !HasReported(cluster, node)).ToValueList(),
@@ -254,7 +254,7 @@ public static class PromotionChecks
                 .Where(node => !voters.Exists(report => report.Node == node)).ToList();
             var advice = missing.TrueForAll(cluster.Members.Contains)
                 ? $"On at least one of the nodes {Names(missing)}, make sure that the database server runs and still has its data, and that the resource is not in maintenance mode"
-                : $"Start at least one of the nodes {Names(missing)}";
+                : $"Start {string.Join(" or ", missing)}";
             return new PromotionAnswer.No(
                 $"an acknowledged transaction may exist only on {Names(missing)}", $"{advice}. {orAccept}");
         }
@@ -283,10 +283,10 @@ public static class PromotionChecks
             : own.Lsn >= record.Reached.Lsn ? 0 : record.Reached.Lsn - own.Lsn;
         return behind <= bound
             ? new PromotionAnswer.Yes(
-                $"commits did not wait for a standby. The changes that the last primary {record.Primary} wrote after replication position "
+                $"commits did not wait for a standby, but the possible loss is within the resource parameter max_loss. The changes that the last primary {record.Primary} wrote after replication position "
                 + $"{(own > record.Reached ? own : record.Reached)} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
-                $"{view.Own.Node} lacks at least {behind} bytes that {record.Primary} had, more than the resource parameter max_loss allows a failover to lose ({bound} bytes)",
+                $"{view.Own.Node} lacks at least {behind} bytes of the changes that the last primary {record.Primary} wrote, more than the resource parameter max_loss allows a failover to lose ({bound} bytes)",
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
     }
 

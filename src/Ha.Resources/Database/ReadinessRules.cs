@@ -64,8 +64,8 @@ public static class ReadinessRules
             && (server.NeedsFirstCopy || server.Divergence is not null || state.IsRecloning
                 || decision.Action == DatabaseAction.Hold || DatabaseMachine.IsForeign(cluster.Record, server)))
         {
-            obstacle = $"{cluster.Self} cannot be promoted with its current data. If no node can be promoted, choose the node with the most complete data, or restore a backup. "
-                + $"Then run '{cluster.AdoptCommand}' to make that node the primary";
+            obstacle = $"{cluster.Self} cannot be promoted, because its data is missing, is being replaced, or may differ from the last primary's. If no node can be promoted, "
+                + $"choose the node with the most complete data, or restore a backup. Then run '{cluster.AdoptCommand}' to make that node the primary";
         }
 
         var problem = decision.Problem.Length > 0 ? decision.Problem : ReplicaProblem(policy, cluster, server, backlog);

@@ -77,7 +77,7 @@ public static class RepairRules
         if (failures.Count >= MaxAttempts
             || (failures.Count > 1 && failures.SkipLast(1).Any(earlier => IsSame(earlier, failures[^1]))))
         {
-            return DatabaseMachine.Hold($"copying the data from the primary failed repeatedly ({failures[^1]})", cluster)
+            return DatabaseMachine.Hold($"copying the data from the primary failed repeatedly ({failures[^1]}), so the agent has stopped trying. Correct the cause before you copy the data again", cluster)
                 with { DropsRequest = state.IsRecloning };
         }
 

@@ -121,7 +121,7 @@ internal sealed class DbusConnection : IDisposable
         }
         catch (OperationCanceledException)
         {
-            return new DbusReply.Lost($"the D-Bus call {member} timed out while ha waited for systemd");
+            return new DbusReply.Lost($"systemd did not reply in time to the D-Bus call {member}");
         }
     }
 
