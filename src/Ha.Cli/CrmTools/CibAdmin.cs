@@ -166,7 +166,7 @@ internal static class CibAdmin
         {
             return new ToolOutcome.Fail(
                 ExitCode.Refused,
-                "cibadmin cannot change attribute sets whose ID starts with 'live-', which hold the values set by commands such as 'ha stop'. Change them with 'crm_resource --meta' or crm_attribute.");
+                "Attribute sets whose ID starts with 'live-' are read-only in cibadmin. They hold values set by commands such as 'ha stop'. Change these values with 'crm_resource --meta' or crm_attribute.");
         }
 
         if (s_readOnlySections.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed

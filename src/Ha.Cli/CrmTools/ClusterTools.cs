@@ -149,7 +149,7 @@ internal static class ClusterTools
     /// <summary>Implements crm_mon with one-shot XML output, the only mode that agents use.</summary>
     public static ToolOutcome Monitor(ToolOptions options, ToolContext context) => options.Has("daemonize")
         ? new ToolOutcome.Fail(
-            ExitCode.Unknown, "Background mode is not supported, and ClusterMon is not needed. Use 'ha status --json' instead.")
+            ExitCode.Unknown, "--daemonize is not supported, so ClusterMon resources do not work. To read the cluster status from a script, use 'ha status --json'.")
         : options.Has("as-xml") || options["output-as"] == "xml"
             ? new ToolOutcome.Print(MonitorXml.Of(context, options.Has("as-xml")))
             : new ToolOutcome.Fail(ExitCode.Unknown, "Only XML output is supported. Use 'crm_mon -1 --output-as=xml' in scripts, or 'ha status' for text.");

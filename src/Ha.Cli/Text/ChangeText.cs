@@ -14,7 +14,7 @@ internal static class ChangeText
     public static string Of(Configuration before, CibChange change, long revision) => Sentence(before, change, revision)
         + (BooleanText.IsTrue(before.Property("maintenance-mode")) && change is CibChange.RequestMove
             or CibChange.SetMeta { Name: "target-role" } or CibChange.SetAttribute { Name: "standby" }
-            ? " The cluster is in maintenance mode, so nothing is started, stopped or moved now." : "");
+            ? " However, the cluster is in maintenance mode, so nothing is started, stopped or moved until maintenance mode ends." : "");
 
     private static string Sentence(Configuration before, CibChange change, long revision) => change switch
     {

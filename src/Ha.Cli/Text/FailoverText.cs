@@ -55,11 +55,11 @@ internal static class FailoverText
         Line($"reads      {reply.Reads}, of which {reply.BackwardReads} missed rows that an earlier read had returned");
         if (reply.EarlyReads > 0)
         {
-            Line($"           {reply.EarlyReads} reads missed rows that were visible earlier, but were never acknowledged and were lost in a failover.");
+            Line($"           {reply.EarlyReads} reads missed rows that were briefly visible and then lost in a failover. The database had never acknowledged the writes of these rows.");
             Line($"           This is not an error. It is expected with Redis, or if PostgreSQL's postmaster is killed.");
         }
 
-        Line($"longest write outage: {reply.LongestGapMs:0} ms for one client (starting {reply.GapBeganMs / 1000:0.000} s into the test), {reply.LongestSilenceMs:0} ms for all clients at once");
+        Line($"longest write outage: {reply.LongestGapMs:0} ms for the worst-affected client (starting {reply.GapBeganMs / 1000:0.000} s into the test), {reply.LongestSilenceMs:0} ms during which no client could write");
         Line($"timelines  {string.Join(" → ", reply.Timelines)} (a new number means a new primary)");
         foreach (var error in reply.Errors.Take(MaxNamed))
         {

@@ -20,7 +20,7 @@ internal static class FenceText
         {
             text.Append(target.Attempts.Count == 0
                 ? $"✘ {target.Node}   no fence device can fence this node, so its resources cannot fail over if it becomes unreachable\n"
-                : $"✔ {target.Node}   {Count(target.Attempts.Count, "fencing method")}, taking at most {Seconds(target.LongestSeconds)} in total\n");
+                : $"✔ {target.Node}   {Count(target.Attempts.Count, "fencing method")}{(target.Attempts.Count > 1 ? ", tried in turn until one works" : "")}, taking at most {Seconds(target.LongestSeconds)} in total\n");
             foreach (var attempt in target.Attempts)
             {
                 var level = attempt.Level is { } index ? string.Create(CultureInfo.InvariantCulture, $"level {index}  ") : "";

@@ -94,7 +94,7 @@ internal static class RehearsalPage
             return;
         }
 
-        html.AppendLine("<h2>Runs that did not recover</h2><table><tr><th>fault</th><th class=\"n\">runs</th><th>reason</th><th>to replay, add to 'ha rehearse FILE'</th></tr>");
+        html.AppendLine("<h2>Runs that did not recover</h2><table><tr><th>simulated fault</th><th class=\"n\">runs</th><th>reason</th><th>to replay, add to 'ha rehearse FILE'</th></tr>");
         foreach (var row in lost)
         {
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,

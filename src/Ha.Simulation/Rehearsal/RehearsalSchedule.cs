@@ -123,7 +123,7 @@ public sealed record RehearsalSchedule(
         RehearsalFault.FencingDeviceDead => $"fence device {Device} stops responding, and then one of its target nodes crashes",
         RehearsalFault.AgentHangs => $"the {Action} operation of {Resource} hangs"
             + (Length > TimeSpan.Zero ? $" for {Length.TotalSeconds:0} s" : "")
-            + (Action == "monitor" ? "" : " during the recovery from a failure of that resource"),
+            + (Action == "monitor" ? "" : " after the resource has failed"),
         RehearsalFault.ResourceDies => $"{Resource} crashes",
         RehearsalFault.RollingRestart => "each node in turn is drained, rebooted and undrained",
         RehearsalFault.NodeCrashes => $"{Nodes[0]} crashes",

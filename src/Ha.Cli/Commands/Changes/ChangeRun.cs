@@ -154,7 +154,7 @@ internal static class ChangeRun
                     ExitCode.Refused,
                     DisruptionPrompt.Warning(cib, request.Change, now)
                     + $"This command would also stop or move {string.Join(", ", disturbed.Select(id => WithSourceLocation(cib, id)))}. "
-                    + $"Use --dry-run to see the effects. To proceed, add --allow {string.Join(' ', disturbed)}, or --yes.");
+                    + $"Nothing was changed. Use --dry-run to see the effects. To proceed, add --allow {string.Join(' ', disturbed)}, or --yes.");
             case GuardVerdict.Unreachable unreachable:
                 return call.Fail(
                     ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Add --yes to submit the change anyway.");
@@ -217,7 +217,7 @@ internal static class ChangeRun
     private static string WithSourceLocation(Cib cib, string id)
     {
         var origin = NameLookup.AllResources(cib.Configuration).FirstOrDefault(resource => resource.Id == id)?.Origin;
-        return origin is { File.Length: > 0 } ? $"{id} ({origin})" : id;
+        return origin is { File.Length: > 0 } ? $"{id} (defined at {origin})" : id;
     }
 
     // Returns the CIB once the cluster is idle, or an error such as a timeout.

@@ -75,7 +75,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
     }
 
     private static string Heading(Cib cib, PlanReply plan) => plan.Revision == cib.Revision
-        ? $"The configuration is the same as revision {cib.Revision}.\n"
+        ? $"The configuration is the same as revision {cib.Revision}, which the cluster already uses.\n"
         : $"Revision {cib.Revision} → {plan.Revision}\n";
 
     private static string Text(PlanReply plan) => string.Concat(plan.Changes.Select(line => line + "\n"))
@@ -90,6 +90,6 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
                 && after.Digest != UnfencingReport.Of(cib, node.Name).Digest)
             .Select(node => node.Name).ToList();
         return nodes.Count == 0 ? []
-            : [$"All resources on {string.Join(", ", nodes)} will be stopped for unfencing and started again, because the unfencing settings change. A node that is already registered with every disk is not affected."];
+            : [$"The unfencing settings change, so all resources on {string.Join(", ", nodes)} will be stopped and started again, except on nodes whose reservation key is already on every fencing disk."];
     }
 }

@@ -23,7 +23,7 @@ internal sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then
         }
         catch (OperationCanceledException)
         {
-            call.Note("The --run command was not run, because the test ended before its start time (--run-after).");
+            call.Note("The --run command was not run, because the test ended before the --run-after delay had passed.");
             return null;
         }
 

@@ -44,7 +44,7 @@ internal sealed record ServiceTest(ServiceProbe Probe, TimeSpan Length, TimeSpan
         call.Print(reply, AvailabilityJson.Default.AvailabilityReply, ServiceTally.Text);
         if (fault is not null && reply.RunExitCode is null)
         {
-            return call.Fail(ExitCode.Failed, "No failover was tested, because the test ended before the --run command had finished.");
+            return call.Fail(ExitCode.Failed, "No failover was tested, because the test ended before the --run command had finished. The test was interrupted, or was shorter than the --run-after delay.");
         }
 
         return reply.Good && reply.RunExitCode is null or 0 ? ExitCode.Ok : ExitCode.Failed;

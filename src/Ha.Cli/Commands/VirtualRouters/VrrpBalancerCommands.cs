@@ -57,7 +57,7 @@ internal static class VrrpBalancerCommands
                 return call.Fail(ExitCode.Refused, refusal.Error);
             }
 
-            call.Note($"Server {request.Server} {outcome} on this host. Run the same command on the other hosts that run this balancer.");
+            call.Note($"Server {request.Server} {outcome} in this host's load balancer {request.Balancer}. Run the same command on the other hosts that run this balancer.");
             return ExitCode.Ok;
         });
         return command;

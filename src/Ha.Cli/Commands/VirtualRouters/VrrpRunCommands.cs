@@ -66,7 +66,7 @@ internal static class VrrpRunCommands
     private static Command Member()
     {
         var (file, control) = (new Argument<string>("file") { Description = "Parameter file written by the ha daemon" }, Control());
-        var command = new ServiceCommand("member", "Run the VRRP process of a cluster resource (started by the ha daemon)")
+        var command = new ServiceCommand("member", "Run a virtual router that is configured as a cluster resource. Only the ha daemon uses this command")
         {
             file, control,
         };

@@ -237,7 +237,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             {
                 if (repaired is not null)
                 {
-                    log.Write(LogLevel.WarningLevel, "vrrp", $"A network interface of router '{repaired}' was deleted or re-created. The virtual routers are being reloaded automatically to use the new interface.");
+                    log.Write(LogLevel.WarningLevel, "vrrp", $"A network interface of router '{repaired}' was deleted or re-created. The virtual routers are being reloaded automatically to use the current interfaces.");
                 }
 
                 return file with { Waiting = waiting };
