@@ -140,7 +140,7 @@ internal sealed class DeliveryWorker
 
             if (answer.IsFinal || _ports.Time.GetElapsedTime(began) + delay > alert.RetryFor)
             {
-                RecordLoss($"delivery failed ({answer.Error}). Giving up on this alert: {AlertText.Of(entry.Event)}");
+                RecordLoss($"delivery failed ({answer.Error}). Giving up on the alert for this event: {AlertText.Of(entry.Event)}");
                 return;
             }
 

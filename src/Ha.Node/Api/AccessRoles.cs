@@ -68,7 +68,7 @@ internal static class AccessRoles
         ? null
         : has == AccessRole.None
             ? $"{principal} has no access role in this cluster. An admin can add the user to the cluster option {Options[^1].Option}."
-            : $"{principal} has the access role of {NameWithArticle(has)}, but this request requires {NameWithArticle(needed)}";
+            : $"{principal} has the access role of {NameWithArticle(has)}, but this request requires {NameWithArticle(needed)} role";
 
     /// <summary>Returns the role's name as users write it.</summary>
     public static string Name(AccessRole role) => role.ToString().ToLowerInvariant();

@@ -54,6 +54,6 @@ internal sealed class ApiHosts(INodeGateway node, ApiChanges changes, AccessLog 
             ? ApiServer.Write(context, new HostsReply { Answers = await answers }, ReplyJson.Default.HostsReply)
             : ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
-                "The running ha daemon does not support this request. Restart it with 'systemctl restart ha'."));
+                "The running ha daemon does not support this request. If ha was upgraded on this node, run 'systemctl restart ha' to start the new version."));
     }
 }

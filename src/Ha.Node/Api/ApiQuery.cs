@@ -26,7 +26,7 @@ internal sealed class ApiQuery(IQueryCollection query)
             return number;
         }
 
-        Fail($"The parameter {name} must be an integer from 0 to {MaxNumber}, not '{UserText.Printable(text)}'.");
+        Fail($"The query parameter '{name}' must be an integer from 0 to {MaxNumber}, not '{UserText.Printable(text)}'.");
         return null;
     }
 
@@ -40,7 +40,7 @@ internal sealed class ApiQuery(IQueryCollection query)
             case "true":
                 return true;
             case var text:
-                Fail($"The parameter {name} must be true or false, not '{UserText.Printable(text)}'.");
+                Fail($"The query parameter '{name}' must be true or false, not '{UserText.Printable(text)}'.");
                 return false;
         }
     }
@@ -51,7 +51,7 @@ internal sealed class ApiQuery(IQueryCollection query)
         var values = query[name];
         if (values.Count > 1)
         {
-            Fail($"The parameter {name} is given {values.Count} times. Give it only once.");
+            Fail($"The query parameter '{name}' is given {values.Count} times. Give it only once.");
         }
 
         return values.Count == 0 ? null : values[0];

@@ -69,7 +69,7 @@ internal sealed class ApiRevisions(INodeGateway node)
             context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
             found.Error.Length > 0
                 ? $"Cannot look up revision '{UserText.Printable(name)}': {found.Error}"
-                : $"{node.View.Self} has no revision '{UserText.Printable(name)}'. Run 'ha history' to list the available revisions.");
+                : $"{node.View.Self} has no configuration revision '{UserText.Printable(name)}'. Run 'ha history' to list the available revisions.");
         return null;
     }
 

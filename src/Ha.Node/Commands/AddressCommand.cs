@@ -94,7 +94,7 @@ internal static class AddressCommand
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would change the addresses to {text}."
             : $"Changed the node addresses to {text}. " + (offline.Count > 0
-                ? $"Run the same command on {string.Join(", ", offline)} before you start ha there. {Apply}"
+                ? $"Offline nodes do not receive this change, so run the same command on {string.Join(", ", offline)} before you start ha there. {Apply}"
                 : $"Check 'ha status' before you remove the old address from the host. "
                     + $"If the old and new addresses are in one IPv4 subnet, first run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, or the kernel removes both. {Apply}"));
     }

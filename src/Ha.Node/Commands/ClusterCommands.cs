@@ -43,8 +43,9 @@ internal static class ClusterCommands
         if (!settings.IsEmbedded)
         {
             return allowsCorosync ? (ExitCode.Ok, settings, new NodeList()) : (call.Fail(
-                ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. To create a cluster without corosync, run 'ha cluster make'. "
-                    + "To change the nodes or the key of a corosync cluster, update corosync.conf or corosync's authkey on all hosts, then run 'corosync-cfgtool -R'."),
+                ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. "
+                    + "To change the nodes or the key of a corosync cluster, update corosync.conf or corosync's authkey on all hosts, then run 'corosync-cfgtool -R'. "
+                    + "To stop using corosync, create a new cluster with 'ha cluster make'."),
                 null, null);
         }
 
@@ -321,7 +322,9 @@ internal static class ClusterCommands
             Hosts.ClusterState.ForgetResources(settings);
         }
 
-        call.Note(error.Length > 0 ? "This host cannot join, because it still has the state (CIB) from when it was last in a cluster, and moving that state to a backup directory failed."
+        call.Note(error.Length > 0
+            ? $"This host cannot join, because it still has the state (CIB) from when it was last in a cluster, and moving that state to {directory} failed. "
+                + $"Fix the error below, then run 'ha node add {name}' on a cluster node to get a new join command."
             : $"This host still had the state (CIB) from when it was last in a cluster. That state was moved to {directory}. If ha is running here, restart it.");
         return error;
     }

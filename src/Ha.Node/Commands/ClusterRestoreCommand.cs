@@ -138,7 +138,7 @@ internal static class ClusterRestoreCommand
         if (files.Exists(file => file is { Place: BackupLocation.Host, Name: "cluster.conf" }
             && System.Text.Encoding.UTF8.GetString(file.Bytes) != backup.Change.SourceText))
         {
-            call.Note("The cluster.conf file in the backup differs from the configuration that the cluster was running, which is the one that was restored. "
+            call.Note("The restored cluster uses the configuration that was active when the backup was made. The cluster.conf file in the backup differs from that configuration. "
                 + "Before you edit /etc/ha/cluster.conf, update it with 'ha config show --out /etc/ha/cluster.conf'.");
         }
 

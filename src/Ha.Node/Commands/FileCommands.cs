@@ -102,7 +102,7 @@ internal static class FileCommands
         }
 
         diagnostics = [.. diagnostics, .. Hosting.HostWatchdog.CheckDevice(settings, path)];
-        DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "Run 'systemctl restart ha' to make the settings take effect.");
+        DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "Changes to node.conf take effect after 'systemctl restart ha'.");
         return settings is null ? ExitCode.BadConfiguration : ExitCode.Ok;
     }
 

@@ -63,13 +63,13 @@ internal static class LeaveCommand
     {
         using var client = call.Connect();
         var (state, cib, _) = await client.ReadCib(cancel);
-        var effect = $"{settings.Name} leaves the cluster permanently. "
+        var effect = $"{settings.Name} will leave the cluster permanently. "
             + $"Its cluster key, nodes.conf, CIB, history and shared secrets will be moved to the backup directory {settings.StateDirectory}/left-TIMESTAMP.";
         if (state is not { Active: true } || MemberList.Of(cib!.Configuration) is not { } members)
         {
             return ("", effect + (state is null
                 ? " ha is not running here, so this command will not stop any resources that are still running on this host."
-                : " ha first stops the resources on this host."));
+                : " ha will first stop the resources on this host."));
         }
 
         var present = cib.Status.Nodes.Where(node => node is { IsMember: true, IsProcessUp: true })
@@ -78,7 +78,7 @@ internal static class LeaveCommand
             cib, PatchRules.Drain(settings.Name, isOn: true), TimeProvider.System.GetUtcNow().ToUnixTimeSeconds());
         return (ShutdownRules.LeaveRefusal(cib, members, present, settings.Name), stopped.Count > 0
             ? $"{effect} No other node can run {string.Join(", ", stopped)}, so this causes an outage."
-            : $"{effect} The resources on this host first move to other nodes.");
+            : $"{effect} The resources on this host will first move to other nodes.");
     }
 
     private static async Task<int> Leave(
@@ -102,7 +102,7 @@ internal static class LeaveCommand
         {
             return call.Fail(
                 ExitCode.Refused,
-                $"The cluster did not remove {settings.Name}. {answers.First(answer => answer.State == HostAnswer.Failed).Problem()} "
+                $"The cluster did not remove {settings.Name}, because another node reported an error. {answers.First(answer => answer.State == HostAnswer.Failed).Problem()} "
                     + "ha is stopped on this host, and its files are unchanged. To rejoin, run 'systemctl start ha'.");
         }
 

@@ -92,7 +92,7 @@ internal static class MembershipCommands
             if (code != ExitCode.Ok || session.IsDryRun)
             {
                 return code != ExitCode.Ok ? code
-                    : session.Done($"Would remove {name}, and add {SetupSteps.Describe([node])}, which has no quorum vote until it has joined.");
+                    : session.Done($"Would remove the old host of node {name}, and add a new host as {SetupSteps.Describe([node])}. The new host has no quorum vote until it has joined.");
             }
 
             session.Call.Note($"Removed the old host of node {name}. Resources can move to the new host as soon as it joins. "
@@ -213,7 +213,7 @@ internal static class MembershipCommands
             return ClusterCommands.Unchanged(session.Call, session.NodeList, text);
         }
 
-        session.Call.Note($"{text} The join command has not been completed on its host yet. Nothing was changed.");
+        session.Call.Note($"{text} Nothing was changed. Its host has not joined yet, so run the join command below on that host.");
         return Invite(session, member.Name, isRepeat: true);
     }
 
