@@ -19,7 +19,7 @@ internal static class RecoverCommand
     {
         var nodes = new Argument<string[]>("node")
         {
-            Description = "The names of all other nodes. They are removed from the cluster. Each must be powered off, or run neither the ha daemon nor any cluster resource",
+            Description = "The names of all other nodes. They are removed from the cluster. Each must be powered off, or have the ha daemon and all cluster resources stopped",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());
@@ -42,8 +42,8 @@ internal static class RecoverCommand
                 return call.Fail(ExitCode.Refused, refusal);
             }
 
-            var effect = $"{settings.Name} becomes the only node and starts all resources without fencing. "
-                + "Configuration changes that had not reached this node are lost. If another node still runs a resource, data can be corrupted.";
+            var effect = $"This makes {settings.Name} the only node, which will start all resources without fencing. "
+                + "Configuration changes that have not reached this node will be lost. If another node still runs a resource, data can be corrupted.";
             if (parsed.GetValue(dryRun))
             {
                 call.Note($"Dry run. {effect}");

@@ -109,7 +109,7 @@ internal static class SecretCommands
                 list() with { Changed = !request.IsDryRun && answers.Any(answer => answer.Changed), Nodes = answers },
                 ReplyJson.Default.SecretsReply, _ => "");
             call.Note(string.Join('\n', SecretText.Of(request, answers, hasDaemon: error is null).Concat(
-                failed.Select(id => $"{id} uses this secret and has failed before. To retry the resource, run 'ha cleanup {id}'."))));
+                failed.Select(id => $"{id} uses this secret and has a fail count. To clear the fail count and retry the resource, run 'ha cleanup {id}'."))));
             return answers.Any(answer => answer.State == HostAnswer.Failed) ? ExitCode.Failed : ExitCode.Ok;
         });
     }

@@ -38,7 +38,7 @@ internal static class SecretText
 
         if (Nodes(HostAnswer.Unreachable) is { Length: > 0 } down)
         {
-            yield return $"The secret will be updated on {down} as soon as ha is running and reachable there. A secret that was set with --local there takes precedence.";
+            yield return $"The secret will be updated on {down} as soon as ha is running and reachable there. If the secret was set with --local on such a node, that node keeps its own value.";
         }
 
         if (Nodes(HostAnswer.Unsupported) is { Length: > 0 } old)

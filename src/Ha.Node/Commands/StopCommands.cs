@@ -32,7 +32,7 @@ internal static class StopCommands
     private static Command Create(Command command, bool isDissolving)
     {
         var yes = Arguments.Yes();
-        var wait = Arguments.DurationOption("--wait", "Give up if the resources have not stopped within this time (default 10m)");
+        var wait = Arguments.DurationOption("--wait", "Wait this long for the resources to stop. If any is still running then, cancel the stop and start the resources again (default 10m)");
         command.Add(yes);
         var cancel = new Option<bool>("--cancel") { Description = "Cancel an interrupted 'ha cluster stop' and start the resources again" };
         command.Add(wait);
@@ -192,8 +192,8 @@ internal static class StopCommands
         {
             return call.Fail(
                 ExitCode.NotAchieved,
-                $"All resources are stopped, but this node cannot stop ha on {string.Join(", ", nodes.Except(ready))}. Those nodes use corosync, run an older version of ha, or did not respond. "
-                    + $"Run 'systemctl stop ha' on {string.Join(", ", nodes)}. No resource moves or starts while you stop the daemons.");
+                $"All resources are stopped, but this node cannot stop ha on {string.Join(", ", nodes.Except(ready))}. Each node named uses corosync, runs an older version of ha, or did not respond. "
+                    + $"The ha daemon was therefore not stopped on any node. Run 'systemctl stop ha' on {string.Join(", ", nodes)}. No resource moves or starts while you stop the daemons.");
         }
 
         var answers = await session.Ask(

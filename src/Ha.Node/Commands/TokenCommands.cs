@@ -93,7 +93,7 @@ internal static class TokenCommands
         call.Print(ReplyOf(made) with { Token = token, Changed = true }, ReplyJson.Default.TokenReply, reply => reply.Token + "\n");
         if (!call.Json)
         {
-            call.Note($"{made.Name} has the role {AccessRoles.Name(made.Role)} on this node until {made.Until:yyyy-MM-dd}. The token is not shown again. "
+            call.Note($"{made.Name} has the role {AccessRoles.Name(made.Role)} in this node's web UI until {made.Until:yyyy-MM-dd}. The token is not shown again. "
                 + $"To use it on another node, run 'ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same' there, with the token on standard input.");
         }
 

@@ -57,7 +57,7 @@ internal static class WebCommand
             {
                 return call.Fail(
                     ExitCode.NoSuchObject,
-                    "This node has no certificate yet for the web UI. To create one, set page.listen (the web UI's address) in node.conf and restart ha.");
+                    "This node has no certificate yet for the web UI. The ha daemon creates one when it first serves the web UI. Set page.listen in node.conf to the address and port to listen on, and restart ha.");
             }
 
             call.Print(new WebReply { Fingerprint = found }, ReplyJson.Default.WebReply, reply => reply.Fingerprint + "\n");

@@ -29,7 +29,7 @@ internal sealed class InitCommand
 
     private readonly Option<string?> _address = new("--address") { Description = "Use this virtual IP, such as 10.0.0.100 or 10.0.0.100/24", HelpName = "IP" };
     private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (only for the recipes service, haproxy, container, drbd and shared-disk)" };
-    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a resource agent parameter for the database, virtual machine or storage (repeatable)", HelpName = "NAME=VALUE" };
+    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a parameter of the recipe's database, virtual machine or storage, such as fstype=xfs (repeatable)", HelpName = "NAME=VALUE" };
     private readonly Option<string?> _fence = new("--fence")
     {
         Description = $"Use this fence agent, or 'watchdog' for watchdog fencing, or 'none' to disable fencing in a test cluster (default: {RecipeFencing.DefaultAgent})",
@@ -153,7 +153,7 @@ internal sealed class InitCommand
         {
             { Nodes.Count: 0 } => "The ha daemon does not know of any nodes that can run resources yet. Run 'ha status' to see why.",
             _ when texts.FirstOrDefault(text => RecipeParameter.Parse(text) is null) is { } text =>
-                $"'{UserText.Printable(text)}' is not a parameter with a value. Use the form NAME=VALUE.",
+                $"'{UserText.Printable(text)}' is not in the form NAME=VALUE, which --param and --fence-param require.",
             _ when request.Parameters.Any(one => one.Node is not null) => "--param cannot be limited to one node. Use the form NAME=VALUE.",
             _ when request.FenceParameters.FirstOrDefault(one => one.Node is { } node && !request.Nodes.Contains(node))
                 is { } stray =>
@@ -163,7 +163,7 @@ internal sealed class InitCommand
             { Address: not null, Recipe.Name: "vm" } => "'ha init vm' does not take --address, because the guest keeps its own address when it moves.",
             { Unit: not null, Recipe: { HasUnit: false, Name: not ("drbd" or "shared-disk") } } =>
                 $"'ha init {request.Recipe.Name}' does not take --unit, because the cluster starts this resource without a systemd unit.",
-            { Parameters.Count: > 0, Recipe.HasUnit: true } => $"'ha init {request.Recipe.Name}' does not take --param, because a systemd unit has no parameters.",
+            { Parameters.Count: > 0, Recipe.HasUnit: true } => $"'ha init {request.Recipe.Name}' does not take --param, because this recipe runs a systemd unit, which has no parameters.",
             { Unit: { } unit } when unit.Length == 0 || !unit.All(one => char.IsAsciiLetterOrDigit(one) || "@_.-\\".Contains(one)) =>
                 $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
             { Fence: "watchdog" } when request.Nodes.Count + request.Witnesses < 3 =>
@@ -198,7 +198,7 @@ internal sealed class InitCommand
             + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources with those in the file."));
         if (request.Recipe.IsStorage)
         {
-            draft.Steps.Add("Run 'ha check' on every node. It finds storage that the host would also activate at boot.");
+            draft.Steps.Add("Run 'ha check' on every node. It reports storage that the host would activate at boot. Only the cluster may activate this storage.");
         }
 
         if (request.Fence is not ("none" or "watchdog"))

@@ -26,9 +26,10 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
             "postgresql", "PostgreSQL with synchronous standbys, and a virtual IP on the primary", "ADDRESS --user USER",
             [
                 "On every node, install PostgreSQL and run 'systemctl disable --now postgresql', so that only the cluster starts it.",
-                $"On one node, create the role 'replicator' with the replication password (the one that you give to 'ha secret set'). Grant the role EXECUTE on the functions listed in {Manual}/postgresql.md.",
+                "On the node that is to be the first primary, create the role 'replicator' with the replication password (the one that you give to 'ha secret set'). "
+                    + $"Grant the role EXECUTE on the functions listed in {Manual}/postgresql.md.",
                 "On every node, set listen_addresses = '*' in postgresql.conf, and allow 'replicator' from all nodes in pg_hba.conf, for the databases 'all' and 'replication'.",
-                "On the other nodes, move everything out of the data directory. The cluster fills it with a copy of the primary's data.",
+                "On every node except the first primary, move everything out of the data directory. The cluster fills it with a copy of the primary's data.",
             ]),
         new(
             "mariadb", "MariaDB with semi-synchronous replicas, and a virtual IP on the primary", "ADDRESS --kind mariadb --user USER",

@@ -25,7 +25,7 @@ internal sealed class RecipeDraft
     {
         if (value is null)
         {
-            Steps.Add($"Replace {Placeholder} with {what}, or run 'ha init' again with {option}.");
+            Steps.Add($"In the generated file, replace {Placeholder} with {what}, or run 'ha init' again with {option}.");
             return Placeholder;
         }
 

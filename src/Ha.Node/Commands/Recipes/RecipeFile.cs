@@ -188,7 +188,7 @@ internal static class RecipeFile
             _ => [("replication_password", "secret://replicator", "Refers to the password that you store with 'ha secret set replicator'.")],
         };
         values.Add(request.Nodes.Count > 2
-            ? ("when_alone", "wait", "The primary acknowledges writes only while a replica is connected.")
+            ? ("when_alone", "wait", $"While no replica is connected, {(request.Recipe.Name == "redis" ? "the primary refuses writes" : "commits on the primary wait for one")}.")
             : ("when_alone", "go-on", "The primary keeps accepting writes while no replica is connected. Those writes exist on one node only."));
         return Parameters(values, "the data directory", request, draft);
     }

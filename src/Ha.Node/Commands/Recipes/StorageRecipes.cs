@@ -81,10 +81,12 @@ internal static class StorageRecipes
     {
         yield return UsesDrbd(request)
             ? $"On both nodes, install drbd-utils, resource-agents and psmisc, and define the DRBD resource with a fencing policy and handlers. Then create its file system. {Guide} has the commands."
-            : $"On every node, install lvm2, resource-agents and psmisc, and set system_id_source in lvm.conf. Then create the volume group without autoactivation, and its file system. {Guide} has the commands.";
+            : $"On every node, install lvm2, resource-agents and psmisc, and set system_id_source to uname in lvmlocal.conf. "
+                + $"Then create the volume group without autoactivation, and its file system. {Guide} has the commands.";
         if (request.Recipe.Name == "nfs")
         {
-            yield return $"On every node, install the NFS server, make nfsdcld.service stop with it as described in {Guide}, and run 'systemctl disable --now nfs-server'. Create {directory}/export in the file system.";
+            yield return $"On every node, install the NFS server, add PartOf=nfs-server.service to nfsdcld.service as described in {Guide}, and run 'systemctl disable --now nfs-server'. "
+                + $"On one node, create {directory}/export while the cluster's file system is mounted at {directory}.";
         }
 
         if (request.Unit is { } unit)
