@@ -81,7 +81,7 @@ internal static class StorageRecipes
     {
         yield return UsesDrbd(request)
             ? $"On both nodes, install drbd-utils, resource-agents and psmisc, and define the DRBD resource with a fencing policy and handlers. Then create its file system. {Guide} has the commands."
-            : $"On every node, install lvm2, resource-agents and psmisc, and set system_id_source to uname in lvmlocal.conf. "
+            : "On every node, install lvm2, resource-agents and psmisc, and set system_id_source to uname in lvmlocal.conf. "
                 + $"Then create the volume group without autoactivation, and its file system. {Guide} has the commands.";
         if (request.Recipe.Name == "nfs")
         {
