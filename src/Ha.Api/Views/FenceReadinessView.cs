@@ -21,7 +21,7 @@ internal static class FenceReadinessView
             {
                 yield return new AttentionReply(
                     report.State == UnfencingState.CutOff
-                        ? $"{state.Name} cannot write to the shared storage, because {report.Problem}. It will be unfenced once its resources have stopped."
+                        ? $"{state.Name} cannot write to the shared storage, because {report.Problem}. It will be unfenced (given access again) once its resources have stopped."
                         : $"{state.Name} is not unfenced (has not been given access to the shared storage) and starts no resources, because {report.Problem}.",
                     $"ha fence test  (on {state.Name})");
             }

@@ -69,7 +69,8 @@ internal static class InstancesWhy
     {
         var running = parts.FindAll(part => !part.ActiveOn.IsEmpty && part.FailedOn != part.ActiveOn);
         var nodes = running.SelectMany(part => part.ActiveOn).Distinct().Order(StringComparer.Ordinal);
-        var kind = parts.Exists(part => part.Id.Contains(':', StringComparison.Ordinal)) ? "instances" : "members";
+        var kind = parts.Exists(part => part.Id.Contains(':', StringComparison.Ordinal)) ? "instances"
+            : view.Cib.Configuration.Resources.Any(one => one is Group && one.Id == name) ? "group members" : "members";
         var state = running.Count > 0 ? $"is started on {CauseText.Join(nodes)} ({running.Count} of {parts.Count} {kind})"
             : parts.TrueForAll(part => part.ActiveOn.IsEmpty) ? "is stopped"
             : "has failed";

@@ -188,7 +188,7 @@ internal static class StatusView
                     state.IsMember == true ? $"Run 'systemctl start ha' on {node.Name}."
                         : $"Power on {node.Name} or repair its network, and check that ha is running there.")
                 : new AttentionReply(
-                    $"{node.Name} is {(node.IsMaintenance && !isPaused ? "in maintenance mode" : NodeState(node))}{ReasonSuffix(node)}",
+                    $"{node.Name} is {(node.IsMaintenance && !isPaused ? "in maintenance mode" : StateText(node))}{ReasonSuffix(node)}",
                     SuggestedCommand(view, node));
         }
 
@@ -196,7 +196,7 @@ internal static class StatusView
             .Select(node => node.Name).Where(name => IsWithoutFencing(cib, name)))
         {
             yield return new AttentionReply(
-                $"{name} cannot be fenced. It has no fence device and has not reported a working watchdog.", $"ha check  (on {name})");
+                $"{name} cannot be fenced. It has no fence device and has not reported a working watchdog. If it fails, no resource fails over until you confirm that it is powered off.", $"ha check  (on {name})");
         }
 
         if (cib.Configuration is { IsFencingEnabled: true, Nodes.Count: > 1, Resources.IsEmpty: false }
@@ -220,7 +220,8 @@ internal static class StatusView
             && resource.Code is not (Cause.MaintenanceCluster or Cause.TargetUnpromoted)
             && (resource.Code is not Cause.Running || resource.InFlight.Split(' ')[0] is "start" or "stop")))
         {
-            yield return new AttentionReply($"{resource.Id}: {resource.Text}", $"ha why {resource.Id}");
+            var change = WhyAnswer.PlannedChange(resource) is { } planned ? $" {planned}" : "";
+            yield return new AttentionReply($"{resource.Id}{change}: {resource.Text}", $"ha why {resource.Id}");
         }
 
         foreach (var resource in HealthRules.UnstoppableResources(cib, plan))
@@ -261,6 +262,9 @@ internal static class StatusView
     private static bool IsWithoutFencing(Cib cib, string node) => WatchdogPromise.IsUsable(cib.Configuration)
         && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
         && !FencingDevices.Attempts(cib.Configuration, node).Any(devices => !devices.Any(FencingDevices.IsWatchdog));
+
+    private static string StateText(NodePlan node) =>
+        NodeState(node) == "drained" ? "drained (in standby)" : NodeState(node);
 
     private static string ReasonSuffix(NodePlan node) =>
         node.Reason.Length == 0 || node.IsMaintenance || node.IsStandby || node.Reason == $"it is {NodeState(node)}"

@@ -108,7 +108,7 @@ internal static class WhyNext
                 EditConfiguration(resource.Origin),
             Cause.ShutdownLock => [$"ha move {MovableId(view, resource)} --to NODE     to release the shutdown-lock and start the resource on another node"],
             Cause.NodeUnfenceable => ["ha fence test     run on each node to check whether it could be fenced (the test fences no node)"],
-            Cause.NodeNotUnfenced => ["ha fence test     run on the node that is not unfenced"],
+            Cause.NodeNotUnfenced => ["ha fence test     run on the node that is not unfenced, to check its access to the shared storage"],
             Cause.NodeAboutToReset => ["ha fence history"],
             Cause.NoFencingDevice => ["ha apply     after you have added a fence device for each node to cluster.conf"],
             _ => [],

@@ -174,9 +174,9 @@ internal static class WhyView
         if (!view.IsActive && node.Name != view.Self && !view.LinkMembers.Contains(node.Name) && node.IsOnline)
         {
             node = view.Hosts.Contains(node.Name)
-                ? WithState(node, Cause.NodePending, "unseen", NodeExplanations.OfReachableHost(view, node.Name))
+                ? WithState(node, Cause.NodePending, "unseen (state unknown)", NodeExplanations.OfReachableHost(view, node.Name))
                 : NodeExplanations.IsInMinority(view)
-                ? WithState(node, Cause.NodeUnclean, "unseen", $"it is unreachable from {view.Self}, which has no quorum")
+                ? WithState(node, Cause.NodeUnclean, "unseen (state unknown)", $"it is unreachable from {view.Self}, which has no quorum")
                 : WithState(node with { IsUnclean = true }, Cause.NodeUnclean, "unclean", $"it is unreachable from {view.Self}");
         }
 
@@ -209,7 +209,7 @@ internal static class WhyView
             Next = NodeExplanations.IsInMinority(view) ? [.. WhyNext.OfMinority(view)]
                 : node.IsUnclean ? [WhyNext.ConfirmOff(node.Name)]
                 : NodeExplanations.NeedsStart(view, node) ? [$"systemctl start ha     run on {node.Name}, after powering it on if it is off"]
-                : node.Reason == NodeExplanations.DaemonDown ? [$"systemctl status ha     run on {node.Name}"]
+                : node.Reason == NodeExplanations.DaemonDown ? [$"systemctl status ha     run on {node.Name} to see why its ha daemon is not responding"]
                 : node.Code == Cause.OnFailStandby ? [FeasibilityView.CleanupCommand(view.Cib, node.Name)]
                 : node.IsStandby ? [$"ha node undrain {node.Name}"]
                 : [],

@@ -187,7 +187,7 @@ internal sealed class LiveHolds
 
         if (_probes.Count > 0 && Related.Of(resource) is [var first, ..] related)
         {
-            var text = $"the state of {first.Resource!.HistoryId} on {first.Node!.Name} is not known yet";
+            var text = $"the state of {first.Resource!.HistoryId} on {first.Node!.Name} is not known yet (waiting for a probe there)";
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, text), related));
         }
     }
@@ -234,7 +234,7 @@ internal sealed class LiveHolds
                 probe => probe.Node!.State?.ProcessSince > node.State?.ProcessSince && !WaitsForOldName(probe))
                 is [var first, ..] earlier)
         {
-            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"its state on {first.Node!.Name} is not known yet"), earlier));
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"its state on {first.Node!.Name} is not known yet (waiting for a probe there)"), earlier));
         }
     }
 
@@ -277,7 +277,7 @@ internal sealed class LiveHolds
                 && !HasHistory(state, resource.HistoryId))
             {
                 var probes = _probes.GetValueOrDefault(resource.HistoryId)?.FindAll(probe => probe.Node == node);
-                var why = new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet");
+                var why = new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet (waiting for a probe there)");
                 holds.Add(new Hold(why, probes is [_, ..] ? probes : null));
             }
         }
@@ -366,7 +366,7 @@ internal sealed class LiveHolds
         {
             if (!HasHistory(node.State!, resource.HistoryId))
             {
-                return new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet");
+                return new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet (waiting for {node.Name} to join the cluster and probe it)");
             }
         }
 

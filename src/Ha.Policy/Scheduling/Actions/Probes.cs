@@ -21,7 +21,7 @@ internal static class Probes
                 // Fence a remote node whose connection failed without a clean stop.
                 if (node.IsRemoteKind && IsFailedRemote(node))
                 {
-                    FencingRequests.Add(run, node, "the connection is unrecoverable", isDelayed: false);
+                    FencingRequests.Add(run, node, PacemakerReasons.ConnectionFailed, isDelayed: false);
                 }
 
                 continue;

@@ -116,7 +116,7 @@ internal static class RemoteOrders
         }
         else if (state == RemoteState.Failed)
         {
-            const string Reason = "resources are active but connection is unrecoverable";
+            const string Reason = PacemakerReasons.ActiveWithoutConnection;
             FencingRequests.Add(run, action.Node!, Reason, isDelayed: false);
         }
         else if (connection.NextRole == Role.Stopped)
@@ -139,7 +139,7 @@ internal static class RemoteOrders
 
         if (action.Is(Tasks.Monitor) && state == RemoteState.Failed)
         {
-            const string Reason = "resources are in unknown state and connection is unrecoverable";
+            const string Reason = PacemakerReasons.UnknownWithoutConnection;
             FencingRequests.Add(run, action.Node!, Reason, isDelayed: false);
         }
 

@@ -144,7 +144,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             var task => $"cannot run its {task} action",
         };
         return first.Is(Tasks.Monitor)
-            ? new Why(Cause.WaitsForProbe, $"{first.Resource!.Id} cannot be probed on {first.Node?.Name}", origin)
+            ? new Why(Cause.WaitsForProbe, $"it must wait for a probe of {first.Resource!.Id} on {first.Node?.Name}, and that probe cannot run", origin)
             : new Why(Cause.PartnerCannotStart, $"it is ordered after {first.Resource!.Id}{relation}, which {what}", origin);
     }
 
@@ -161,7 +161,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         }
 
         return node.IsPending || (node.State is { IsMember: true } && !node.IsOnline)
-            ? new Why(Cause.NodePending, $"{node.Name} has not joined the cluster yet")
+            ? new Why(Cause.NodePending, $"{node.Name} has not joined the cluster yet, so nothing can be started or stopped there")
             : !node.IsOnline && !node.IsGuest
                 ? new Why(Cause.NodeOffline, $"{node.Name} is offline")
                 : null;
@@ -268,9 +268,10 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
 
         var source = SourceOf(point);
         var who = firsts.Count == 0 ? "the resources ordered before it" : string.Join(", ", firsts);
+        var unit = firsts.Count == 1 && point.RequiredRunnableBefore > 1 ? " instances" : "";
         return new Why(
             Cause.PartnerCannotStart,
-            $"it needs at least {point.RequiredRunnableBefore} of {who} to be active (constraint {source?.Id ?? point.Key}), but fewer can start",
+            $"it needs at least {point.RequiredRunnableBefore}{unit} of {who} to be active (constraint {source?.Id ?? point.Key}), but fewer can start",
             source?.Origin ?? Origin.None);
     }
 

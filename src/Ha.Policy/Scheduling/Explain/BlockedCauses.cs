@@ -24,7 +24,7 @@ internal static class BlockedCauses
             if (isStop && !run.CanFence(failure.Node))
             {
                 return new Why(
-                    Cause.StopFailedBlocked, $"{text} and the node cannot be fenced, so the resource may still be running there", entry.Origin);
+                    Cause.StopFailedBlocked, $"{text} and the node cannot be fenced, so the resource may still be running there. Make sure that it has stopped, and run 'ha cleanup {resource.Source.Id}'", entry.Origin);
             }
 
             if (FenceLoopGuard.IsMisconfigured(run, resource, failure.Node))
@@ -48,7 +48,7 @@ internal static class BlockedCauses
             if (FailureSettings.Of(run, resource, entry.Operation, entry.Interval) == FailureResponse.Block)
             {
                 return new Why(
-                    isStop ? Cause.StopFailedBlocked : Cause.OnFailBlock, $"{text} and on-fail is block", entry.Origin);
+                    isStop ? Cause.StopFailedBlocked : Cause.OnFailBlock, $"{text} and on-fail is block, so the cluster does not recover the resource", entry.Origin);
             }
         }
 
@@ -76,6 +76,6 @@ internal static class BlockedCauses
             }
         }
 
-        return new Why(Cause.OnFailBlock, "the group, clone or container that the resource belongs to is blocked");
+        return new Why(Cause.OnFailBlock, "the group, clone or container that the resource belongs to is blocked, so the cluster does not start or stop the resource");
     }
 }

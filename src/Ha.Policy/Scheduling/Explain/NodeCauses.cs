@@ -48,7 +48,7 @@ internal static class NodeCauses
         : node.IsShuttingDown ? (Cause.NodeShuttingDown, "shutting down", "", Origin.None)
         : node is { IsStandby: true, IsStandbyByFailure: true }
             ? (Cause.OnFailStandby, "in standby", "an operation with on-fail=standby failed on that node", Origin.None)
-        : node.IsStandby ? (Cause.NodeDrained, "drained", "", OriginOf(node, "standby"))
+        : node.IsStandby ? (Cause.NodeDrained, "drained (in standby)", "", OriginOf(node, "standby"))
         : node.IsInMaintenance || run.Options.IsInMaintenance
             ? (Cause.MaintenanceNode, "in maintenance mode", "", OriginOf(node, "maintenance"))
         : (Cause.None, "", "", Origin.None);
@@ -105,7 +105,16 @@ internal static class NodeCauses
         PacemakerReasons.PeerUnknown => "the cluster cannot determine whether the node has joined or left",
         PacemakerReasons.StopUnrunnable => "a resource on the node cannot be stopped",
         PacemakerReasons.TicketLost => "a ticket with loss-policy=fence was revoked",
-        PacemakerReasons.ConnectionLost => "its remote connection was lost and cannot be recovered",
+        PacemakerReasons.ConnectionLost or PacemakerReasons.ConnectionFailed =>
+            "its remote connection was lost and cannot be recovered",
+        PacemakerReasons.ActiveWithoutConnection =>
+            "resources are active on it, and its remote connection cannot be recovered",
+        PacemakerReasons.UnknownWithoutConnection =>
+            "the state of its resources is unknown, and its remote connection cannot be recovered",
+        var reason when reason.EndsWith(PacemakerReasons.ThoughtActiveSuffix, StringComparison.Ordinal) =>
+            $"it is offline and {reason}",
+        var reason when reason.EndsWith(PacemakerReasons.RevocableSuffix, StringComparison.Ordinal) =>
+            $"its remote connection is down and {reason}",
         var reason when reason.EndsWith(FenceLoopGuard.FailureMarker, StringComparison.Ordinal)
             => FailedText(run, node, reason),
         var reason => reason,

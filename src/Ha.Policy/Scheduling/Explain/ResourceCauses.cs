@@ -220,7 +220,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .FirstOrDefault();
         return best is not null ? OfBan(bans, best)
             : worst is not null ? new Why(
-                worst.Code, $"its score on {worst.Node} is negative because {worst.Text} ({worst.Score})", worst.Origin)
+                worst.Code, $"its score on {worst.Node} is negative because {worst.Text} (score {worst.Score})", worst.Origin)
             : run.Nodes.Exists(node => node.IsAvailable)
                 ? new Why(Cause.Location, "the resource has a negative score on every node")
                 : new Why(Cause.NodeOffline, "no node is available to run resources");
@@ -338,7 +338,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .FirstOrDefault();
         return ban is not null ? OfBan([ban], ban)
             : DecisiveReason(reasons, from.Name, resource.AssignedTo!.Name) is { } part
-                ? otherwise with { Text = $"{otherwise.Text}, mainly because {part.Text} ({part.Score} on {part.Node})", Origin = part.Origin }
+                ? otherwise with { Text = $"{otherwise.Text}, mainly because {part.Text} (score {part.Score} on {part.Node})", Origin = part.Origin }
                 : otherwise;
     }
 
@@ -365,7 +365,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
         if (resource.ActiveOn.Count > 1 && resource.DanglingMigrations.Count == 0)
         {
-            return new Why(Cause.ActiveOnSeveral, "it is active on several nodes");
+            return new Why(Cause.ActiveOnSeveral, "it is active on several nodes but may run on only one, so the cluster recovers it according to multiple-active");
         }
 
         var current = resource.CurrentNode;
@@ -479,6 +479,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
                         SettingOrigins.OfMeta(run, expired.Resource, "failure-timeout")),
                     PacemakerReasons.ParametersChanged => new Why(
                         Cause.ParametersChanged, "the resource's parameters changed after its failure"),
+                    PacemakerReasons.ReconnectInterval => new Why(
+                        Cause.FailureExpired, "reconnect_interval has passed since the connection to the remote node failed"),
                     var reason => new Why(Cause.FailureExpired, reason),
                 };
             }

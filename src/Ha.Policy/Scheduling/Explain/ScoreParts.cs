@@ -106,7 +106,7 @@ internal static class ScoreParts
         }
         else if (node.RemoteResource is not null)
         {
-            Add(Cause.NotOnRemote, score, "the resource is not allowed on this remote or guest node", Origin.None);
+            Add(Cause.NotOnRemote, score, "the resource is not allowed on this remote or guest node (fence devices, for example, run only on full cluster nodes)", Origin.None);
         }
         else if (!run.Options.IsSymmetric && !isAllowed)
         {

@@ -16,6 +16,10 @@ internal static class PacemakerReasons
     public const string StopUnrunnable = "stop is unrunnable";
     public const string TicketLost = "deadman ticket was lost";
     public const string ConnectionLost = "remote connection is unrecoverable";
+    public const string ConnectionFailed = "the connection is unrecoverable";
+    public const string ActiveWithoutConnection = "resources are active but connection is unrecoverable";
+    public const string UnknownWithoutConnection = "resources are in unknown state and connection is unrecoverable";
+    public const string ReconnectInterval = "reconnect interval is set";
     public const string RemoteShutdown = "remote shutdown";
     public const string RemoteReset = "remote reset";
     public const string DefinitionChange = "resource definition change";
@@ -25,4 +29,11 @@ internal static class PacemakerReasons
 
     /// <summary>Followed by the ID of the primary resource.</summary>
     public const string ColocationPrefix = "colocation with ";
+
+    /// <summary>Follows the ID of a resource.</summary>
+    public const string ThoughtActiveSuffix = " is thought to be active there";
+
+    /// <summary>Follows the ID of a resource on a remote node.</summary>
+    public const string RevocableSuffix =
+        " is active there (fencing will be revoked if remote connection can be re-established elsewhere)";
 }

@@ -108,11 +108,11 @@ internal static class Capacities
             {
                 var who = resource.Utilization?.GetValueOrDefault(name) == amount
                     ? "it needs" : "this resource and those colocated with it need";
-                return $"{who} {name}={amount} and the node has only {left} free";
+                return $"{who} utilization {name}={amount} and the node has only {left} free";
             }
         }
 
-        return "the node has too little free capacity";
+        return "the node has too little free capacity for the resource's utilization";
     }
 
     private static void Change(Dictionary<string, int>? left, PolicyResource resource, int sign)

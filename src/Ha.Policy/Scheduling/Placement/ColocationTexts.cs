@@ -112,7 +112,8 @@ internal static class ColocationTexts
         run.ExplainPromotion(
             instance, Roles.NodeOf(instance, isCurrent: false),
             colocation.Score < 0 ? Cause.AntiColocation : Cause.ColocationWith, score,
-            run.PromotionReasons is null ? "" : $"{Describe(instance, colocation.Primary, colocation)} when promoted",
+            run.PromotionReasons is null ? "" : $"{Describe(instance, colocation.Primary, colocation)} when promoted"
+                + (score <= Scores.MinusInfinity ? ", which rules out the node of this instance" : ""),
             colocation.Origin);
 
     private static string Describe(PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)

@@ -52,7 +52,7 @@ internal static class InstanceAssignment
             if (assigned >= maximum)
             {
                 Locations.BanEverywhere(
-                    run, instance, Cause.CloneMax, $"the clone already has its maximum instance count of {maximum}",
+                    run, instance, Cause.CloneMax, $"the clone already has its maximum instance count of {maximum} (clone-max)",
                     SettingOrigins.OfMeta(run, collection, "clone-max"));
 
                 BanUnavailable(run, instance, maximumPerNode);

@@ -33,7 +33,7 @@ internal static class NodeHealth
                 {
                     Locations.Add(
                         run, resource, node, score, strategy, Cause.NodeUnhealthy,
-                        run.Reasons is null ? "" : $"the node's #health attributes affect the resource's score (node-health-strategy is {strategy})",
+                        run.Reasons is null ? "" : $"the node's #health attributes {(score <= Scores.MinusInfinity ? "mark it as unhealthy" : "affect the resource's score")} (node-health-strategy is {strategy})",
                         SettingOrigins.OfOption(run, "node-health-strategy"));
                 }
             }

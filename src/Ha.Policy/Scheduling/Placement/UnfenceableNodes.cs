@@ -48,7 +48,8 @@ internal static class UnfenceableNodes
         foreach (var node in run.Nodes.Where(node => reports.Count > 0 && node.IsOnline))
         {
             var report = reports.GetValueOrDefault(node);
-            var text = report is null ? "the node does not use the shared storage" : $"the node is not unfenced, because {report.Problem}";
+            var text = report is null ? "the node does not use the shared storage (no storage fence device targets it)"
+                : $"the node is not unfenced (not given access to the shared storage) because {report.Problem}";
             foreach (var resource in run.All().Where(resource => resource.IsPrimitive && report?.State switch
             {
                 null => resource.Source is Primitive device && StorageFencing.UsesKeys(device),

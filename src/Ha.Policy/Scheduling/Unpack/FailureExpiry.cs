@@ -54,7 +54,7 @@ internal static class FailureExpiry
             }
             else if (isLastFailure && resource.RemoteReconnectMs > 0)
             {
-                reason = "reconnect interval is set";
+                reason = PacemakerReasons.ReconnectInterval;
             }
         }
 

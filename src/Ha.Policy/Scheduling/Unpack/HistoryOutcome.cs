@@ -86,7 +86,7 @@ internal static class HistoryOutcome
         {
             // A guest node is fenced by recovering its container, even if fencing is disabled.
             FencingRequests.MarkFailed(resource);
-            FencingRequests.Add(run, node, $"{resource.Id} is thought to be active there", false);
+            FencingRequests.Add(run, node, resource.Id + PacemakerReasons.ThoughtActiveSuffix, false);
             return;
         }
 
@@ -95,13 +95,12 @@ internal static class HistoryOutcome
             return;
         }
 
-        var reason = $"{resource.Id} is thought to be active there";
+        var reason = resource.Id + PacemakerReasons.ThoughtActiveSuffix;
         if (node is { IsRemote: true, RemoteResource.HasFailed: false })
         {
             // Fencing is not needed if the connection recovers on another node.
             node.IsUnseen = true;
-            reason = $"{resource.Id} is active there "
-                + "(fencing will be revoked if remote connection can be re-established elsewhere)";
+            reason = resource.Id + PacemakerReasons.RevocableSuffix;
         }
 
         FencingRequests.Add(run, node, reason, false);
