@@ -9,10 +9,11 @@ namespace Ha.Node.Alerts;
 internal static class AlertProgramChecks
 {
     private const string Fix = "make root the owner of the program and its directories, and remove write access for others";
+    private const string NoResponse = "the program's file system does not respond";
 
     /// <summary>Returns why this process must not run the program; empty if it may.</summary>
     public static string Refusal(string program) =>
-        Problem(program) is { } problem ? $"ha refused to run the alert program {program} as root, because {problem}; {Fix}" : "";
+        Problem(program) is { } problem ? $"ha refused to run the alert program {program} as root, because {problem}; {FixFor(problem)}" : "";
 
     /// <summary>Returns a warning for each alert whose program would be refused on this host.</summary>
     public static IReadOnlyList<Diagnostic> Check(Configuration configuration)
@@ -24,7 +25,7 @@ internal static class AlertProgramChecks
             {
                 diagnostics.Warning(
                     "HA2155", new Position(alert.Origin.File ?? "", alert.Origin.Line, alert.Origin.Column),
-                    $"the program of alert '{alert.Id}' will not be run, because {problem}", Fix);
+                    $"the program of alert '{alert.Id}' will not be run, because {problem}", FixFor(problem));
             }
         }
 
@@ -34,5 +35,8 @@ internal static class AlertProgramChecks
     private static string? Problem(string program) => !Environment.IsPrivilegedProcess ? null
         : StatWithTimeout.Try(program, () => ScriptSecurity.Problem([Path.GetFullPath(program)]), out var problem)
         ? problem
-        : "the program's file system does not respond";
+        : NoResponse;
+
+    private static string FixFor(string problem) =>
+        problem == NoResponse ? "check that file system, or move the program to a local disk" : Fix;
 }

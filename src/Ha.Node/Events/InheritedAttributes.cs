@@ -90,6 +90,6 @@ internal sealed class InheritedAttributes
             }
         }
 
-        warn($"The node attribute {change.Name} could not be restored after this node rejoined, because every attempt to set it failed. The attribute stays unset until a resource agent sets it again.");
+        warn($"The node attribute {change.Name} could not be restored after this node rejoined, because the cluster did not confirm the change. It stays unset until a resource agent sets it again. Check 'ha status'.");
     }
 }

@@ -16,7 +16,7 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
 {
     private const string NoCluster =
         "This host is not in a cluster yet. Create one with 'ha cluster make NAME=ADDRESS ...', or join one with 'ha cluster join TOKEN' ('ha node add' prints the token). "
-        + "To use corosync instead of ha's built-in cluster communication, remove the 'engine' setting from node.conf.";
+        + "To use corosync instead of ha's built-in cluster communication, set 'engine = corosync' in node.conf.";
 
     /// <summary>Returns the committed member list, which decides whether a join token is still valid.</summary>
     public Func<MemberList?> Committed { get; init; } = static () => null;

@@ -22,7 +22,7 @@ internal static class ToolLinks
         {
             if (!File.Exists(program))
             {
-                return $"{program} is missing, so resource agents cannot run Pacemaker tools such as crm_attribute.";
+                return $"{program} is missing, so resource agents cannot run Pacemaker tools such as crm_attribute. Reinstall ha on this host.";
             }
 
             Directory.CreateDirectory(directory);

@@ -149,7 +149,7 @@ internal sealed class HostService : IDisposable
         var view = _node.View;
         if (view.Epoch is not EpochState.Active epoch || MemberList.Of(view.Cib.Configuration) is not { } members)
         {
-            return Failed("The node has no quorum.");
+            return Failed($"{_settings.Name} has no quorum, so it cannot remove {name} from the cluster.");
         }
 
         if (members.Find(name) is not { IsLeaving: false })

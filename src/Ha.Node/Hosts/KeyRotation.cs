@@ -80,7 +80,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
             using var valid = ClusterKey.Read(text, out _);
             if (next is null || valid is null)
             {
-                return new HostAnswer(settings.Name, HostAnswer.Failed, $"The cluster key in {settings.KeyFile} differs from the key on the other nodes.");
+                return new HostAnswer(settings.Name, HostAnswer.Failed, $"The cluster key in {settings.KeyFile} differs from the key on the node that runs the rotation. Correct the file on the node where it is wrong.");
             }
 
             var error = next.SequenceEqual(keys) ? "" : PrivateFile.Write(settings.KeyFile, ClusterKey.Heading + text);
@@ -92,5 +92,5 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
     private string[] ReadKeys() =>
         File.ReadAllLines(settings.KeyFile).Select(line => line.Trim())
             .Where(line => line.Length > 0 && line[0] != '#').ToArray() is { Length: > 0 } keys
-            ? keys : throw new IOException($"{settings.KeyFile} contains no key.");
+            ? keys : throw new IOException($"{settings.KeyFile} on {settings.Name} contains no key, so the key cannot be rotated. Copy the file from another node.");
 }

@@ -19,7 +19,7 @@ internal static class ClusterMetrics
         "ha.state", "Cluster state: 0 healthy, 1 degraded, 2 down (an enabled resource is not running), 3 unknown (this node cannot determine the state)");
 
     public static readonly Metric SpareNodes = new(
-        "ha.spare_nodes", "Number of nodes that a resource could fail over to, not counting its current node");
+        "ha.spare_nodes", "For each resource, the number of other nodes that it could fail over to");
 
     public static readonly Metric Quorate = new("ha.quorate", "1 if this node has quorum");
     public static readonly Metric Votes = new("ha.votes", "Number of quorum votes, by the 'type' label: expected, present, or needed for quorum");
@@ -34,7 +34,7 @@ internal static class ClusterMetrics
     public static readonly Metric ResourceWanted = new("ha.resource.wanted", "1 if the resource should be running");
 
     public static readonly Metric ResourceNotRunning = new(
-        "ha.resource.not_running", "1 if the resource is not running as configured, with the cause as a label (see 'ha why')");
+        "ha.resource.not_running", "1 if the resource is stopped, unmanaged or otherwise not running normally, with the cause as a label (see 'ha why')");
 
     public static readonly Metric FailCount = new("ha.resource.fail_count", "Fail count of a resource on a node");
     public static readonly Metric Failures = new("ha.resource.failures", "Number of failed resource operations", IsCounter: true);
@@ -68,7 +68,7 @@ internal static class ClusterMetrics
         "ha.fencing.failing", "1 if the last attempt to fence the node failed and the node has not rejoined the cluster");
 
     public static readonly Metric PeerProblem = new(
-        "ha.peer.problem", "1 for each problem between this node and another cluster node, such as a broken redundant network link");
+        "ha.peer.problem", "One series per current problem between this node and another cluster node, such as a broken redundant network link (always 1)");
 
     public static readonly Metric Revision = new("ha.config.revision", "Revision number of the cluster configuration, as listed by 'ha history'");
 

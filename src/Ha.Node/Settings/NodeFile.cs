@@ -35,7 +35,7 @@ internal static class NodeFile
         new("history-events", "How many events this node stores for 'ha events'. 100,000 take about 30 MB of disk. With 0, events are kept only in memory",
             "100000", Kind.Count,
             (settings, value) => settings with { HistoryEvents = int.Parse(value, CultureInfo.InvariantCulture) }),
-        new("history-database", "A database server that stores the event history instead of a local file, such as postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE. Nodes may share it",
+        new("history-database", "A database for the event history, such as postgresql://USER@HOST/DATABASE or mariadb://USER@HOST/DATABASE. Nodes may share it. With 'none', a local file is used",
             "none",
             Kind.Database, (settings, value) => settings with { HistoryDatabase = value == "none" ? null : new Uri(value) }),
         new("history-password", "The password of the database server that stores the event history, as a reference such as secret://NAME. Store the password with 'ha secret set NAME'",
@@ -82,7 +82,7 @@ internal static class NodeFile
             {
                 Metrics = settings.Metrics with { Listen = value == "none" ? null : IPEndPoint.Parse(value) },
             }),
-        new("metrics.tls", "Serve the metrics over TLS, with the certificate of the web UI",
+        new("metrics.tls", "Serve the metrics over TLS, with the certificate of the web UI (page.certificate)",
             "false", Kind.Boolean,
             (settings, value) => settings with
             {
@@ -97,7 +97,7 @@ internal static class NodeFile
         new("metrics.otlp-interval", "How often metrics are pushed to the OpenTelemetry collector (metrics.otlp), at least 1s",
             "1m", Kind.Interval,
             (settings, value) => settings with { Metrics = settings.Metrics with { Interval = DurationOf(value) } }),
-        new("page.listen", "The address on which this node serves the web UI over TLS, such as \"0.0.0.0:7630\". Users sign in with a token from 'ha token add'. 'ha web' (the UI on localhost) works without it",
+        new("page.listen", "The address on which this node serves the web UI over TLS, such as \"0.0.0.0:7630\". Users sign in with a token from 'ha token add'. 'ha web' on localhost works without this setting",
             "none", Kind.Listener,
             (settings, value) => settings with
             {

@@ -29,7 +29,7 @@ internal sealed class OneTimeLinkAuth(TimeProvider time) : IWebAuthenticator
     /// <inheritdoc/>
     public string? CheckHost(HostString host) => host.Host is "127.0.0.1" or "localhost" or "[::1]"
         ? null
-        : "This web UI accepts only the host names 127.0.0.1 and localhost.";
+        : "This web UI accepts only 127.0.0.1 or localhost as the host name in the URL.";
 
     /// <inheritdoc/>
     public WebUser? Authenticate(string credential)

@@ -67,7 +67,7 @@ internal static partial class HostInspection
             .Select(line => new Diagnostic(
                 Severity.Warning, "HA2196", new Position(file, line.Index + 1, 1),
                 "the ha daemon does not count the vote of corosync's quorum device, so if half of the nodes fail, the rest can continue only after a fence device has fenced the failed ones",
-                "replace the quorum device with a third corosync node that runs ha, and set nodes.NAME.witness = true in cluster.conf, so that this node only votes"))
+                "replace the quorum device with a third corosync node that runs ha, and set nodes.NAME.witness = true in cluster.conf, so that the third node only votes"))
             .ToList();
 
     /// <summary>Returns a warning if corosync.conf has this node's name only in another letter case or with another
