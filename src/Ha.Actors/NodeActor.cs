@@ -123,7 +123,7 @@ public sealed class NodeActor : UntypedActor
     /// <inheritdoc/>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(fault =>
     {
-        _ports.Fail($"{Sender.Path.Name} failed: {fault.Message}");
+        _ports.Fail($"its internal component '{Sender.Path.Name}' failed: {fault.Message}");
         return Directive.Stop;
     });
 }

@@ -192,7 +192,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             if (!cib.Status.Fencing.Any(record =>
                 record.Id == work.Id && record.State == FencingState.Pending && record.Executor == _self))
             {
-                _log.Info($"Fencing of {target} was canceled.");
+                _log.Info($"Fencing of {target} was canceled on this node, because the request is no longer pending or was assigned to another node.");
                 _jobs.Remove(target);
                 if (_busy.Contains(target))
                 {

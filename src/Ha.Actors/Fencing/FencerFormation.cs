@@ -113,7 +113,7 @@ public sealed partial class FencerActor
     {
         foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch && isDropped(pair.Value)).ToList())
         {
-            _log.Info($"Fencing of {target} was canceled because the membership changed.");
+            _log.Info($"Fencing of {target} was canceled because the membership changed. If {target} still needs to be fenced, the cluster requests its fencing again.");
             _jobs.Remove(target);
             SetUnlogged(_unlogged.WithoutPending(work.Record.Id));
             if (_busy.Contains(target))

@@ -99,7 +99,7 @@ public static class FencingMachine
 
     /// <summary>Returns the first step, or a failure if there are no steps.</summary>
     public static FencingNext Begin(FencingProgress progress) => progress.Steps.IsEmpty
-        ? new FencingNext.Failed($"this node has no usable fence device for {progress.Target}")
+        ? new FencingNext.Failed($"the node that was to perform the fencing has no usable fence device for {progress.Target}")
         : new FencingNext.Do(progress.Steps[0], progress);
 
     /// <summary>Returns what follows the result of the current step.</summary>

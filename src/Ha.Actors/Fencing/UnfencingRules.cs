@@ -109,7 +109,7 @@ public static class UnfencingRules
     /// <summary>Returns the report of a node whose key may be about to be removed.</summary>
     public static UnfencingReport WhileAgentRuns(UnfencingReport known, string executor) =>
         known.State == UnfencingState.CutOff ? known
-        : Failed(known, $"a fence agent that {executor} started earlier is still running");
+        : Failed(known, $"a fence agent that {executor} started earlier is still running and could revoke the storage access again");
 
     private static UnfencingReport Failed(UnfencingReport known, string problem) =>
         known with { State = UnfencingState.Failed, Problem = problem };

@@ -30,7 +30,7 @@ public static class MemberRequestRules
             IsWitness = isWitness,
         };
         return Accept(
-            cib, list.With(list.Members.Add(learner)), $"added {(isWitness ? "witness" : "node")} {name} ({string.Join(", ", addresses)}) as a learner", reason);
+            cib, list.With(list.Members.Add(learner)), $"added {(isWitness ? "witness" : "node")} {name} ({string.Join(", ", addresses)}), which has no quorum vote until it joins the cluster", reason);
     }
 
     /// <summary>Turns a member into a witness. <see cref="WitnessRules"/> decides whether that is safe.</summary>

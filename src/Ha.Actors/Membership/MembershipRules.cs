@@ -135,7 +135,7 @@ public static class MembershipRules
         if (member.Votes == wanted && (node is not null || !HasNodes(configuration)))
         {
             return list.With(member with { WantedVotes = null })
-                .Replacing(configuration, $"made node {member.Name} a member with {wanted} {(wanted == 1 ? "vote" : "votes")}");
+                .Replacing(configuration, $"made node {member.Name} a member with {wanted} quorum {(wanted == 1 ? "vote" : "votes")}");
         }
 
         var votes = member.Votes + Math.Sign(wanted - member.Votes);

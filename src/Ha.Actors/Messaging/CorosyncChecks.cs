@@ -15,7 +15,7 @@ public static class CorosyncChecks
     {
         if (nodes.FirstOrDefault(node => node.NodeId == id) is not { } own)
         {
-            return $"This host has nodeid {id}, which is missing from the nodelist in corosync.conf. Add it on all hosts.";
+            return $"This host has nodeid {id}, which is missing from the nodelist in corosync.conf, so this node cannot join the cluster. Add this host to the nodelist on all hosts.";
         }
 
         if (own.Name == self || (own.Name.Length == 0 && self == $"node{id}"))
@@ -25,8 +25,8 @@ public static class CorosyncChecks
 
         var reload = "on all hosts and run 'corosync-cfgtool -R'.";
         return own.Name.Length == 0
-            ? $"corosync.conf has no name for this host. Add 'name: {self}' to its nodelist entry {reload}"
-            : $"This node is named '{self}', but corosync.conf names it '{own.Name}'. Either set 'name = {own.Name}' in "
+            ? $"corosync.conf has no name for this host, so this node cannot join the cluster. Add 'name: {self}' to its nodelist entry {reload}"
+            : $"This node is named '{self}', but corosync.conf names it '{own.Name}', so it cannot join the cluster. Either set 'name = {own.Name}' in "
                 + $"/etc/ha/node.conf and restart ha, or set 'name: {self}' in the nodelist {reload}";
     }
 
@@ -35,7 +35,7 @@ public static class CorosyncChecks
     /// <param name="type">The quorum type: 0 for no provider, 1 if one is set.</param>
     /// <returns>An error message; empty if the node may join.</returns>
     public static string RefusalOfQuorum(uint type) => type != Corosync.NoQuorumProvider ? ""
-        : "corosync has no quorum provider. Add 'provider: corosync_votequorum' to the quorum section of corosync.conf on all hosts, "
+        : "corosync has no quorum provider, so this node can never have quorum. Add 'provider: corosync_votequorum' to the quorum section of corosync.conf on all hosts, "
             + "then restart corosync.";
 
     /// <summary>Returns true if ring traffic is encrypted. Source: corosync.conf(5). <c>secauth: on</c> implies aes256

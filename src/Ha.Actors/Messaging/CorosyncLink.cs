@@ -112,7 +112,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
             }
             catch (DllNotFoundException e)
             {
-                why = $"The corosync libraries are not installed: {e.Message}";
+                why = $"The corosync libraries are not installed, so this node cannot join the cluster. Install corosync 3.1 or later. Details: {e.Message}";
                 retryMs = MaxRetryMs;
             }
             catch (EntryPointNotFoundException e)
@@ -144,7 +144,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
             return null;
         }
 
-        why = read.Nodes.IsEmpty ? "corosync is running without a nodelist. Add one to corosync.conf if it is missing, then restart corosync."
+        why = read.Nodes.IsEmpty ? "corosync is running without a nodelist, so this node cannot join the cluster. Add one to corosync.conf if it is missing, then restart corosync."
             : read.IsEncrypted || allowPlaintext ? ""
             : "corosync traffic is not encrypted, so this node does not join the cluster. Set crypto_cipher and crypto_hash in corosync.conf and restart corosync "
                 + "(a reload is not enough). To accept unencrypted traffic instead, set 'allow-plaintext-ring = true' in /etc/ha/node.conf.";
@@ -324,8 +324,8 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
 
     private static string Explain(string call, int code) => code switch
     {
-        2 => $"corosync is not running, or the connection to it was lost (failed library call: {call}).",
-        6 => $"corosync is busy ({call}).",
+        2 => $"corosync is not running, or the connection to it was lost (failed library call: {call}). The ha daemon keeps trying to connect. Run 'systemctl status corosync'.",
+        6 => $"corosync is busy (failed library call: {call}). The ha daemon keeps trying to connect.",
         11 => $"corosync denied access (failed library call: {call}). Run ha as root, or add its user to /etc/corosync/uidgid.d.",
         _ => $"The connection to corosync failed with error {code} (failed library call: {call}). Run 'systemctl status corosync'.",
     };

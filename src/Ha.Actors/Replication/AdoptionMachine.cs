@@ -121,7 +121,7 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on. That node is not yet synchronized with the cluster.");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on. Synchronization with that node will be retried.");
                     return state;
                 }
 
@@ -231,8 +231,8 @@ internal static class AdoptionMachine
             {
                 step.Log(
                     LogLevel.ErrorLevel,
-                    $"Cannot read the snapshot of the cluster state that another node sent: {error}. This node cannot rejoin the cluster until it "
-                    + "receives a readable snapshot. If this repeats, run 'ha version' to compare the nodes' versions.");
+                    $"Cannot read the snapshot of the cluster state that another node sent. This node cannot rejoin the cluster until it "
+                    + $"receives a readable snapshot. The transfer is retried automatically. Cause: {error}");
                 return state with { Phase = adopting with { Received = null } };
             }
 

@@ -60,7 +60,7 @@ internal static class EpochReasons
                 .FirstOrDefault(why => why.Length > 0) is { } why
             ? $"The cluster cannot manage resources without {names}, which will not be fenced because {why}. Start ha on {names}."
             : $"{names} {verb} {(isConnected ? "connected but not counted toward quorum," : "unreachable")} and must be fenced before {its} resources can fail over.";
-        return $"{problem} If you have verified that {itIs} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
+        return $"{problem} If you have verified that {(state.WasActive ? itIs : $"{names} {verb}")} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
     }
 
     private static string NoQuorum(ReplicaState state, int votes, ValueList<string> away)

@@ -77,7 +77,7 @@ internal static class FormationChecks
         var isHostUp = state.Quorum?.Nodes.Any(host => state.NameOf(host) == node) is true;
         return cib.Status.Fencing.Any(record => record.Target == node && record.State == FencingState.Pending) ? ""
             : !cib.Configuration.IsFencingEnabled ? "fencing is disabled"
-            : Witnesses.Contains(cib.Configuration, node) ? "witnesses (nodes that only vote and run no resources) are never fenced"
+            : Witnesses.Contains(cib.Configuration, node) ? $"{node} is a witness (a node that only votes and runs no resources)"
             : BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
                 || (isHostUp && MaintenanceRules.IsNodeInMaintenance(cib, node))
                 ? "maintenance mode is on"

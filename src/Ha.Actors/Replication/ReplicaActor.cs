@@ -291,7 +291,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     {
         if (_state is null)
         {
-            Answer(Sender, propose, new ChangeOutcome.Fail("the ha daemon is still starting"));
+            Answer(Sender, propose, new ChangeOutcome.Fail("the ha daemon is still starting; try again in a few seconds"));
             return;
         }
 

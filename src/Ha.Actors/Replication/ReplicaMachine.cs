@@ -181,7 +181,7 @@ public static class ReplicaMachine
         {
             return state.Phase is ReplicaPhase.Unstable
                 ? state
-                : state with { Phase = new ReplicaPhase.Unstable("Nodes are joining or leaving the cluster.", step.Now) };
+                : state with { Phase = new ReplicaPhase.Unstable("Nodes are joining or leaving the cluster. Wait for the membership to settle.", step.Now) };
         }
 
         // Count only processes on hosts that the quorum service lists too. Corosync can keep a dead node's process in

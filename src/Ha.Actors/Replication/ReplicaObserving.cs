@@ -56,7 +56,7 @@ public sealed partial class ReplicaActor
         _peerProblems = _unwritable.Select(state.NameOf)
             .Select(name => new PeerProblem(
                 name, PeerProblemKind.LogUnwritable,
-                $"{name} cannot write the cluster state (CIB) to disk. Check the file system that holds /var/lib/ha on {name}; it may be full."))
+                $"{name} cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the file system that holds /var/lib/ha on {name}; it may be full."))
             .Concat(_linkProblems)
             .OrderBy(problem => problem.Node, StringComparer.Ordinal)
             .ToValueList();

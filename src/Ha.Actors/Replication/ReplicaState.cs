@@ -327,7 +327,7 @@ public sealed record ReplicaState
         ReplicaPhase.Minority => new EpochState.Inactive(EpochReasons.WithoutQuorum(this), false, InactiveSince),
         ReplicaPhase.Gathering { Obstacle: { Length: > 0 } obstacle } =>
             new EpochState.Inactive(obstacle, true, InactiveSince),
-        _ => new EpochState.Inactive("The nodes are agreeing on the new membership and synchronizing the cluster state (CIB).", true, InactiveSince),
+        _ => new EpochState.Inactive("The nodes are agreeing on the new membership and synchronizing the cluster state (CIB). Wait for this to finish.", true, InactiveSince),
     };
 
     /// <summary>Returns true if the node is in the engine's node list.</summary>

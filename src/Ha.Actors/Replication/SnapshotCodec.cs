@@ -44,7 +44,7 @@ public static class SnapshotCodec
         var length = bytes.Length < HeaderBytes ? -1 : BinaryPrimitives.ReadInt32BigEndian(bytes);
         if (length < 0 || length > bytes.Length - HeaderBytes)
         {
-            error = "too short";
+            error = "the data is too short";
             return false;
         }
 

@@ -101,7 +101,7 @@ public class StartRecord
             {
                 Status = OperationStatus.Error,
                 ExitCode = 1,
-                ExitReason = SafeText.Of($"the resource is not known to have stopped on this node, and cannot be probed: {result.ExitReason}"),
+                ExitReason = SafeText.Of($"the resource may still be running on this node, but cannot be probed: {result.ExitReason}"),
             },
             ("stop", _, false) => result with { Status = OperationStatus.Done, ExitCode = 0 },
             _ => result,

@@ -32,7 +32,7 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
         {
             if (Parse(KernelFile.Read(path)) is not var (resource, definition))
             {
-                warn($"Ignoring {path}, which cannot be read. The file records the parameters that a resource was started with.");
+                warn($"Ignoring {path}, which cannot be read. The file records the parameters that a resource was started with, so this matters only if that resource's parameters are changed while it runs.");
             }
             else if (started.MayRun(resource))
             {

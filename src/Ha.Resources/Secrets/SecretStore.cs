@@ -107,7 +107,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
             if (!isThere)
             {
-                return $"{SafeText.Of(reference)} is not set on this node; {HintFor(reference, path)}";
+                return $"the secret referenced as {SafeText.Of(reference)} is not set on this node; {HintFor(reference, path)}";
             }
 
             if (RegularFile.Read(path, MaxBytes, out var file) is { Length: > 0 } refused)
@@ -206,7 +206,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
         if (!SafeName().IsMatch(name))
         {
-            return ("", $"{SafeText.Of(reference)} is not a valid secret name");
+            return ("", $"{SafeText.Of(reference)} is not a valid secret name; use letters, digits, dots, dashes and underscores after ://");
         }
 
         return (scheme, credentialDirectory) switch

@@ -53,7 +53,7 @@ public sealed class WatchdogDevice : IWatchdog
                 refused.Disarm();
             }
 
-            throw new IOException($"the driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s (errno {error}); choose another watchdog-timeout in /etc/ha/node.conf");
+            throw new IOException($"the driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s ({Marshal.GetPInvokeErrorMessage(error)})");
         }
 
         return new WatchdogDevice(file, TimeSpan.FromSeconds(seconds));

@@ -78,7 +78,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
                 new AgentResult(OperationStatus.Done, late.ExitCode, late.Reason, took),
             null => new AgentResult(
                 OperationStatus.Timeout, 1,
-                SafeText.Of($"{request.Action} timed out after {request.Timeout.TotalSeconds:0.###} s: {run.Situation}"),
+                SafeText.Of($"{request.Action} timed out after {request.Timeout.TotalSeconds:0.###} s; {run.Situation}"),
                 took),
             { ExitCode: OcfExit.NotInstalled } => new AgentResult(
                 OperationStatus.NotInstalled, OcfExit.NotInstalled, answer.Reason, took),

@@ -30,7 +30,7 @@ internal sealed class UnitRun(
     public string Path { get; private set; } = "";
 
     /// <summary>A description of what the operation is waiting for, used in timeout messages.</summary>
-    public string Situation => _last is null ? _error : UnitMachine.Show(_last);
+    public string Situation => _last is null ? $"last error: {_error}" : $"last known state: {UnitMachine.Show(_last)}";
 
     /// <summary>Returns the result to report if the operation times out in the current state, or null if it counts as a
     /// timeout.</summary>
@@ -155,7 +155,7 @@ internal sealed class UnitRun(
                 case UnitStep.Answer answer:
                     return answer;
                 case UnitStep.Submit when ++_jobs > maxJobs:
-                    return new UnitStep.Answer(1, $"{Situation}; gave up after asking systemd {maxJobs} times to {action} the unit");
+                    return new UnitStep.Answer(1, $"{UnitMachine.Show(_last!)}; gave up after asking systemd {maxJobs} times to {action} the unit");
                 case UnitStep.Submit submit:
                     var (asked, answerNow) = await Submit(connection, submit.Method, path);
                     if (asked is null)
@@ -225,7 +225,7 @@ internal sealed class UnitRun(
         switch (await bus.ReloadFor(connection, _unit, path, file, limit))
         {
             case UnitReply<string>.Refused refused:
-                _note = $"systemd refused to load the cluster's drop-in for {_unit}: {refused.Text}";
+                _note = $"systemd refused to load the cluster's drop-in for {_unit}, so systemd may restart or stop the unit outside the cluster's control: {refused.Text}";
                 break;
             case UnitReply<string>.Lost lost:
                 _error = lost.Reason;
