@@ -255,7 +255,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
                 SendNodeList(known.Nodes);
                 if (_list.Nodes.All(node => node.Id != member.NodeId) || _list.Port != known.Port)
                 {
-                    return _list.Port == known.Port ? $"'{self}' was removed from the cluster"
+                    return _list.Port == known.Port ? $"this node ({self}) was removed from the cluster and is disconnecting from the other nodes"
                         : "the port in nodes.conf has changed, so the ha daemon is reconnecting to the other nodes on the new port";
                 }
 
@@ -381,7 +381,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         }
         else if (list.Revision < _list.Revision)
         {
-            OnWarning($"nodes.conf now contains an older revision of the node list ({list.Revision}). The ha daemon is writing the current node list (revision {_list.Revision}) back to the file.");
+            OnWarning($"nodes.conf was changed to an older revision of the node list (revision {list.Revision}). The ha daemon is overwriting the file with the list in use (revision {_list.Revision}).");
             SaveNodeList(_list);
         }
         else if (list != _list)
@@ -408,7 +408,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
         {
-            OnWarning($"The node list stored in the cluster is invalid ({error}). Correct nodes.conf, and set 'revision = {list.Revision + 1}' in it.");
+            OnWarning($"This node ignores the node list stored in the cluster, because it is invalid ({error}). To replace it, write a correct list to nodes.conf on this node, with 'revision = {list.Revision + 1}'.");
             return;
         }
 

@@ -50,7 +50,7 @@ public static class NodeListChecks
             var addresses = list.Nodes.SelectMany(node => node.Addresses.Skip(network).Take(1)).ToList();
             if (addresses.Find(other => other.AddressFamily != addresses[0].AddressFamily) is { } family)
             {
-                return $"{addresses[0]} cannot reach {family}, because their IP versions differ. Use either IPv4 or IPv6 for all nodes of a network";
+                return $"{addresses[0]} cannot reach {family}, because their IP versions differ. Use the same IP version for address number {network + 1} of every node";
             }
 
             if (addresses.Find(other => IPAddress.IsLoopback(other) != IPAddress.IsLoopback(addresses[0])) is { } other)

@@ -47,7 +47,7 @@ public static class FlapRules
     {
         foreach (var node in state.Nodes)
         {
-            var advice = $"Check the network of {node.Name} for packet loss and for an MTU below 1280.";
+            var advice = $"Check the network of {node.Name} for packet loss, and make sure that its MTU is at least 1280.";
             switch (state.Flaps.GetValueOrDefault(node.NodeId))
             {
                 case { IsExcluded: true }:

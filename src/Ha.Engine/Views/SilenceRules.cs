@@ -17,6 +17,6 @@ public static class SilenceRules
             && now - peer.At >= s_shortestSilence && now - peer.At >= config.HeartbeatInterval * MissedHeartbeats
         select new PeerProblem(
             node.Name, PeerProblemKind.NoHeartbeat,
-            $"{node.Name} has stopped sending heartbeats, and counts as failed after {config.LostAfter.TotalSeconds:0.#} s (lost-after). "
+            $"{node.Name} has stopped sending heartbeats, and will count as failed after {config.LostAfter.TotalSeconds:0.#} s of silence ('lost-after' in nodes.conf). "
             + "Until then, this status may be out of date, and changes and recovery may be delayed.");
 }

@@ -25,7 +25,7 @@ internal static class BalancerReader
         {
             if (body.Raw("servers-of") is HoconScalar { IsNull: false })
             {
-                ReportError(body, "servers-of", $"{body.Join("servers-of")} needs a cluster, because it names a cluster resource; 'ha vrrp run' runs without one",
+                ReportError(body, "servers-of", $"{body.Join("servers-of")} needs a cluster, because it names a cluster resource, but this file is for 'ha vrrp run', which runs without a cluster",
                     "list the servers in servers { NAME { address = ... } }");
             }
 
@@ -128,7 +128,7 @@ internal static class BalancerReader
         {
             scope.Diagnostics.Error(
                 "HA2180", scope.Place, $"{scope.Path} must have either servers or servers-of, but not both. 'servers' lists the backend servers, and 'servers-of' names a resource whose nodes are the backend servers",
-                "write servers { a { address = 192.0.2.21 } }");
+                balancer.Servers.IsEmpty ? "write servers { a { address = 192.0.2.21 } }" : "remove one of the two settings");
         }
 
         if (balancer.Servers.Count > Balancer.MaxServers)
@@ -138,12 +138,13 @@ internal static class BalancerReader
 
         if (balancer.Fallback is not null && balancer.Servers.Any(server => server.Name == Balancer.FallbackName))
         {
-            Refuse(scope, "servers", $"{scope.Path} has a server named {Balancer.FallbackName}, but that name is reserved for the fallback server that its setting 'fallback' defines", "rename the backend server");
+            Refuse(scope, "servers", $"{scope.Path} has a server named {Balancer.FallbackName}, but that name is reserved for the server in the balancer's setting 'fallback'", "rename the backend server");
         }
 
         if (balancer is { Forward: Forwarding.Direct, Listen.Port: > 0 } && balancer.Port != balancer.Listen.Port)
         {
-            Refuse(scope, "port", $"{scope.Path} uses direct routing, which cannot change the port", "remove the setting 'port', or set 'forward' to nat or full-nat");
+            Refuse(scope, "port", $"{scope.Path} uses direct routing, which cannot change the port of a connection, but its setting 'port' differs from the port in 'listen'",
+                "remove the setting 'port', or set 'forward' to nat or full-nat");
         }
     }
 

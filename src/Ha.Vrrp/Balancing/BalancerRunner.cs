@@ -46,7 +46,7 @@ internal sealed class BalancerRunner(
 
     /// <summary>Why the rules could not be installed in several consecutive attempts; otherwise empty.</summary>
     public string LastingError => _loop?.Exception?.InnerException is { } fault
-        ? $"the balancer stopped after an internal error ({fault.Message}), so its forwarding rules are no longer updated"
+        ? $"the balancer stopped after an internal error ({fault.Message}), so its forwarding rules are no longer updated until it is restarted"
         : Volatile.Read(ref _failures) > 2 ? _error : "";
 
     /// <summary>Called after each update of <see cref="Report"/>.</summary>

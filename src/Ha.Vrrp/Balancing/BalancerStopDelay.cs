@@ -29,7 +29,7 @@ public sealed class BalancerStopDelay(IResourceAgents agents, AgentContext conte
     {
         bool IsOut() => !balancers.SelectMany(Reports).SelectMany(report => report.Servers)
             .Any(server => server.Name == request.Node && server.State == BalancerServerReport.In);
-        context.Log($"Waiting to stop {request.ResourceId} until this node no longer gets new connections from the load balancer {string.Join(", ", balancers.Select(one => one.Id))}.");
+        context.Log($"Waiting to stop {request.ResourceId}, so that the load balancer {string.Join(", ", balancers.Select(one => one.Id))} can first stop sending new connections to this node.");
         await Wait(IsOut, ReportTimeout, cancel);
         await Wait(static () => false, balancers.Max(balancer => balancer.StopDelay), cancel);
         return await agents.Run(request, cancel);

@@ -30,13 +30,13 @@ internal static class ClusterServerRules
             var known = previous.FirstOrDefault(one => one.Server.Name == node.Name && one.Server.Target is not null);
             var (state, reason) = StateOn(cib.Status.Find(node.Name), parts, balancer.ServersOf)
                 ?? (IsNeverProbed(cib, node.Name, parts)
-                    ? (ServerState.Stopped, $"{balancer.ServersOf} is assumed to be stopped on the server's node, because resource-discovery in a location constraint disables its probe")
+                    ? (ServerState.Stopped, $"{balancer.ServersOf} is assumed to be stopped on the server's node, because resource-discovery in a location constraint disables probing the resource there")
                     : (known?.State ?? ServerState.In, known?.Reason ?? ""));
             var status = new ServerStatus(new Server(node.Name, target, 1, balancer.Check), state, reason);
             servers.Add(target is null && state == ServerState.In
                 ? status.Out(
                     ServerState.Unreachable,
-                    $"its node has no {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address of its own; set the node attribute {AddressAttribute} to the address that the load balancer should forward to")
+                    $"the cluster knows no unique {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address for the server's node; set the node attribute {AddressAttribute} to the address that the load balancer should forward to")
                 : status);
         }
 

@@ -133,7 +133,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         var key = KeyOf(id, server);
         var error = Save([.. request.Do == "drain" ? _drained.Append(key) : _drained.Where(other => other != key)]);
         return Answer(error.Length > 0 ? error
-            : await runner.Refresh() is [_, ..] failure ? $"The change to the list of drained servers was saved, but is not in effect yet: {failure}." : "");
+            : await runner.Refresh() is [_, ..] failure ? $"The change to the list of drained servers was saved, but is not in effect yet: {failure}. The load balancer keeps retrying." : "");
     }
 
     // Changes the drained servers only if they can be saved, because a restart would otherwise undo the change.

@@ -83,7 +83,7 @@ public sealed class RouterSightings
         var (claim, news) = ClaimMachine.Step(before, sender, now, interval * SilentIntervals);
         var description = string.Create(
             CultureInfo.InvariantCulture,
-            $"version {advert.Version}, priority {advert.Priority}, every {HoconUnits.Show(interval)}, {addresses}");
+            $"version {advert.Version}, priority {advert.Priority}, advertisement interval {HoconUnits.Show(interval)}, {addresses}");
         var isNew = router.LastAdvertText != description;
         (router.Claim, router.Timeout, router.IsSilent) = (claim, interval * SilentIntervals, false);
         router.HasResigned = advert.Priority == 0;
@@ -136,7 +136,7 @@ public sealed class RouterSightings
             addresses[index] = VrrpCodec.AddressAt(payload, advert, index).ToString();
         }
 
-        return addresses.Length == 0 ? "no address" : string.Join(" ", addresses);
+        return addresses.Length == 0 ? "no virtual IP" : $"virtual IP{(addresses.Length == 1 ? "" : "s")} {string.Join(" ", addresses)}";
     }
 
     private static string NameOf((byte Vrid, bool IsIpv6) key) =>

@@ -98,12 +98,12 @@ internal sealed class RouterInstance : IDisposable
         {
             if (!_facts.IsFencingEnabled)
             {
-                return (OcfExit.Failed, "the router has the parameter class = fenced (a node takes the virtual IPs only when the cluster allows it), which requires fencing, but fencing is disabled in the cluster");
+                return (OcfExit.Failed, "the virtual router has the parameter class = fenced, which requires fencing, but fencing is disabled in the cluster");
             }
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "the router has the parameter class = fenced, so it may take the virtual IPs only on the scheduler's order, but the CIB shows no such order for this node");
+                return (OcfExit.Failed, "the virtual router has the parameter class = fenced, so it may become active only if the scheduler ordered its promotion, but the CIB shows no such order for this node");
             }
         }
 
@@ -145,7 +145,7 @@ internal sealed class RouterInstance : IDisposable
         {
             return _process.HoldsAddresses(_parameters)
                 ? await AwaitRelease(limit / 2, cancel) is (Ok, _)
-                    ? (OcfExit.NotRunning, "the VRRP process exited") : (OcfExit.Failed, "the VRRP process exited, but its addresses are still configured on this host")
+                    ? (OcfExit.NotRunning, "the VRRP process exited") : (OcfExit.Failed, "the VRRP process exited, but its virtual IPs are still configured on this host")
                 : (OcfExit.NotRunning, "the VRRP process exited");
         }
 

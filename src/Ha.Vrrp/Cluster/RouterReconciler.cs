@@ -66,7 +66,7 @@ internal sealed class RouterReconciler(
     public RouterOrder BeginGrant(ClusterRouter router, ulong grantNumber)
     {
         (_grantNumber, _renewedAt) = (grantNumber, Now);
-        log($"The cluster promoted the router on this node, so this node may now take the virtual IPs (internal sequence number of this promotion: {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
+        log($"The cluster promoted the router on this node, so this node may now take the virtual IPs (promotion ID for debugging: {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
         return new RouterOrder(RouterOrderKind.Grant, GrantNumber: grantNumber, Length: router.GrantLength);
     }
 

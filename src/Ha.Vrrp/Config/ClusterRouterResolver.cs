@@ -21,7 +21,7 @@ public static class ClusterRouterResolver
         var own = cluster.Unicast.FirstOrDefault(text => IsHere(text, addressesOf(cluster.Router.Interface)));
         if (!cluster.Unicast.IsEmpty && own is null)
         {
-            return (null, [$"the parameter 'unicast' (the addresses of all routers, for unicast advertisements) must include this host's address on the interface {cluster.Router.Interface}"]);
+            return (null, [$"the parameter 'unicast' must list the addresses of all VRRP routers, but lacks this host's address on the interface {cluster.Router.Interface}"]);
         }
 
         var others = cluster.Unicast.Where(text => text != own).ToList();

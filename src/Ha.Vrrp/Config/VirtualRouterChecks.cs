@@ -81,15 +81,15 @@ public static class VirtualRouterChecks
         if (router.Class == "fenced" && (!configuration.IsFencingEnabled || !hasDevice))
         {
             diagnostics.Error(
-                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the parameter class = fenced (a node takes the virtual IPs only when the cluster allows it) requires fencing, because the addresses of an "
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the parameter class = fenced requires fencing, because with this class the virtual IPs of an "
                 + "unreachable node can fail over only after that node has been fenced",
-                "configure fence devices for all nodes, or set the router's parameter 'class' to free (VRRP elects the node that takes the virtual IPs) or bound (the same, among the nodes that run a given resource)");
+                "configure fence devices for all nodes, or let VRRP move the virtual IPs without fencing: set class = free to allow any node, or class = bound to allow only nodes that run the resource in bound_to");
         }
 
         if (router.Class == "fenced" && configuration.Property("no-quorum-policy") is "ignore" or "freeze")
         {
             diagnostics.Error(
-                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the parameter class = fenced (a node takes the virtual IPs only when the cluster allows it) cannot be used with a no-quorum-policy that keeps "
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the parameter class = fenced guarantees that only one node has the virtual IPs, so it cannot be used with a no-quorum-policy that keeps "
                 + "resources running without quorum", "set no-quorum-policy = stop");
         }
     }
