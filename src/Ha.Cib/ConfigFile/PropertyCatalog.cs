@@ -67,7 +67,8 @@ public static class PropertyCatalog
             "stonith-action"),
         new("fencing-timeout", ValueKind.Duration, "60s", "Time limit for one fencing action on a fence device, including retries, unless the device sets its own timeout",
             Alias: "stonith-timeout"),
-        new("fencing-max-attempts", ValueKind.Integer, "", "After this many failed attempts to fence a node, fencing is retried only once per cluster-recheck-interval. If unset, retries are at most a minute apart",
+        new("fencing-max-attempts", ValueKind.Integer, "", "Number of failed attempts to fence a node after which retries slow down to one per cluster-recheck-interval. "
+            + "Until then, or indefinitely if this is unset, fencing is retried at least once a minute",
             Alias: "stonith-max-attempts"),
         new("fencing-reaction", ValueKind.Word, "stop", "In Pacemaker, what a node does when it is notified that it has been fenced; has no effect",
             ["stop", "panic"], "fence-reaction"),
@@ -104,8 +105,8 @@ public static class PropertyCatalog
         new("shutdown-escalation", ValueKind.Duration, "20m", "In Pacemaker, the time limit for the clean shutdown of a node; has no effect (see leave-timeout in node.conf)"),
         new("join-integration-timeout", ValueKind.Duration, "3m", "Read for compatibility with Pacemaker configurations only. Setting this option has no effect"),
         new("join-finalization-timeout", ValueKind.Duration, "30m", "Read for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("node-pending-timeout", ValueKind.Duration, "0", "How long a node may be in the membership (for example, corosync's) while its ha daemon has "
-            + "not joined the cluster, before the node is fenced; 0 for no limit"),
+        new("node-pending-timeout", ValueKind.Duration, "0", "Time after which a node is fenced if it is reachable, for example as a corosync member, "
+            + "but its ha daemon has still not joined the cluster; 0 for no limit"),
         new("fence-remote-without-quorum", ValueKind.Boolean, "false",
             "In Pacemaker, whether a partition without quorum may fence its remote nodes; has no effect"),
         new("shutdown-lock", ValueKind.Boolean, "false", "Whether resources stay locked to a node that was shut down cleanly, instead of failing over"),
@@ -129,8 +130,8 @@ public static class PropertyCatalog
         new("access-viewers", ValueKind.Text, "", "Unix users and groups (written @NAME) that have read-only access, with secrets hidden"),
         new("enable-acl", ValueKind.Boolean, "false", "Read for compatibility with Pacemaker configurations, but has no effect. To restrict access, use access-admins, access-operators and access-viewers instead"),
         new("cluster-ipc-limit", ValueKind.Integer, "500", "Read for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("have-watchdog", ValueKind.Boolean, "false", "Whether the nodes have watchdogs, as in Pacemaker. Watchdog fencing does not need this option: "
-            + "set fencing-watchdog-timeout, and the cluster detects the watchdogs itself"),
+        new("have-watchdog", ValueKind.Boolean, "false", "Whether the nodes have watchdogs for fencing. Do not set this yourself. To enable watchdog fencing, "
+            + "set fencing-watchdog-timeout; the cluster then detects the watchdogs and overrides this option"),
     ];
 
     /// <summary>True for a cluster property in which an agent stores its own data, such as replication state. Such a
@@ -155,7 +156,7 @@ public static class PropertyCatalog
     [
         new("priority", ValueKind.Score, "0", "If not all resources can run, those with a higher priority are placed first"),
         new("critical", ValueKind.Boolean, "true",
-            "Whether the cluster may move a resource that this one is colocated with, in order to keep this one running. If false, this resource stops instead when it reaches its migration-threshold"),
+            "Applies to a resource A that is colocated with a resource B. If true for A, both move to another node when A reaches its migration-threshold. If false, A stops and B stays where it is"),
         new("target-role", ValueKind.Word, "Started", "Whether the cluster should keep the resource started, stopped, promoted or unpromoted",
             ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"]),
         new("is-managed", ValueKind.Boolean, "true", "Whether the cluster may start and stop the resource. An unmanaged resource is still monitored"),
@@ -170,7 +171,8 @@ public static class PropertyCatalog
         new("migration-threshold", ValueKind.Score, "INFINITY", "Number of failures on a node after which the resource is banned from that node"),
         new("failure-timeout", ValueKind.Duration, "0", "Time after the last failure at which the fail count is reset; 0 for never"),
         new("flapping-window", ValueKind.Duration, "30s",
-            "If the resource repeatedly fails within this time after starting (flapping), its next start is delayed and, if no migration-threshold is set, it moves to another node; 0 disables this"),
+            "A resource that fails again within this time after a restart is flapping, and further restarts on that node are delayed by up to a minute. "
+            + "At the third failure in a row, it moves to another node, unless migration-threshold is set; 0 disables this"),
         new("multiple-active", ValueKind.Word, "stop_start",
             "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected)",
             ["stop_start", "block", "stop_only", "stop_unexpected"]),

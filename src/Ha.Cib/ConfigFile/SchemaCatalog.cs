@@ -21,8 +21,8 @@ public static class SchemaCatalog
     [
         Object("cluster", "Name and options of the cluster"),
         Object("nodes", "Attributes of the cluster's nodes, by name; optional"),
-        Object("quorum", "A copy of corosync's quorum settings; needed only if the cluster uses corosync"),
-        Object("totem", "A copy of corosync's totem settings; needed only if the cluster uses corosync"),
+        Object("quorum", "If the cluster uses corosync, copy the quorum settings of corosync.conf here for 'ha check' and the failure simulation 'ha rehearse'. This section does not configure corosync"),
+        Object("totem", "If the cluster uses corosync, copy the totem settings of corosync.conf here for the failure simulation 'ha rehearse'. This section does not configure corosync"),
         Object("rsc-defaults", "Default meta attributes for all resources"),
         Object("rsc-defaults-sets", "Named sets of default meta attributes for resources. Each set applies only while its rule matches"),
         Object("op-defaults", "Default settings for all operations"),
@@ -39,7 +39,7 @@ public static class SchemaCatalog
         Object("tags", "Named lists of resource ids, for use in constraints"),
         Object("acls", "Pacemaker's ACLs; not supported. Use the cluster options access-admins, access-operators and access-viewers"),
         Object("balancers", "Load balancers, by id"),
-        Object("vrrp", "VRRP virtual routers, as in keepalived, which 'ha vrrp run' runs without a cluster. The cluster ignores this section"),
+        Object("vrrp", "VRRP virtual routers for 'ha vrrp run', which replaces keepalived and needs no cluster. The cluster ignores this section"),
     ]);
 
     /// <summary>The schema of the cluster section.</summary>
@@ -73,7 +73,8 @@ public static class SchemaCatalog
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. The keys are listed under rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
         Object("limits", "Limits on the memory and the number of processes that the resource may use. Changes take effect at the resource's next start"),
-        Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or any label if you set the action with 'name', as in deep { name = monitor }. The settings are listed under op-defaults"),
+        Object("op", "Operations, by action, such as monitor { interval = 10s }. To define an action twice, choose your own key for the second, "
+            + "such as my-check { name = monitor, interval = 60s }. The settings are listed under op-defaults"),
     ]);
 
     /// <summary>The schema of the limits for a resource's processes.</summary>
@@ -120,7 +121,8 @@ public static class SchemaCatalog
     /// <summary>The schema of an alert.</summary>
     public static SchemaSection Alert { get; } = new("alerts.ID", "A notification by email, webhook, journal entry or program",
     [
-        Text("path", "How the alert is sent: ha:mail, ha:webhook, ha:journal, or the path of a program that exists on every node and is run as root on the coordinator node (Pacemaker's DC); required"),
+        Text("path", "How the alert is sent: the built-in sender ha:mail, ha:webhook or ha:journal, or the path of a program "
+            + "that exists on every node and is run as root on the coordinator node (Pacemaker's DC); required"),
         List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. To keep a recipient out of the file, store it with 'ha secret set NAME' and write secret://NAME"),
         List("events", "The event types to send: nodes, fencing, resources, attributes (default: nodes, fencing and resources)"),
         List("attributes", "Send alerts about changes of these node attributes only (default: all). Requires 'attributes' in the alert's 'events' list"),
@@ -135,7 +137,7 @@ public static class SchemaCatalog
     [
         Text("server", "For ha:mail, the SMTP server as HOST or HOST:PORT (default: localhost:25)"),
         Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: 'always' if a password is set, otherwise 'auto')"),
-        Text("from", "For ha:mail, the sender's address (default: ha@HOST)"),
+        Text("from", "For ha:mail, the sender's address (default: ha@HOST, where HOST is the host name of the node that sends the email)"),
         Text("user", "For ha:mail, the user name for SMTP authentication"),
         Text("password", "For ha:mail, the SMTP password, as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
         Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization"),
