@@ -7,7 +7,7 @@ namespace Ha.Vrrp.Config;
 public static class VrrpSchema
 {
     /// <summary>The schema of the vrrp section itself.</summary>
-    public static SchemaSection Root { get; } = new("vrrp", "Standalone virtual routers (VRRP)",
+    public static SchemaSection Root { get; } = new("vrrp", "Virtual routers (VRRP) that run without a cluster",
     [
         Of("checks", ValueKind.Object, "", "Health checks (track scripts, interfaces, processes, files, ports and URLs), by ID"),
         Of("routers", ValueKind.Object, "", "Virtual routers, by ID"),
@@ -24,7 +24,7 @@ public static class VrrpSchema
         Of("user", ValueKind.Text, "", "Account that runs the track script; overrides the setting vrrp.script-user"),
         Of("interface", ValueKind.Text, "", "Interface that must be up"),
         Of("process", ValueKind.Text, "", "Name of a process that must be running"),
-        Of("file", ValueKind.Text, "", "File that contains a number, where 0 means success; if the check has a weight, the priority changes by the weight times this number"),
+        Of("file", ValueKind.Text, "", "File that contains a number, where 0 means success and any other number failure; if the check has a weight, the priority changes by the weight times this number instead"),
         Of("tcp", ValueKind.Text, "", "Address and port that must accept a TCP connection, such as \"127.0.0.1:3306\""),
         Of("http", ValueKind.Text, "", "URL that must return a status from 200 to 299, such as \"http://127.0.0.1/healthz\"; its host must be an IP address, and a certificate is not verified"),
         Of("if-missing", ValueKind.Integer, "", "For a check that reads a file, the number to assume if the file is missing; if unset, a missing file fails the check"),
@@ -32,7 +32,8 @@ public static class VrrpSchema
         Of("timeout", ValueKind.Duration, "1s", "Timeout of the track script, TCP connection or HTTP request"),
         Of("rise", ValueKind.Integer, "1", "Number of consecutive successes after which the check passes"),
         Of("fall", ValueKind.Integer, "1", "Number of consecutive failures after which the check fails"),
-        new("on-fail", ValueKind.Word, "fault", "Whether a failed check puts the router in the fault state, in which it gives up the virtual IPs", ["fault", "nothing"]),
+        new("on-fail", ValueKind.Word, "fault",
+            "What happens when a check without a weight fails. fault: the router enters the fault state and gives up the virtual IPs; nothing: the router is not affected", ["fault", "nothing"]),
         Of("weight", ValueKind.Integer, "",
             "Amount (-253 to 253) by which the check changes the priority, instead of causing the fault state; a negative weight applies while the check fails, a positive one while it passes"),
         Of("reverse", ValueKind.Boolean, "false", "Invert the result of the check"),
@@ -49,7 +50,7 @@ public static class VrrpSchema
         Of("routes", ValueKind.List, "", "Routes to add while the router is active, in 'ip route add' syntax, such as \"10.1.0.0/16 via 192.0.2.254\""),
         Of("rules", ValueKind.List, "", "Routing rules to add while the router is active, in 'ip rule add' syntax, such as \"from 192.0.2.1 table 100\""),
         Of("advertise-interval", ValueKind.Duration, "1s", "Time between advertisements from the active (master) router, 10ms to 40950ms"),
-        Of("down-after", ValueKind.Integer, "3", "Number of missed advertisements after which a backup takes over; must be the same on all members"),
+        Of("down-after", ValueKind.Integer, "3", "Number of missed advertisements after which a backup takes over; must be the same on all hosts that run this virtual router"),
         Of("preempt", ValueKind.Boolean, "true", "Take over from an active router that has a lower priority"),
         Of("preempt-delay", ValueKind.Duration, "0", "Time that a backup waits before it takes over from an active router that has a lower priority"),
         Of("startup-delay", ValueKind.Duration, "0", "Time after startup during which advertisements are neither sent nor processed"),
@@ -63,9 +64,9 @@ public static class VrrpSchema
         Of("password", ValueKind.Text, "", "VRRP version 2 password, at most 8 characters; sent in plain text, so it protects only against misconfiguration"),
         Of("key", ValueKind.Text, "", "Shared key that signs advertisements, at least 16 characters; only routers that run ha support signed advertisements"),
         new("key-mode", ValueKind.Word, "enforce",
-            "How the shared key (setting 'key') is used. receive: only verify signed advertisements; permissive: also sign outgoing advertisements; enforce: also drop unsigned advertisements",
+            "How the shared key (setting 'key') is used. receive: verify signed advertisements, accept unsigned ones, send unsigned; permissive: the same, but send signed; enforce: send signed, drop unsigned ones",
             ["receive", "permissive", "enforce"]),
-        Of("members", ValueKind.Object, "", "Settings for each node, as members.NODE { priority = ... }; required"),
+        Of("members", ValueKind.Object, "", "The hosts that run this virtual router, each with its own settings, as members.NODE { priority = ... }; required"),
         Of("track", ValueKind.Object, "", "Checks and interfaces that the router tracks"),
         Of("garp", ValueKind.Object, "", "Gratuitous ARP and unsolicited neighbor advertisement settings"),
         Of("notify", ValueKind.List, "", "Script to run on each role change, with the router's name, old role, new role and priority as arguments; each run of the script waits for the previous run"),
@@ -77,7 +78,7 @@ public static class VrrpSchema
         Of("notify-stopped", ValueKind.List, "", "Script to run when the router stops; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-backup-on-stop", ValueKind.Boolean, "true", "When an active router stops, run the notify scripts twice: first for a change to backup, and then for the stop"),
         Of("notify-user", ValueKind.Text, "", "Account that runs the notify scripts; overrides the setting vrrp.script-user"),
-        Of("notify-timeout", ValueKind.Duration, "10s", "Timeout of a notify script; with 0 a script is never killed, but the next script waits at most 10s for it to finish"),
+        Of("notify-timeout", ValueKind.Duration, "10s", "Timeout of a notify script; with 0 a script is never killed, and if it is still running after 10s, the next script starts alongside it"),
     ]);
 
     /// <summary>The schema of the per-node settings of a virtual router.</summary>

@@ -113,7 +113,8 @@ internal sealed unsafe class LinkSocket : IDisposable
             Device = device,
         };
         _ = Check(
-            Libc.bind(Descriptor, &address, (uint)sizeof(LinkNative.PacketAddress)), "bind the VRRP socket to the interface");
+            Libc.bind(Descriptor, &address, (uint)sizeof(LinkNative.PacketAddress)),
+            $"bind the VRRP socket to the network interface with index {device}");
     }
 
     public void Dispose()

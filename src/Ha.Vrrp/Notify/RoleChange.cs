@@ -55,10 +55,21 @@ public sealed record RoleChange(
     /// <summary>Describes the change for the journal.</summary>
     public string Describe() => PlainText.Line(string.Create(
         CultureInfo.InvariantCulture,
-        $"router '{Router}' changed from {RoleName(From)} to {RoleName(To)} on this host (cause: {CauseText(Cause)}; VRRP priority: {Priority})"));
+        $"router '{Router}' changed from {RoleName(From)} to {RoleName(To)} on this host (cause: {JournalText(Cause)}; VRRP priority: {Priority})"));
 
     /// <summary>Formats the change as the line that is written to the named pipe and to alert mails.</summary>
     public override string ToString() => PlainText.Line(string.Create(
         CultureInfo.InvariantCulture,
         $"router \"{Router}\" {RoleName(From)} {RoleName(To)} {Priority} \"{CauseText(Cause)}\""));
+
+    // Scripts read CauseText from JSON and from the named pipe, so only the journal gets the longer wording.
+    private static string JournalText(RoleCause cause) => cause switch
+    {
+        RoleCause.GrantEnded => "the cluster withdrew this host's permission to be active, or did not renew it in time",
+        RoleCause.BoundStarted => "the resource named in the router's bound_to parameter started here",
+        RoleCause.BoundStopped => "the resource named in the router's bound_to parameter is no longer active here",
+        RoleCause.TrackerFailed => "a health check or interface that the router tracks failed",
+        RoleCause.LateWakeUp => "the VRRP process was stalled for so long that another host may have taken over",
+        _ => CauseText(cause),
+    };
 }

@@ -6,7 +6,7 @@ internal static class DiscardText
     /// <summary>Returns a clause that follows "because".</summary>
     public static string Of(VrrpDiscard reason) => reason switch
     {
-        VrrpDiscard.Fragment => "it is an IP fragment",
+        VrrpDiscard.Fragment => "it was fragmented, which is not supported; the sender may list too many virtual IPs for the MTU",
         VrrpDiscard.Length => "it is truncated",
         VrrpDiscard.Version => "its VRRP version differs from this router's",
         VrrpDiscard.Type => "its message type is unknown",
@@ -20,7 +20,7 @@ internal static class DiscardText
         VrrpDiscard.FirstAddress => "its first IPv6 address is not link-local",
         VrrpDiscard.Addresses => "its virtual addresses differ from this router's",
         VrrpDiscard.Destination => "the sender and this router use different transports (multicast and unicast)",
-        VrrpDiscard.Own => "its source address belongs to this host",
+        VrrpDiscard.Own => "its source address belongs to this host, so another host uses the same address or the network looped the packet back",
         VrrpDiscard.Peer => "the sender is not one of this router's unicast peers",
         VrrpDiscard.Trailer => "its HMAC signature is missing or invalid",
         _ => "it is invalid",

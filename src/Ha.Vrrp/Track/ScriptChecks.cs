@@ -43,7 +43,8 @@ public static partial class ScriptChecks
                     ? Array.FindIndex(File.ReadAllLines(path), line => KeepalivedCommand().IsMatch(line)) : -1;
                 if (number >= 0)
                 {
-                    return $"{path}:{number + 1} starts, stops or checks keepalived, but ha has replaced keepalived. To cause a failover, make the script exit with status 1 and set no weight on the check that runs it";
+                    return $"{path}:{number + 1} starts, stops or checks keepalived, but ha has replaced keepalived, so that line no longer works as intended. "
+                        + "If it is meant to cause a failover, replace it with 'exit 1' in a check script, and set no weight on that check";
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or RegexMatchTimeoutException)
