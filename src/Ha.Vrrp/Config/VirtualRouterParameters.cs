@@ -32,7 +32,7 @@ public static class VirtualRouterParameters
             new AgentParameter
             {
                 Name = "track_resources",
-                ShortDescription = "Resources that must run on the active node; with RESOURCE:-50, a node without the resource can still become active, but its promotion score is 50 lower",
+                ShortDescription = "Resources that a node must run to hold the virtual IPs. An entry with a weight, such as web:-50, only lowers the promotion score of a node without that resource by 50",
             },
             new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up on the active node" },
             Select("version", "VRRP version", "3", "2", "3"),
@@ -43,11 +43,11 @@ public static class VirtualRouterParameters
             Select("foreign", "Whether routers outside the cluster, such as keepalived, share this VRID", "false", "true", "false"),
             new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "Take over from a lower-priority master; only if routers outside the cluster share the VRID (foreign = true)" },
             new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "VRRP priority, 1 to 254; only if routers outside the cluster share the VRID (foreign = true)" },
-            Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto matches the peer routers", "auto", "auto", "rfc9568", "rfc5798"),
+            Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto uses the form that the peers use", "auto", "auto", "rfc9568", "rfc5798"),
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
             Select("without_quorum", "With class = free, whether an active node that loses quorum keeps the virtual IPs (keep) or releases them (yield)", "keep", "keep", "yield"),
-            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, how long the promoted node keeps the virtual IPs after its ha daemon hangs or exits, 1s to 120s" },
+            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, the promoted node releases the virtual IPs this long after its ha daemon hangs or exits, 1s to 120s" },
             new AgentParameter
             {
                 Name = "announcements", Type = "integer", Default = "5",

@@ -164,7 +164,7 @@ public static class VrrpConfigResolver
             if (router.IsUnicast && settings.Peers.Length == 0 && errors.Count == before)
             {
                 errors.Add($"{router.PlaceOf("transport")}: router '{router.Id}' uses unicast transport but has no peer for "
-                    + $"{(isIpv6 ? "IPv6" : "IPv4")}; set 'address' for its members, or set 'peers'");
+                    + $"{(isIpv6 ? "IPv6" : "IPv4")}; set 'address' of each member to that host's own IP address, or list the other hosts' addresses in 'peers'");
             }
 
             CheckPreferredAddresses(router, member, settings, errors);
@@ -181,8 +181,8 @@ public static class VrrpConfigResolver
         if (router.IsUnicast && settings.IsIpv6 && member.Address.Length == 0
             && settings.Addresses.Any(address => address.IsPreferred))
         {
-            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' (that host's own IP address), because the "
-                + "transport is unicast and a virtual IP with preferred_lft could otherwise become the source of advertisements");
+            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' to that host's own IP address, because the "
+                + "transport is unicast and a virtual IP with preferred_lft forever is configured. Without 'address', the kernel could send advertisements from that virtual IP");
         }
     }
 

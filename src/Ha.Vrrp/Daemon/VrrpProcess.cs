@@ -314,7 +314,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             case VrrpLinkEventKind.Link:
                 _log.Write(
                     LogLevel.WarningLevel, "vrrp", string.Create(
-                        CultureInfo.InvariantCulture, $"The network interface with index {what.Router} (see 'ip link') is {(what.Number == 1 ? "up" : "down")}."));
+                        CultureInfo.InvariantCulture, $"The network interface with index {what.Router} (see 'ip link') is {(what.Number == 1 ? "up" : "down, so its virtual routers cannot be active on this host")}."));
                 break;
             case VrrpLinkEventKind.Addresses:
                 _link.RefreshSourceAddresses();
@@ -409,8 +409,8 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
         VirtualRouterNote.ActiveBesideGrant => "another host also advertises as VRRP master, although the cluster promoted the router on this node",
         VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; "
-            + "check whether this node has quorum, runs the resource named in the router's bound_to parameter (if set), and has the router's promoted instance (if the router has the parameter class = fenced)",
-        VirtualRouterNote.OldGrant => "ignored an outdated request from the cluster to promote this router; the cluster has since revoked that promotion or sent a newer one, or the promotion has expired",
+            + "check that this node has quorum. A router with class = bound also needs its bound_to resource to run on this node, and a router with class = fenced must be promoted on this node",
+        VirtualRouterNote.OldGrant => "ignored a request from the cluster to promote this router, because the request had already expired, been revoked or been replaced by a newer one; the router keeps its current role",
         VirtualRouterNote.PriorityChanged => "this router's priority changed, because the result of a tracked check changed",
         VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",
         _ => "",

@@ -39,7 +39,7 @@ internal static class VrrpView
 
         foreach (var name in reply.Waiting ?? [])
         {
-            text.Append(CultureInfo.InvariantCulture, $"{name,-20} waiting for an interface or address; see the journal\n");
+            text.Append(CultureInfo.InvariantCulture, $"{name,-20} not started: a network interface or host address that it needs is missing; see the journal\n");
         }
 
         return text.ToString();

@@ -70,7 +70,7 @@ internal sealed class AddressGuard : IDisposable
             {
                 // Either the interface is gone along with the addresses, or their leases will expire.
                 _ = _sharedMemory.TryTransfer(index, AddressHolder.Guard, AddressHolder.Nobody);
-                _log($"Cannot keep the virtual IPs of router '{settings.Id}' on this host while the VRRP process restarts: {e.Message}");
+                _log($"The VRRP process has exited, and the virtual IPs of router '{settings.Id}' cannot be kept on this host until it restarts or a backup takes over: {e.Message}");
             }
         }
 

@@ -124,7 +124,7 @@ public sealed unsafe class GuardSharedMemory : IDisposable
                 || BitConverter.ToUInt64(bytes) != FingerprintOf(config))
             {
                 file.Dispose();
-                throw new LinkException("The VRRP process and the process that supervises it have different configurations. Restart the service that runs the virtual routers.");
+                throw new LinkException("The VRRP process cannot start, because it and its parent ha process have different configurations. Restart the service or resource that runs the virtual routers.");
             }
 
             return (new GuardSharedMemory(file, routers, guard), config);

@@ -77,7 +77,7 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
         {
             isPreferred = false;
             file.Lose(line, "was imported as a deprecated IPv6 address (preferred_lft 0), so that it cannot become the source address of advertisements; "
-                + "to keep preferred_lft forever, set unicast_src_ip and import again");
+                + "to import it with 'preferred_lft forever' instead, set unicast_src_ip in keepalived.conf and import again");
         }
 
         return line.Name + device + label + broadcast + (isPreferred ? " preferred_lft forever" : "");

@@ -169,7 +169,7 @@ internal static class KeepalivedChecks
 
         if (statement.Words.Count > 2)
         {
-            file.Note(statement, $"was imported without the arguments outside its quotes, which keepalived also ignores ({string.Join(' ', statement.Words.Skip(2))})");
+            file.Note(statement, $"was imported without the arguments '{string.Join(' ', statement.Words.Skip(2))}', because they are outside the quoted command; keepalived ignores them too");
         }
     }
 

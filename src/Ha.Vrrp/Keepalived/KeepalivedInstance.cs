@@ -296,7 +296,8 @@ internal sealed class KeepalivedInstance
 
         if (statement is { Name: "unicast_peer", Block: null })
         {
-            _file.Lose(statement, "has no braces around its address. ha sends advertisements to this peer, but keepalived ignores the peer and misreads the next lines; first add braces in keepalived.conf on all hosts");
+            _file.Lose(statement, "has no braces around its address. ha sends advertisements to this peer, but keepalived ignores the peer and misreads the next lines; "
+                + "before you migrate, add braces in keepalived.conf on all hosts");
         }
 
         Add("transport", HoconWriter.Text("unicast"));
@@ -345,7 +346,7 @@ internal sealed class KeepalivedInstance
                 : _file.Checks.Find(check => check.Name == line.Name);
             if (known is null)
             {
-                _file.Note(line, "was skipped, because no check with this name was imported");
+                _file.Note(line, "is not tracked, because no vrrp_script, track file or track process with this name was imported");
                 continue;
             }
 

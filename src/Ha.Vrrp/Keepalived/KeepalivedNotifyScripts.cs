@@ -52,7 +52,8 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (key == "notify" && kind == "GROUP")
         {
-            file.Lose(statement, "script now gets the arguments INSTANCE and the name of the group's first vrrp_instance, instead of GROUP and the group's name");
+            file.Lose(statement, "script of this sync group now gets the word INSTANCE as $1 instead of GROUP, and the name of the group's first vrrp_instance as $2 instead of the group's name; "
+                + "adapt the script if it uses them");
         }
 
         _entries.Add((key, KeepalivedFile.Texts(KeepalivedFile.Command(statement.Value))));

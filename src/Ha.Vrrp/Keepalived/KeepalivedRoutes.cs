@@ -42,7 +42,7 @@ internal static class KeepalivedRoutes
 
             if (line.Words.FirstOrDefault(word => word.StartsWith("vrrp.", StringComparison.Ordinal)) is { } device)
             {
-                file.Lose(line, $"is a route or rule that names keepalived's device {device}; ha names that device vr4.VRID.INDEX (INDEX is the parent interface's index; vr6 for IPv6), so update the name");
+                file.Lose(line, $"refers to keepalived's device {device}, which ha names vr4.VRID.INDEX (INDEX is the parent interface's index; vr6 for IPv6); rename it in this route or rule in the generated file");
             }
 
             texts.Add(route is not null && NeedsScope(route) ? $"{text} scope global" : text);

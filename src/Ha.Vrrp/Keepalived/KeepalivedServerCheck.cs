@@ -58,7 +58,7 @@ internal static class KeepalivedServerCheck
             file.NoteOnce(
                 service,
                 $"{service.Value} was imported without delay_before_retry, so ha waits delay_loop before it repeats a failed check; "
-                + "to detect a failure within a second, remove 'interval' from the check in the imported file, so that the shorter default interval applies");
+                + "to detect a failure within a second, remove 'interval' from each server's check in the generated file, so that the shorter default interval applies");
         }
 
         DropOthers(file, checker);
@@ -91,7 +91,7 @@ internal static class KeepalivedServerCheck
             }
             else if (statement.Name is "notify_up" or "notify_down")
             {
-                file.Lose(statement, "is not supported and was skipped; to give up a virtual IP when a service fails, define a tcp or http check in the imported file, and add it to the router's 'track' block");
+                file.Lose(statement, "is not supported and was skipped; to give up a virtual IP when a service fails, define a tcp or http check in the generated file, and add it to the router's 'track' block");
             }
             else if (statement.Name is not ("weight" or "lb_kind" or "lvs_method") && !IsInherited(statement.Name))
             {

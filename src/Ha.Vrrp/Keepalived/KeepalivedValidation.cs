@@ -27,7 +27,7 @@ internal static partial class KeepalivedValidation
             : VrrpConfigResolver.Of(section, file.Node, null).Mistakes.Select(WithoutPlace);
         var lines = text.Split('\n');
         return errors.Select(error => SourceOf(lines, error.Line, file, statements) is { } source
-            ? $"{source.Line}: {source.Name} {source.Value} gives an invalid configuration ({PlainText.Line(error.Text)})"
+            ? $"{source.Line}: {source.Name} {source.Value} gives an invalid configuration ({PlainText.Line(error.Text)}); correct this block and import again"
             : $"1: the imported configuration is invalid ({PlainText.Line(error.Text)})");
     }
 
