@@ -59,7 +59,7 @@ internal static class NodeChoice
             {
                 run.Explain(
                     resource, chosen, Cause.TieBroken, 0,
-                    CauseText.TieBreak, Origin.None);
+                    "this node was chosen from several with the same score; " + CauseText.TieBreak, Origin.None);
                 return;
             }
         }
