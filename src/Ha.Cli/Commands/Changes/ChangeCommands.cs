@@ -25,7 +25,7 @@ internal static class ChangeCommands
         var name = Arguments.Name("resource", "The resource, group or clone to move");
         var to = Arguments.NameOption("--to", "Move the resource to this node (default: another node, chosen by the scheduler)");
         var flags = new ChangeFlags();
-        var command = new Command("move", "Move a resource to another node, without leaving a constraint behind") { name, to };
+        var command = new Command("move", "Move a resource to another node once. No constraint is left behind, so the cluster may move it again later") { name, to };
         flags.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -98,7 +98,7 @@ internal static class ChangeCommands
                 return;
             }
 
-            call.Note($"Probing {change.ResourceId} again on {change.Node}, because an earlier probe on that node reported 'not installed'.");
+            call.Note($"Probing {change.ResourceId} again on {change.Node}, because an earlier probe on that node reported that its resource agent, or software that the agent needs, is not installed.");
         }
     }
 

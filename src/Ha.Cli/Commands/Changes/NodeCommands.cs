@@ -98,7 +98,7 @@ internal static class NodeCommands
         var name = Arguments.Name("node", "The node that you have verified to be powered off");
         var flags = new ChangeFlags();
         var command = new Command(
-            "confirm-off", "Confirm that an unreachable node is powered off, so that its resources fail over. If it is still running, data can be corrupted")
+            "confirm-off", "Confirm that an unreachable node is powered off, so that its resources fail over. If the node is still running, data can be corrupted")
         {
             name,
         };

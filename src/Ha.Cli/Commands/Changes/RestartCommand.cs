@@ -95,6 +95,6 @@ internal static class RestartCommand
             .ToList();
         before = roles.FirstOrDefault(role => role.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).Value;
         return string.Equals(before ?? roles.FirstOrDefault().Value, Stopped, StringComparison.OrdinalIgnoreCase)
-            ? $"{resource} is disabled. Run 'ha start {resource}' to enable it." : null;
+            ? $"{resource} is disabled (target-role=Stopped), so it cannot be restarted. Run 'ha start {resource}' to start it." : null;
     }
 }

@@ -25,23 +25,23 @@ internal static class CommandManual
     [
         ("0", "Success"),
         ("1", "The command failed"),
-        ("10", "The file differs from the cluster's active configuration ('ha diff', or 'ha apply --dry-run --exit-code')"),
-        ("20", "The cluster is degraded ('ha status --exit-code'), or the failure simulation found a risk in the configuration, such as a node that cannot be fenced ('ha rehearse --exit-code')"),
-        ("21", "A resource is down ('ha status --exit-code')"),
+        ("10", "The configuration file differs from the cluster's active configuration ('ha diff', or 'ha apply --dry-run --exit-code')"),
+        ("20", "All enabled resources run, but the cluster has a problem such as an offline node ('ha status --exit-code'), or the failure simulation found a risk in the configuration ('ha rehearse --exit-code')"),
+        ("21", "A resource that should be running is down ('ha status --exit-code')"),
         ("22", "The change was accepted, but a resource did not reach the requested state"),
         ("64", "The command line is invalid"),
         ("65", "An input file is unreadable or invalid"),
         ("69", "The ha daemon, or the service that 'ha test failover' tests, is not reachable"),
         ("77", "Permission denied"),
         ("78", "The configuration has errors"),
-        ("102", "The connection to the ha daemon was lost"),
+        ("102", "The connection to the ha daemon was lost. A change that was already submitted may still take effect"),
         ("103", "The configuration is no longer at the expected revision (see --expect-rev), because another change was applied first"),
         ("105", "The resource, node or other object does not exist"),
         ("106", "This node has no quorum"),
         ("107", "The command was refused, because it is unsafe or was not confirmed"),
         ("108", "The object to be created already exists in the CIB (only from the Pacemaker-compatible cibadmin)"),
         ("113", "The scheduler predicts that the requested state cannot be reached, so the change was not submitted"),
-        ("114", "The cluster has quorum, but no coordinator (DC) yet"),
+        ("114", "The cluster has quorum, but no coordinator (DC) yet. Try again shortly"),
         ("124", "The command timed out while waiting for the cluster. The change may still take effect"),
     ];
 
@@ -75,7 +75,7 @@ internal static class CommandManual
             are replaced.
             """,
             ("List the configuration templates (recipes)", "ha init"),
-            ("Run nginx with a virtual IP, fenced through IPMI",
+            ("Write a configuration for nginx with a virtual IP, and with IPMI fencing for the nodes n1 and n2",
                 "ha init service --unit nginx --address 10.0.0.100 --fence-param username=admin --fence-param n1:ip=10.9.0.11 --fence-param n2:ip=10.9.0.12"),
             ("Preview the configuration for a PostgreSQL cluster on libvirt guests", "ha init postgresql --address 10.0.0.200 --fence fence_virsh --dry-run")),
         new("agent", Setup, """
@@ -152,7 +152,7 @@ internal static class CommandManual
             resource-stickiness to prevent that.
             """,
             ("Move a resource to n2", "ha move web --to n2"),
-            ("Switch over the database db-clone, and allow its virtual IP (the resource vip) to move with it", "ha move db-clone --allow vip")),
+            ("Move the primary role of the database db-clone to another node, and allow the resource vip to move with it", "ha move db-clone --allow vip")),
         new("cleanup", Resources, """
             Resets fail counts, deletes the operation history and probes the resource again. Run it after you have fixed
             the cause of a failure, so that the resource may run on that node again.
@@ -181,7 +181,7 @@ internal static class CommandManual
             ("Put n1 in maintenance mode", "ha node maintenance n1"),
             ("Add a node", "ha node add n3=10.0.0.13"),
             ("Add a witness, a host that votes for quorum but runs no resources", "ha node add w=10.0.0.19 --witness"),
-            ("Upgrade this host's packages and reboot it. If another node is being patched, the command waits for its turn", "ha node patch --reboot -- apt-get -y upgrade"),
+            ("Move all resources off this node, upgrade its packages and reboot it. Waits while another node runs 'ha node patch'", "ha node patch --reboot -- apt-get -y upgrade"),
             ("Replace a failed host with a new one of the same name", "ha node replace n3"),
             ("Allow a failover after fencing failed and you powered n2 off yourself", "ha node confirm-off n2")),
         new("db", Resources, """
@@ -194,7 +194,7 @@ internal static class CommandManual
             Drains a server of a load balancer on all nodes, for example before you update it. 'ha status' lists the
             servers, and 'ha why' explains why one gets no connections. Without a cluster, use 'ha vrrp drain'.
             """,
-            ("Send no new connections to the backend server 'a' of the balancer www", "ha balancer drain www a"),
+            ("Send no new connections to the backend server 'a' of the load balancer www", "ha balancer drain www a"),
             ("Send new connections to that backend server again", "ha balancer undrain www a")),
         new("check", Configure, """
             Reports the errors and warnings of a configuration file, each with its line and a code that 'ha help CODE'
@@ -221,7 +221,7 @@ internal static class CommandManual
             """,
             ("Preview the effects of applying /etc/ha/cluster.conf", "ha apply --dry-run"),
             ("Apply /etc/ha/cluster.conf", "ha apply"),
-            ("Apply a file from a script, only if revision 7 is still current", "ha apply cluster.conf --expect-rev 7 --wait --json")),
+            ("Apply a file from a script, only if the cluster's configuration is still at revision 7", "ha apply cluster.conf --expect-rev 7 --wait --json")),
         new("config", Configure, """
             The cluster stores the text of the applied file, so 'ha config show' returns it on any node. Drop-ins and
             included files are not stored as text, but 'ha config export --as conf' includes their settings.
@@ -289,7 +289,7 @@ internal static class CommandManual
             detection time. Elsewhere it uses --detection-time, or corosync's timing from the file's totem section or
             defaults.
             """,
-            ("Simulate failures of the cluster that /etc/ha/cluster.conf describes", "ha rehearse"),
+            ("Test /etc/ha/cluster.conf against simulated failures, without affecting the real cluster", "ha rehearse"),
             ("Simulate 200 failure scenarios and write an HTML report with charts", "ha rehearse cluster.conf --runs 200 --html report.html")),
         new("token", Other, """
             Manages the tokens with which users sign in to this host's web UI. Each token has a role: viewer, operator
@@ -301,7 +301,7 @@ internal static class CommandManual
             Runs and inspects virtual routers (VRRP), which can replace keepalived. They work with or without a cluster.
             """,
             ("Validate a configuration", "ha vrrp check /etc/ha/vrrp.conf"),
-            ("Show the state of the virtual routers", "ha vrrp ls")),
+            ("Show the state of the VRRP instances", "ha vrrp ls")),
         new("arp", Other, """
             Listens to ARP and IPv6 neighbor discovery on a network interface. Use it to see which MAC address has a
             virtual IP, and to find address conflicts.
@@ -320,7 +320,7 @@ internal static class CommandManual
             Explains a command, an agent, a diagnostic code, or the settings of cluster.conf and node.conf.
             """,
             ("Show the help for a command", "ha help node drain"),
-            ("Explain a warning of 'ha check'", "ha help HA2105"),
+            ("Explain a warning code that 'ha check' printed", "ha help HA2105"),
             ("Show the parameters of a fence agent", "ha help fence_ipmilan")),
     ];
 

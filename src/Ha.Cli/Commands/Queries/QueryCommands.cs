@@ -25,8 +25,8 @@ internal static class QueryCommands
     {
         var names = Arguments.Names("name", "The resources and nodes to show (default: all)");
         var watch = new Option<bool>("--watch", "-w") { Description = "Refresh the status whenever it changes, until Ctrl-C" };
-        var check = new Option<bool>("--check") { Description = "Print one line and exit like a Nagios plugin: 0 healthy, 1 degraded, 2 down, 3 unknown" };
-        var exitCode = new Option<bool>("--exit-code") { Description = "Exit with status 20 if the cluster is degraded, or 21 if a resource is down" };
+        var check = new Option<bool>("--check") { Description = "Print one line and exit like a Nagios plugin: 0 healthy, 1 resources run but there is a problem, 2 an enabled resource is down, 3 unknown" };
+        var exitCode = new Option<bool>("--exit-code") { Description = "Exit with status 20 if resources run but there is a problem such as an offline node, or 21 if an enabled resource is down" };
         var command = new Command("status", "Show the state of the cluster, its nodes and its resources")
         {
             names, watch, check, exitCode,
@@ -140,7 +140,10 @@ internal static class QueryCommands
         var since = Arguments.DurationOption("--since", "Show only events that are at most this old, such as 30m", Arguments.MaxDays);
         var node = Arguments.NameOption("--node", "Show only events about this node");
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
-        var kind = new Option<string>("--kind") { Description = "Show only events of this kind: config, plan (scheduled operations), op (operation results), fence, member (membership), history (event log storage)" };
+        var kind = new Option<string>("--kind")
+        {
+            Description = "Show only events of this kind: config, plan (scheduled operations), op (operation results), fence, member (membership), history (problems with storing this event log)",
+        };
         var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };
         var cause = new Option<bool>("--cause") { Description = "Also show what caused each event, and the scheduler transition that it belongs to" };
         var command = new Command("events", "Show the cluster's event log") { follow, since, node, resource, kind, transition, cause };

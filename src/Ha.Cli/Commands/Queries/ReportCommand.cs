@@ -155,7 +155,7 @@ internal static partial class ReportCommand
             Words = [.. range.Select(time => time?.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) ?? "")],
         };
         var (answers, error) = await HostRequests.Send(call, request, cancel);
-        var notes = error is null ? "" : $"The support bundle has no data from the other nodes. Run 'ha report --local' on each of them. The local daemon reported: {error.Text}\n";
+        var notes = error is null ? "" : $"The support bundle has no data from the other nodes. Run 'ha report --local' on each of them. Collecting their data through this node's ha daemon failed: {error.Text}\n";
         foreach (var answer in answers ?? [])
         {
             if (answer.Data is null)

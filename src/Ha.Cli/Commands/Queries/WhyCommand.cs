@@ -13,7 +13,7 @@ namespace Ha.Cli.Commands.Queries;
 /// file.</summary>
 internal static class WhyCommand
 {
-    private static readonly Argument<string> s_name = Arguments.Name("name", "The resource or node to explain");
+    private static readonly Argument<string> s_name = Arguments.Name("name", "The resource or node whose state you want explained");
     private static readonly Option<string> s_on = Arguments.NameOption("--on", "Explain why the resource does or does not run on this node");
     private static readonly Option<bool> s_promoted = new("--promoted") { Description = "Explain why the resource is or is not promoted" };
 
@@ -29,7 +29,7 @@ internal static class WhyCommand
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
-        Description = "Allow the --cib file to read the environment variable with this name, as ${NAME}",
+        Description = "Allow the --cib file to read this environment variable, written in the file as ${VARIABLE}",
     };
 
     public static Command Create()
@@ -50,7 +50,7 @@ internal static class WhyCommand
         var moment = at is null ? null : PastTimeParser.Parse(at, Clock());
         if (at is not null && moment is null)
         {
-            return call.Fail(ExitCode.Usage, $"--at '{UserText.Printable(at)}' is not a time in the past. Use a form such as "
+            return call.Fail(ExitCode.Usage, $"--at '{UserText.Printable(at)}' is not a time in the past, or its format is not recognized. Use a form such as "
                 + "03:12:05 (UTC), 2026-02-28T03:12 or 20m (20 minutes ago).");
         }
 
