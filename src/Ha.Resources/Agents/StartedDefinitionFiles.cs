@@ -32,7 +32,8 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
         {
             if (Parse(KernelFile.Read(path)) is not var (resource, definition))
             {
-                warn($"Ignoring {path}, which cannot be read. The file records the parameters that a resource was started with, so this matters only if that resource's parameters are changed while it runs.");
+                warn($"Ignoring {path}, which cannot be read. The file records the parameters that a resource was started with. "
+                    + "If that resource's parameters have changed since it started, the cluster may not detect the running service, and so may never stop it.");
             }
             else if (started.MayRun(resource))
             {
@@ -55,7 +56,8 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
                     _warn($"Cannot record the parameters of {resource} in {_directory}: {e.Message.TrimEnd('.')}. "
-                        + $"If you change {resource} in maintenance mode and then restart the ha daemon, the daemon will not know which parameters {resource} was started with.");
+                        + $"If you change them in maintenance mode and then restart the ha daemon, the cluster will probe {resource} with the new values, "
+                        + "so it may not detect the running service and may never stop it.");
                 }
             }
         }

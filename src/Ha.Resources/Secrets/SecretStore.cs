@@ -212,7 +212,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
         return (scheme, credentialDirectory) switch
         {
             ("cred", { } credentials) => (Path.Combine(credentials, name), ""),
-            ("cred", null) => ("", $"{SafeText.Of(reference)} needs a systemd credential, but ha.service has none; add LoadCredential={SafeText.Of(name)}:/path/to/secret-file to ha.service and restart it"),
+            ("cred", null) => ("", $"{SafeText.Of(reference)} needs a systemd credential, but ha.service has none; add LoadCredential={SafeText.Of(name)}:/path/to/secret-file to ha.service, then restart ha.service"),
             _ => (Path.Combine(directory, name), ""),
         };
     }

@@ -18,7 +18,7 @@ public static class AgentDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"Cannot create the runtime directory for resource agents: {e.Message.TrimEnd('.')}. Agents that keep their state files there may fail.";
+            return $"Cannot create the directory {Path.Combine(runDirectory, "resource-agents")}: {e.Message.TrimEnd('.')}. Resource agents that keep their state files there may fail.";
         }
     }
 }
