@@ -134,7 +134,7 @@ internal sealed class HoconIncludes(
         {
             diagnostics.Error(
                 "HA1204", at,
-                    $"the included file '{name}' cannot be read: it is missing, too large, not a regular file, or outside the configuration directory");
+                    $"the included file '{name}' cannot be read; check that it exists inside the configuration directory and is a readable regular file of at most {HoconDocument.MaxBytes} bytes");
         }
         else if (name.Contains('*', StringComparison.Ordinal) || name.Contains('?', StringComparison.Ordinal))
         {

@@ -259,7 +259,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         if (text.IsComment && parts is [.., HoconNode.Scalar { IsQuoted: false } last])
         {
             diagnostics.Warning(
-                "HA1101", text.At, $"a comment starts directly after '{last.Text}', so the rest of the line is not part of the value",
+                "HA1101", text.At, $"the {(text.Here == '#' ? "#" : "//")} directly after '{last.Text}' starts a comment, so the rest of the line is not part of the value",
                 "put the whole value in quotes, or add a space before the comment");
         }
 

@@ -42,7 +42,7 @@ public static class HoconUnits
             if (bareUnit is null)
             {
                 return $"a duration needs a unit: write {number}s for seconds (Pacemaker's default unit) "
-                    + $"or {number}ms for milliseconds (HOCON's default unit)";
+                    + $"or {number}ms for milliseconds";
             }
 
             unit = bareUnit;

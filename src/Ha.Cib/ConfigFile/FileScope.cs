@@ -348,7 +348,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
         Diagnostics.Error(
             "HA2010", item.At, $"{Join(item.Name)} must be a string, not {item.Value.Kind}",
-            item.Value is HoconObject ? $"put a name that contains dots in quotes: \"{item.Name}...\"" : "");
+            item.Value is HoconObject ? $"if you meant a name that contains dots, put the whole name in quotes, as in \"{item.Name}.example\" = VALUE" : "");
         return (false, null);
     }
 

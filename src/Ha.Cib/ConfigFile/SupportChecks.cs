@@ -13,7 +13,7 @@ internal static class SupportChecks
 
     /// <summary>The alternative to remote and guest nodes.</summary>
     public const string InsteadOfRemoteNodes =
-        "install ha on the remote or guest host, and add that host as a non-voting node with 'ha node add NAME=ADDRESS --votes 0'";
+        "install ha on the machine that was to be the remote or guest node, and add that machine as a non-voting node with 'ha node add NAME=ADDRESS --votes 0'";
 
     private static readonly string[] s_options =
     [
@@ -58,7 +58,7 @@ internal static class SupportChecks
         {
             Warn(
                 location is { ResourceDiscovery: "never", Score: { } score } && !score.StartsWith('-'), location.Origin,
-                $"'{location.Id}': resource-discovery = never in a location constraint without a negative score", diagnostics);
+                $"'{location.Id}': this location constraint's score is not negative, so its resource-discovery = never", diagnostics);
         }
 
         CheckNames(

@@ -87,7 +87,7 @@ public static class AgentMetadataChecks
         if (parameter.Type == "boolean")
         {
             // Only a warning, because some agents accept a third value for a boolean, such as force_unmount = safe.
-            diagnostics.Warning("HA2124", at, $"{wrong}, unless you know that the agent also accepts the value that you set", length: pair.Name.Length);
+            diagnostics.Warning("HA2124", at, $"{wrong}, because the agent's metadata declares a boolean; keep your value only if you know that the agent also accepts it", length: pair.Name.Length);
         }
         else
         {

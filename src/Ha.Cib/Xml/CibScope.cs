@@ -128,7 +128,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         var value = text is null ? null : BooleanText.Parse(text);
         if (text is not null && value is null)
         {
-            Warning("HA4016", element, $"its {attribute} '{text}' is not true or false, so the default is used");
+            Warning("HA4016", element, $"its attribute {attribute} is '{text}', which is not true or false, so the default is used");
         }
 
         return value;
@@ -201,7 +201,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         var isResource = ResourceXml.IsResource(element.Name) && ResourceXml.IsResource(first.Name);
         if (isResource || element.Name == first.Name && element.Name.StartsWith("rsc_", StringComparison.Ordinal))
         {
-            Diagnostics.Error("HA4020", PlaceOf(element), $"{element}: another <{first.Name}> has this id",
+            Diagnostics.Error("HA4020", PlaceOf(element), $"{element}: an earlier <{first.Name}> has this id",
                 "give the element a unique id", related);
         }
         else

@@ -185,7 +185,7 @@ public static class CibImport
                 notes.Add("HA4104", level.Origin,
                     $"fencing level '{level.Id}' is not imported: " + (missing.Count == level.Devices.Count
                         ? "none of its devices is among the imported fence devices"
-                        : "its target is not an imported node, a pattern or a node attribute"));
+                        : "its 'target' attribute does not name an imported node, and it has no 'target-pattern' or 'target-attribute'"));
             }
             else if (missing.Count == 0 || !hasComplete)
             {
