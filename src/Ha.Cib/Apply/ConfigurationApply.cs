@@ -9,7 +9,7 @@ internal static class ConfigurationApply
         set.ExpectedRevision is { } expected && expected != cib.Revision
             ? CibChanges.Refuse(cib, $"{CibChanges.RevisionMoved}{cib.Revision}, not {expected} as this change expects. Another change was probably applied first; review the current configuration, then try again")
             : DuplicateId(set.Configuration) is { } id
-            ? CibChanges.Refuse(cib, $"the id '{id}' is used twice")
+            ? CibChanges.Refuse(cib, $"the id '{id}' is used twice in the new configuration; give one of the two definitions a different id")
             : TooManyVoters(cib.Configuration, set.Configuration) is { Length: > 0 } changed
             ? CibChanges.Refuse(
                 cib,
@@ -60,7 +60,7 @@ internal static class ConfigurationApply
         if (!set.IsPermanent)
         {
             return cib.Status.Find(set.Node) is not { } state
-                ? CibChanges.Refuse(cib, $"the cluster has no status for node {set.Node} (the node has possibly not joined yet)")
+                ? CibChanges.Refuse(cib, $"the transient attribute {set.Name} cannot be changed, because the cluster has no status for node {set.Node}. Check the node's name, or try again after the node has joined")
                 : CibChanges.Done(cib, cib.Status.With(state with
                 {
                     Attributes = CibChanges.Put(state.Attributes, $"status-{state.Id}", set.Name, set.Value),
@@ -87,7 +87,7 @@ internal static class ConfigurationApply
 
     public static ApplyResult SetProperty(Cib cib, CibChange.SetProperty set) =>
         set.Seen is { } seen && (cib.Configuration.Property(set.Name) ?? "") != seen
-        ? CibChanges.Refuse(cib, $"the cluster option {set.Name} was changed by another request after this request had read it")
+        ? CibChanges.Refuse(cib, $"the cluster option {set.Name} was changed by another request in the meantime, so this change was not applied. Check the option's current value, then try again")
         : new ApplyResult(
         cib with
         {

@@ -24,7 +24,8 @@ internal static class FencingApply
         if (request.Seen.Length > 0
             && CibChanges.StateOf(cib, request.Record.Target).Standing != request.Seen)
         {
-            return CibChanges.Refuse(cib, $"{request.Record.Target} has joined or left the cluster since its fencing was scheduled, so the fencing request is out of date");
+            return CibChanges.Refuse(
+                cib, $"{request.Record.Target} has joined or left the cluster since its fencing was scheduled, so this outdated fencing request is dropped. The cluster decides again whether to fence the node");
         }
 
         return CibChanges.Done(cib, cib.Status with
@@ -72,7 +73,8 @@ internal static class FencingApply
         {
             // The node may have rejoined while the confirmation was in flight. Accepting it would start the node's
             // resources a second time.
-            return CibChanges.Refuse(cib, $"{confirm.Node} is still a member of the cluster, so it cannot be confirmed as powered off");
+            return CibChanges.Refuse(
+                cib, $"{confirm.Node} is still a member of the cluster, so it cannot be confirmed as powered off. If you have just powered it off, try again when 'ha status' shows it as unreachable");
         }
 
         var pending = cib.Status.Fencing.Select(record =>

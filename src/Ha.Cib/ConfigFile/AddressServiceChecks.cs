@@ -20,13 +20,13 @@ internal static class AddressServiceChecks
             {
                 diagnostics.Warning(
                     "HA2188", at,
-                    $"'{primitive.Id}': if {(isDns ? "the DNS server" : "the AWS API")} does not answer, the monitor fails, and the cluster restarts this resource and those that depend on it",
+                    $"resource '{primitive.Id}': if {(isDns ? "the DNS server that it updates" : "the AWS API")} does not answer, the monitor fails, and the cluster restarts this resource and those that depend on it",
                     "set op.monitor.on-fail = ignore");
             }
 
             foreach (var (code, text, fix) in isDns ? DnsProblems(configuration, primitive) : [])
             {
-                diagnostics.Warning(code, at, $"'{primitive.Id}': {text}", fix);
+                diagnostics.Warning(code, at, $"resource '{primitive.Id}': {text}", fix);
             }
         }
     }
@@ -50,7 +50,7 @@ internal static class AddressServiceChecks
         {
             yield return (
                 "HA2189",
-                $"this resource is not last in group '{group.Id}', so each restart of the ha daemon would restart the members after it (the cluster starts a dnsupdate resource again whenever the daemon restarts)",
+                $"the dnsupdate agent always reports 'stopped' when probed, so each restart of the ha daemon starts this resource again and restarts the members after it in group '{group.Id}'",
                 $"make '{primitive.Id}' the group's last member");
         }
         else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))

@@ -190,7 +190,7 @@ internal static class ConfigurationChecks
                 diagnostics.Warning(
                     "HA2106", PlaceOf(configuration.Resources[0].Origin),
                     "no fence device is configured, so the resources of a failed node cannot fail over automatically",
-                    "add fencing { NAME { agent = fence_..., targets = [...] } }");
+                    "add a device with fencing { NAME { agent = fence_..., targets = [...] } }, where targets lists the nodes that it can fence");
             }
 
             return;

@@ -91,7 +91,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
                 if (!known.Contains(name) && ++unknown <= Diagnostic.Limit)
                 {
                     diagnostics.Warning("HA4061", at,
-                        $"constraint '{constraint.Id}': there is no resource '{name}', so that reference is ignored",
+                        $"constraint '{constraint.Id}': there is no resource '{name}', so the constraint or that part of it has no effect",
                         Suggestion.For(name, known));
                 }
             }

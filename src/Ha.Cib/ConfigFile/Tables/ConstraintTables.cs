@@ -30,7 +30,7 @@ internal static class ConstraintTables
             .Key("action", new WordForm(s_actions, "action"), "In an ordering constraint, which action of the set's members is ordered, such as start or promote",
                 one => one.Action, (one, action) => one with { Action = action }, before: "role")
             .Key("score", s_score, "In a colocation constraint, the score for keeping the members of the set on the same node", one => one.Score, (one, score) => one with { Score = score })
-            .Key("kind", new WordForm(s_kinds, "kind"), "How strictly the set's members are ordered among themselves: Mandatory, Optional or Serialize",
+            .Key("kind", new WordForm(s_kinds, "kind"), "In an ordering constraint, how strict the order among the set's members is. The values mean the same as for the constraint's own 'kind'",
                 one => one.Kind, (one, kind) => one with { Kind = kind })
             .Key("ordering", new WordForm(["group", "listed"], "ordering"),
                 "In a colocation constraint, whether each member of the set depends on the previous member, as in a resource group (value 'group'), or on the next member (value 'listed')",
@@ -46,7 +46,8 @@ internal static class ConstraintTables
                 one => one.Resource, (one, name) => one with { Resource = name })
             .Key("rsc-pattern", s_text, "Instead of rsc, a regular expression that matches resource ids. A leading ! inverts the match",
                 one => one.ResourcePattern, (one, pattern) => one with { ResourcePattern = pattern })
-            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to apply the constraint to several resources instead of naming single ones", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to use instead of single resource ids when the constraint covers several resources",
+                one => one.Sets, (one, sets) => one with { Sets = sets })
             .Key("node", new NodeForm(), "The node that the resource prefers or avoids", one => one.Node, (one, node) => one with { Node = node })
             .Key("score", s_score, "Preference for the node. Positive scores attract the resource, negative ones repel it, and -INFINITY bans it",
                 one => one.Score, (one, score) => one with { Score = score }, "0")
@@ -90,7 +91,8 @@ internal static class ConstraintTables
                 one => one.NodeAttribute, (one, name) => one with { NodeAttribute = name })
             .Key("influence", s_flag, "Whether the location preferences of rsc influence the placement of with-rsc (default: the value of rsc's meta attribute 'critical')",
                 one => one.Influence, (one, flag) => one with { Influence = flag })
-            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to apply the constraint to several resources instead of naming single ones", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to use instead of single resource ids when the constraint covers several resources",
+                one => one.Sets, (one, sets) => one with { Sets = sets })
             .Key("lifetime", s_lifetime, "Rules, such as date ranges, that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
@@ -125,7 +127,8 @@ internal static class ConstraintTables
                 one => one.Symmetrical, (one, flag) => one with { Symmetrical = flag }, "true")
             .Key("require-all", s_flag, "If the 'first' resource is a clone, whether all its instances must be active before the 'then' resource starts. If false, one is enough",
                 one => one.RequireAll, (one, flag) => one with { RequireAll = flag }, "true")
-            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to apply the constraint to several resources instead of naming single ones", one => one.Sets, (one, sets) => one with { Sets = sets })
+            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to use instead of single resource ids when the constraint covers several resources",
+                one => one.Sets, (one, sets) => one with { Sets = sets })
             .Key("lifetime", s_lifetime, "Rules, such as date ranges, that limit when the constraint applies",
                 one => one.Lifetime, (one, rules) => one with { Lifetime = rules }))
     {
@@ -146,7 +149,8 @@ internal static class ConstraintTables
             .Key("loss-policy", new WordForm(["stop", "demote", "fence", "freeze"], "loss-policy"),
                 "What happens to the resource when the ticket is revoked",
                 one => one.LossPolicy, (one, policy) => one with { LossPolicy = policy }, "stop")
-            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to apply the constraint to several resources instead of naming single ones", one => one.Sets, (one, sets) => one with { Sets = sets }))
+            .Key("sets", s_sets, "Resource sets, such as [{ members = [web, db] }], to use instead of single resource ids when the constraint covers several resources",
+                one => one.Sets, (one, sets) => one with { Sets = sets }))
     {
         SetsOverrideNames = true,
     };
