@@ -22,7 +22,7 @@ internal static class CleanupTarget
         return !failed.Remove(resource) ? (resource, unknown)
             : failed.Count == 0 ? (null, unknownNode)
             : (resource, $"{resource} has been removed from the configuration, so it cannot be cleaned up by name. "
-                + $"To clean up all failed resources, which also include {string.Join(", ", failed)}, run 'ha cleanup --allow {resource}' (--allow permits the cluster to stop {resource}).");
+                + $"Run 'ha cleanup --allow {resource}' instead, which cleans up all failed resources: {resource} and also {string.Join(", ", failed)}. The option --allow permits the cluster to stop {resource}.");
     }
 
     /// <summary>Returns a cleanup for each resource that a probe found not to be installed on a node. Such a probe

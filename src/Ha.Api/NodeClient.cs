@@ -100,7 +100,7 @@ internal sealed class NodeClient : IDisposable
         }
         catch (JsonException e)
         {
-            return new ApiResult<T>(null, new ErrorReply { Code = ExitCode.Failed, Text = $"The ha daemon sent an invalid reply: {e.Message}" });
+            return new ApiResult<T>(null, new ErrorReply { Code = ExitCode.Failed, Text = $"The ha daemon sent an invalid reply. Run 'journalctl -u ha' to look for the cause. JSON error: {e.Message}" });
         }
     }
 

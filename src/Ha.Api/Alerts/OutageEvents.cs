@@ -42,7 +42,7 @@ internal static class OutageEvents
             OfNode(problem.Node, CodeOf(problem.Kind), problem.Text),
         LocalEvent.PeerProblemChanged { Problem: var problem } => OfNode(
             problem.Node, $"{CodeOf(problem.Kind)}-resolved",
-            $"the problem with {$"{problem.Node} {problem.Address}".TrimEnd()} that was reported as '{CodeOf(problem.Kind)}' is resolved"),
+            $"the problem with {problem.Node}{(problem.Address.Length > 0 ? $" at its address {problem.Address}" : "")} that was reported as '{CodeOf(problem.Kind)}' is resolved"),
         _ => throw new ArgumentOutOfRangeException(nameof(observed)),
     };
 

@@ -49,7 +49,9 @@ internal static class BalancerView
         var reasons = servers[false].Select(server => $"Server {server.Name} is out of service: {server.Reason}.").ToList();
         var problems = reports.Where(report => report.Problem.Length > 0).ToList();
         var where = shown.Active ? $"{shown.Node} has the balancer's IP address" : on is null ? "No node that runs the balancer has its IP address" : $"{on} does not have the balancer's IP address";
-        var serving = names.Count == 0 ? "no backend server is in service" : $"new connections {(shown.Active ? "go" : "would go")} to {CauseText.Join(names)}";
+        var serving = names.Count == 0 ? "no backend server is in service"
+            : shown.Active ? $"new connections go to {CauseText.Join(names)}"
+            : $"the balancer gets no traffic{(on is null ? "" : " on that node")}. Once the address is assigned{(on is null ? " to such a node" : " there")}, new connections will go to {CauseText.Join(names)}";
         return reply with
         {
             Answer = string.Join(

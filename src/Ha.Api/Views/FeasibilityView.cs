@@ -110,14 +110,18 @@ internal static class FeasibilityView
 
     private static string? WhyLeftDown(Cib cib, CibChange.RequestMove move, long now)
     {
-        IEnumerable<string> Served(Cib state) => PolicyEngine.Plan(state, now).Resources
+        IEnumerable<string> Served(Plan plan) => plan.Resources
             .Where(one => one is { IsWanted: true, Targets.IsEmpty: false }
                 && (!one.NeedsPromotion || one.Instances.Any(instance => instance.NextRole == "Promoted")))
             .Select(one => one.Id);
 
         cib = PolicyEngine.BaseOfPreview(cib, move);
-        return Served(cib).Except(Served(CibChanges.Apply(cib, move).Cib)).ToList() is [var first, ..] lost
-            ? $"Moving {move.ResourceId} would leave {string.Join(", ", lost)} stopped or without a promoted instance. For details, run 'ha why {first}'"
+        var before = PolicyEngine.Plan(cib, now);
+        var after = PolicyEngine.Plan(CibChanges.Apply(cib, move).Cib, now);
+        string Loss(string id) => before.Resources.Any(one => one.Id == id && one.NeedsPromotion) ? $"{id} without a promoted instance" : $"{id} stopped";
+
+        return Served(before).Except(Served(after)).ToList() is [var first, ..] lost
+            ? $"Moving {move.ResourceId} would leave {string.Join(", ", lost.Select(Loss))}. For details, run 'ha why {first}'"
             : null;
     }
 
@@ -147,7 +151,7 @@ internal static class FeasibilityView
             && resource.ActiveOn.Except(from).Except(resource.Targets).Any()
             && resource.Targets.Except(resource.ActiveOn).Any(node => move.ToNode is not null || from.Contains(node)));
         return back is null ? null
-            : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then immediately to {back.Targets.Except(back.ActiveOn).First()} ({back.Text}). "
+            : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then immediately to {back.Targets.Except(back.ActiveOn).First()}: {back.Text}. "
                 + "'ha move' creates no location constraint that would keep the resource in place, so raise its resource-stickiness or change its location constraints first";
     }
 

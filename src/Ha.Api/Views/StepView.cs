@@ -66,7 +66,7 @@ internal static class StepView
 
         if (waits.Count > MaxWaitsShown)
         {
-            parts.Add($"and {waits.Count - MaxWaitsShown} more to wait for");
+            parts.Add($"and {waits.Count - MaxWaitsShown} more {(waits.Count - MaxWaitsShown == 1 ? "prerequisite" : "prerequisites")} must be met first");
         }
 
         return string.Join("; ", parts);

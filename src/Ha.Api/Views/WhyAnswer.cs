@@ -143,7 +143,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var (code, then) = policy?.Value switch
         {
             "freeze" => (Cause.NoQuorumFreeze, "it keeps its running resources but starts no others"),
-            "ignore" => (Cause.NoQuorumFreeze, "it starts no resources (no-quorum-policy = ignore only lets running resources continue)"),
+            "ignore" => (Cause.NoQuorumFreeze, "it keeps its running resources but, unlike Pacemaker, starts no others even with no-quorum-policy = ignore"),
             "demote" => (Cause.NoQuorumDemote, "it demotes its promoted resources and stops the others"),
             _ => (Cause.NoQuorumStop, "it stops its resources"),
         };
