@@ -140,7 +140,7 @@ public static class LeaveMachine
             return new LeaveStep.End(
                 IsClean: false,
                 (managed.Count > 0 ? $"Shutdown timed out. These resources may still be running here: {Names(managed)}."
-                    : "Shutdown timed out because the cluster did not respond.")
+                    : "Shutdown timed out. No resource is known to be running here, but the cluster did not confirm that this node has left.")
                 + " This node's resources cannot fail over until the node is fenced or ha is started here again.");
         }
 
@@ -213,7 +213,7 @@ public static class LeaveMachine
     // that other nodes rely on must stay armed.
     private static LeaveStep EndWithUnmanaged(ReplicaView view, string names, bool isTimeOver)
     {
-        var text = $"These resources are unmanaged and keep running here: {names}.";
+        var text = $"The ha daemon is stopping. These resources are unmanaged and keep running here: {names}.";
         return WatchdogPromise.Of(view.Cib.Status.Find(view.Self)) is null
             ? new LeaveStep.End(IsClean: true, text) { MayDisarm = true }
             : view.IsActive && !isTimeOver
@@ -221,7 +221,8 @@ public static class LeaveMachine
                 ? new LeaveStep.Wait() : new LeaveStep.EnterMaintenance()
             : new LeaveStep.End(
                 IsClean: true,
-                $"{text} This host's watchdog stays armed for fencing, so it resets the host unless ha is started again. Next time, enter maintenance mode with 'ha pause' before stopping ha.");
+                $"{text} This host's watchdog stays armed for fencing, so it resets the host unless ha is started again within the watchdog timeout. "
+                + "Next time, enter maintenance mode with 'ha pause' before stopping ha.");
     }
 
     /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>

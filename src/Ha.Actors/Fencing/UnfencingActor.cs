@@ -178,7 +178,7 @@ public sealed class UnfencingActor(IActorRef replica, NodePorts ports) : Untyped
         {
             _log.Warning(report.State == UnfencingState.CutOff
                 ? $"This node must be unfenced (given access to the shared storage), because {report.Problem}. Its resources are stopped first, and then it is unfenced automatically."
-                : $"This node could not be unfenced (given access to the shared storage) and starts no resources, because {report.Problem}.");
+                : $"This node could not be unfenced (given access to the shared storage) and starts no resources, because {report.Problem}. Unfencing is retried automatically.");
         }
 
         _isWorking = true;

@@ -29,7 +29,7 @@ public static class MembershipRules
 
         if (engine.Revision > list.Revision)
         {
-            return Import(cib, list, engine).Replacing(cib.Configuration, $"imported revision {engine.Revision} of the node list (nodes.conf)");
+            return Import(cib, list, engine).Replacing(cib.Configuration, $"updated the cluster's node list from its local file nodes.conf, which had a newer revision ({engine.Revision})");
         }
 
         var counted = list.With(list.Members.Select(member => WithConfiguredVotes(cib.Configuration, member)));
@@ -153,7 +153,7 @@ public static class MembershipRules
 
         if (node is not null)
         {
-            return SetVotes(cib, member.Name, votes, $"changing the number of quorum votes of node {member.Name} to {votes}");
+            return SetVotes(cib, member.Name, votes, $"automatic change that sets the number of quorum votes of node {member.Name} to {votes}");
         }
 
         var added =

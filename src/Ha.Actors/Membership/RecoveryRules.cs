@@ -41,7 +41,7 @@ public static class RecoveryRules
             var absent = cib.Status.Nodes.Select(state => state.Name == lost ? state with { IsMember = false } : state);
             cib = CibChanges.Apply(
                 cib with { Status = cib.Status with { Nodes = absent.ToValueList() } },
-                new CibChange.ConfirmOff(lost, person, "the node was removed from the cluster by 'ha cluster recover'", now)).Cib;
+                new CibChange.ConfirmOff(lost, person, "confirmed by running 'ha cluster recover', which removed the node from the cluster", now)).Cib;
         }
 
         cib = CibChanges.Apply(cib, members.Replacing(cib.Configuration, "")).Cib;

@@ -196,7 +196,7 @@ internal static class AdoptionMachine
         step.Log(
             LogLevel.WarningLevel,
             $"The cluster state (CIB) on {state.NameOf(adopting.BaseNode)} lacks changes that this node had already applied, probably because a disk was restored "
-            + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" ({reason})" : "")}, and now "
+            + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" (described as \"{reason}\")" : "")}, and now "
             + "replaces its CIB with the cluster's. Run 'ha history' on this node to find the lost changes, and apply them again.");
         return CommitMachine.DiscardLog(step, state, adopting.View);
     }

@@ -41,8 +41,9 @@ internal static class EpochReasons
             && VoteChecks.Missing(state, present, basis).IsEmpty
             && VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, present)))
         {
-            return $"No quorum. Running 'ha node confirm-off' on this node is not sufficient, because {names} may have a newer cluster state (CIB). "
-                + $"On {names}, also run 'ha node confirm-off' for each powered-off node.";
+            return $"No quorum. {names} {(missing.Count == 1 ? "is" : "are")} connected but may have a newer cluster state (CIB) than this node, "
+                + "so it is not sufficient to confirm on this node that the unreachable nodes are powered off. "
+                + $"On {names}, also run 'ha node confirm-off NODE' for each node that you have verified is powered off.";
         }
 
         if (missing.IsEmpty || !VoteChecks.IsAtLeastHalf(state, votes))
@@ -59,7 +60,9 @@ internal static class EpochReasons
             : missing.Select(name => FormationChecks.WhyNotFenced(state, cib, name))
                 .FirstOrDefault(why => why.Length > 0) is { } why
             ? $"The cluster cannot manage resources without {names}, which will not be fenced because {why}. Start ha on {names}."
-            : $"{names} {verb} {(isConnected ? "connected but not counted toward quorum," : "unreachable")} and must be fenced before {its} resources can fail over.";
+            : isConnected
+            ? $"{names} {verb} connected but not counted toward quorum, probably because ha is hung or cannot write to disk there. {names} must be fenced before {its} resources can fail over."
+            : $"{names} {verb} unreachable and must be fenced before {its} resources can fail over.";
         return $"{problem} If you have verified that {(state.WasActive ? itIs : $"{names} {verb}")} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
     }
 

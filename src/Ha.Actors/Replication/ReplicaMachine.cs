@@ -39,7 +39,7 @@ public static class ReplicaMachine
         Log = log,
         InactiveSince = now,
         Disk = damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
-        Phase = new ReplicaPhase.Unstable("This node is not connected to the cluster yet.", now),
+        Phase = new ReplicaPhase.Unstable("This node is not connected to the cluster yet. Wait a moment. If this persists, run 'journalctl -u ha' to see why.", now),
     };
 
     /// <summary>Processes one input and returns the new state and the effects, which the caller must perform in
