@@ -150,7 +150,7 @@ internal sealed class LiveHolds
         if (action.Task is Tasks.Start or Tasks.Promote or Tasks.MigrateTo ? state != UnfencingState.Ready
             : action is { Task: Tasks.Monitor, IntervalMs: 0 } && state == UnfencingState.Pending)
         {
-            holds.Add(new Hold(new Why(Cause.NodeNotUnfenced, $"{user.Name} has not been unfenced yet"), null));
+            holds.Add(new Hold(new Why(Cause.NodeNotUnfenced, $"it is waiting for {user.Name} to be unfenced"), null));
         }
     }
 
@@ -234,7 +234,7 @@ internal sealed class LiveHolds
                 probe => probe.Node!.State?.ProcessSince > node.State?.ProcessSince && !WaitsForOldName(probe))
                 is [var first, ..] earlier)
         {
-            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"its state on {first.Node!.Name} is not known yet (waiting for a probe there)"), earlier));
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"it might be migrating, so it must be probed on {first.Node!.Name} first"), earlier));
         }
     }
 
@@ -292,7 +292,7 @@ internal sealed class LiveHolds
             if (endsAt > _run.Now && AttributeWaits.IsMissing(_run, resource, node, other))
             {
                 _run.Recheck(endsAt, "wait for a node attribute");
-                var text = $"its location depends on a node attribute that is not set yet; {start.Resource.HistoryId} is starting on {other.Name} and might set that attribute";
+                var text = $"its location depends on a node attribute that is not set yet; the cluster is waiting for resource {start.Resource.HistoryId}, which is starting on {other.Name} and might set that attribute";
                 holds.Add(new Hold(new Why(Cause.WaitsForAttribute, text), [start]));
             }
         }

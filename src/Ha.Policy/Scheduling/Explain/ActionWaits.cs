@@ -141,6 +141,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             Tasks.Promote or Tasks.Promoted => "cannot be promoted",
             Tasks.Stop or Tasks.Stopped => "cannot be stopped",
             Tasks.Demote or Tasks.Demoted => "cannot be demoted",
+            Tasks.MigrateTo or Tasks.MigrateFrom => "cannot be migrated",
             var task => $"cannot run its {task} action",
         };
         return first.Is(Tasks.Monitor)
@@ -161,7 +162,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         }
 
         return node.IsPending || (node.State is { IsMember: true } && !node.IsOnline)
-            ? new Why(Cause.NodePending, $"{node.Name} has not joined the cluster yet, so nothing can be started or stopped there")
+            ? new Why(Cause.NodePending, $"{(node.IsRemoteKind ? "" : "the ha daemon on ")}{node.Name} has not joined the cluster yet, so nothing can be started or stopped there")
             : !node.IsOnline && !node.IsGuest
                 ? new Why(Cause.NodeOffline, $"{node.Name} is offline")
                 : null;
@@ -181,7 +182,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             QuorumPolicy.Freeze => new Why(
                 Cause.NoQuorumFreeze, "there is no quorum and no-quorum-policy is freeze, so running resources continue but no others start", origin),
             QuorumPolicy.Demote => new Why(Cause.NoQuorumDemote, "there is no quorum and no-quorum-policy is demote", origin),
-            QuorumPolicy.Fence => new Why(Cause.NoQuorumStop, "there is no quorum and no-quorum-policy is fence", origin),
+            QuorumPolicy.Fence => new Why(Cause.NoQuorumStop, "there is no quorum and no-quorum-policy is fence, so the nodes in this partition must be fenced", origin),
             _ => new Why(Cause.NoQuorumStop, "there is no quorum and no-quorum-policy is stop", origin),
         };
     }
@@ -271,7 +272,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         var unit = firsts.Count == 1 && point.RequiredRunnableBefore > 1 ? " instances" : "";
         return new Why(
             Cause.PartnerCannotStart,
-            $"it needs at least {point.RequiredRunnableBefore}{unit} of {who} to be active (constraint {source?.Id ?? point.Key}), but fewer can start",
+            $"it needs at least {point.RequiredRunnableBefore}{unit} of {who} to be active (constraint {source?.Id ?? point.Key}), but {(point.RequiredRunnableBefore == 1 ? "none" : "fewer")} can start",
             source?.Origin ?? Origin.None);
     }
 
@@ -363,11 +364,11 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             Tasks.MigrateTo or Tasks.MigrateFrom => "migrated",
             Tasks.ReloadAgent => "reloaded",
             Tasks.Monitor => "monitored",
-            var task => $"done with its {task} action",
+            var task => $"finished with its {task} operation",
         };
         var where = (input.Is(Tasks.Start) && input.Node != asked.Node) || isOwn ? $" on {node}" : "";
         return (isOwn ? 5 : 3, input.Id, IsSerialized(asked, input)
-            ? new Why(Cause.Serialized, $"{mustBe}{done}{where}, because the two actions must not run at the same time{relation}", origin)
+            ? new Why(Cause.Serialized, $"{mustBe}{done}{where}, because actions of the two resources must not run at the same time{relation}", origin)
             : new Why(Cause.WaitsFor, $"{mustBe}{done}{where}{relation}", origin));
     }
 

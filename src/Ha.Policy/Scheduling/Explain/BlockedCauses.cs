@@ -24,7 +24,8 @@ internal static class BlockedCauses
             if (isStop && !run.CanFence(failure.Node))
             {
                 return new Why(
-                    Cause.StopFailedBlocked, $"{text} and the node cannot be fenced, so the resource may still be running there. Make sure that it has stopped, and run 'ha cleanup {resource.Source.Id}'", entry.Origin);
+                    Cause.StopFailedBlocked,
+                    $"{text} and the node cannot be fenced, so the resource may still be running there. Make sure that the resource has stopped, and run 'ha cleanup {resource.Source.Id}'", entry.Origin);
             }
 
             if (FenceLoopGuard.IsMisconfigured(run, resource, failure.Node))
@@ -40,7 +41,7 @@ internal static class BlockedCauses
             {
                 return new Why(
                     Cause.StopFailedBlocked,
-                    $"{text}; this failure has already caused fencing twice in a row, so the node is not fenced again. Fix the cause and "
+                    $"{text}; this failure has already caused fencing twice in a row, so the node is not fenced again and the resource may still be running there. Fix the cause and "
                         + $"run 'ha cleanup {resource.Source.Id}'",
                     entry.Origin);
             }
@@ -48,7 +49,8 @@ internal static class BlockedCauses
             if (FailureSettings.Of(run, resource, entry.Operation, entry.Interval) == FailureResponse.Block)
             {
                 return new Why(
-                    isStop ? Cause.StopFailedBlocked : Cause.OnFailBlock, $"{text} and on-fail is block, so the cluster does not recover the resource", entry.Origin);
+                    isStop ? Cause.StopFailedBlocked : Cause.OnFailBlock,
+                    $"{text} and on-fail is block, so the cluster does not recover the resource. Fix the cause and run 'ha cleanup {resource.Source.Id}'", entry.Origin);
             }
         }
 
@@ -76,6 +78,12 @@ internal static class BlockedCauses
             }
         }
 
-        return new Why(Cause.OnFailBlock, "the group, clone or container that the resource belongs to is blocked, so the cluster does not start or stop the resource");
+        var member = resource.Parent is { Kind: ResourceKind.Group or ResourceKind.Bundle } whole
+            && whole.MultipleActive == MultipleActive.Block
+            ? whole.Children.Find(other => other != resource && other.ActiveOn.Count > 1)
+            : null;
+        var cause = member is null ? "a failure has blocked the resource, or the group, clone or bundle that it belongs to"
+            : $"{member.Id}, another member of {resource.Parent!.Id}, is active on several nodes and multiple-active is block";
+        return new Why(Cause.OnFailBlock, $"{cause}, so the cluster does not start or stop {resource.Id}");
     }
 }

@@ -67,7 +67,7 @@ internal static class NodeCauses
         var whyNot = !run.Options.IsFencingEnabled ? "fencing is disabled"
             : !run.HasFencingDevice && !run.Options.HasWatchdog ? "no fence device is configured"
             : !run.CanFence(node) ? "there is no quorum"
-            : "the cluster is not managing any resources";
+            : "no resource is managed, for example in maintenance mode";
         return $"{reason}; it cannot be fenced while {whyNot}";
     }
 
@@ -87,22 +87,22 @@ internal static class NodeCauses
     }
 
     private static string OfflineText(PolicyNode node) =>
-        node.IsGuest ? $"its container {node.RemoteResource!.Launcher!.Id} is not running"
+        node.IsGuest ? $"the resource that hosts it, {node.RemoteResource!.Launcher!.Id}, is not running"
         : node.IsRemote ? $"its connection resource {node.RemoteResource?.Id ?? node.Name} is not running"
         : "";
 
     private static string FencingReasonText(PolicyRun run, PolicyNode node) => node.FencingReason switch
     {
-        null when node.IsGuest => $"its container {node.RemoteResource!.Launcher!.Id} is being recovered",
+        null when node.IsGuest => $"the resource that hosts it, {node.RemoteResource!.Launcher!.Id}, is being recovered",
         null => "it has not been seen since the cluster started",
         PacemakerReasons.PeerLeft => "it left the cluster unexpectedly",
         PacemakerReasons.PeerUnseen => "it has not been seen since the cluster started",
         PacemakerReasons.PeerProcessGone or PacemakerReasons.PeerDown => GoneText(run, node),
         PacemakerReasons.NoQuorum => "its partition lost quorum",
         PacemakerReasons.FencingRequested => "fencing was requested for it",
-        PacemakerReasons.PeerRejected => "its request to join the cluster was rejected",
+        PacemakerReasons.PeerRejected => "the coordinator (DC) rejected its request to join the cluster",
         PacemakerReasons.JoinTimeout => "it did not join within node-pending-timeout",
-        PacemakerReasons.PeerUnknown => "the cluster cannot determine whether the node has joined or left",
+        PacemakerReasons.PeerUnknown => "it is up, but its join state in the CIB is missing or not recognized",
         PacemakerReasons.StopUnrunnable => "a resource on the node cannot be stopped",
         PacemakerReasons.TicketLost => "a ticket with loss-policy=fence was revoked",
         PacemakerReasons.ConnectionLost or PacemakerReasons.ConnectionFailed =>
@@ -114,7 +114,7 @@ internal static class NodeCauses
         var reason when reason.EndsWith(PacemakerReasons.ThoughtActiveSuffix, StringComparison.Ordinal) =>
             $"it is offline and {reason}",
         var reason when reason.EndsWith(PacemakerReasons.RevocableSuffix, StringComparison.Ordinal) =>
-            $"its remote connection is down and {reason}",
+            $"its remote connection is down and {reason[..^PacemakerReasons.RevocableSuffix.Length]} is active there (fencing is not needed if another node can restore the connection)",
         var reason when reason.EndsWith(FenceLoopGuard.FailureMarker, StringComparison.Ordinal)
             => FailedText(run, node, reason),
         var reason => reason,

@@ -68,7 +68,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             Tasks.ClearFailCount => ClearWhy(action),
             Tasks.Delete or Tasks.LrmDelete => resource.IsRemoved
                 ? new Why(Cause.Removed, "it was removed from the configuration")
-                : new Why(Cause.None, "the resource's operation history on the node is out of date"),
+                : new Why(Cause.None, "the resource's operation history on the node may no longer match its state or configuration"),
             Tasks.ReloadAgent => new Why(Cause.ParametersChanged, "its parameters changed", resource.Source.Origin),
             Tasks.Start or Tasks.Stop or Tasks.Promote or Tasks.Demote or Tasks.MigrateTo or Tasks.MigrateFrom =>
                 ExplainChange(resource, action),
@@ -190,7 +190,9 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
     {
         if (resource.NextRoleReason is PacemakerReasons.RemoteShutdown or PacemakerReasons.RemoteReset)
         {
-            return new Why(Cause.NodeOffline, $"the resource's remote node is being {(resource.NextRoleReason == PacemakerReasons.RemoteReset ? "reset" : "shut down")}");
+            return new Why(Cause.NodeOffline, resource.NextRoleReason == PacemakerReasons.RemoteReset
+                ? "the connection to the remote node failed, and the cluster waits for reconnect_interval before it connects again"
+                : "the remote node that it connects to is being shut down");
         }
 
         // Lost quorum only blocks starts, so first check for a ban from all nodes.
@@ -223,7 +225,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
                 worst.Code, $"its score on {worst.Node} is negative because {worst.Text} (score {worst.Score})", worst.Origin)
             : run.Nodes.Exists(node => node.IsAvailable)
                 ? new Why(Cause.Location, "the resource has a negative score on every node")
-                : new Why(Cause.NodeOffline, "no node is available to run resources");
+                : new Why(Cause.NodeOffline, "every node is offline, unclean, shutting down, in standby or in maintenance mode");
     }
 
     // Drops the bans for nodes where the configuration never allows the resource, because the user needs to see what
@@ -393,7 +395,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             var failure = FailureTexts.Last(run, resource, resource.CurrentNode);
             return failure is null
-                ? new Why(Cause.MonitorFailed, "the resource depends on another resource that failed")
+                ? new Why(Cause.MonitorFailed, "it is treated as failed because of a related failure, for example of its container, its remote connection or a resource that runs inside it")
                 : new Why(Cause.MonitorFailed, FailureTexts.Describe(failure), failure.Origin);
         }
 

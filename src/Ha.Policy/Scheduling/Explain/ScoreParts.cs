@@ -85,7 +85,7 @@ internal static class ScoreParts
         var isAllowed = resource.Allowed.Has(node.Index);
         if (isAllowed && run.Options.IsSymmetric && node.Configured is { Score.Value: not 0 } configured)
         {
-            Add(Cause.NodeScore, configured.Score.Value, "the node's definition in the CIB sets a score, which is added for every resource", configured.Origin);
+            Add(Cause.NodeScore, configured.Score.Value, "the node's entry in the CIB has a score attribute, which is added to every resource's score on that node", configured.Origin);
         }
 
         var score = resource.Allowed[node.Index];
@@ -102,7 +102,7 @@ internal static class ScoreParts
 
         if (NodeAttributes.IsBundled(resource) || resource.Launcher is not null)
         {
-            Add(Cause.InContainer, score, "the container or virtual machine that the resource runs in is on another node or is unavailable", resource.Source.Origin);
+            Add(Cause.InContainer, score, "the resource is tied to a container or virtual machine that is not available on that node", resource.Source.Origin);
         }
         else if (node.RemoteResource is not null)
         {

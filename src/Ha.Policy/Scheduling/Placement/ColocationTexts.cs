@@ -112,8 +112,11 @@ internal static class ColocationTexts
         run.ExplainPromotion(
             instance, Roles.NodeOf(instance, isCurrent: false),
             colocation.Score < 0 ? Cause.AntiColocation : Cause.ColocationWith, score,
-            run.PromotionReasons is null ? "" : $"{Describe(instance, colocation.Primary, colocation)} when promoted"
-                + (score <= Scores.MinusInfinity ? ", which rules out the node of this instance" : ""),
+            run.PromotionReasons is null ? "" : $"{Describe(instance, colocation.Primary, colocation)} when "
+                + (colocation.DependentRole == Role.Unpromoted ? "unpromoted" : "promoted")
+                + (score > Scores.MinusInfinity ? ""
+                    : colocation.DependentRole == Role.Unpromoted ? ", so this instance must stay unpromoted"
+                    : ", and the node of this instance does not meet that condition"),
             colocation.Origin);
 
     private static string Describe(PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
@@ -122,7 +125,7 @@ internal static class ColocationTexts
         {
             return IsInGroup(dependent, colocation)
                 ? $"it must run with {primary.Id} (group {dependent.Parent!.Id})"
-                : $"it must run with {primary.Id} (the cluster adds this colocation automatically; it is not in the configuration)";
+                : $"it must run with {primary.Id} (colocation added automatically)";
         }
 
         var attribute = colocation.NodeAttribute == NodeAttributes.Name ? "" : $", by node attribute {colocation.NodeAttribute}";

@@ -275,7 +275,7 @@ internal static class InstanceAssignment
         var count = maximum == 1 ? "one instance" : $"{maximum} instances";
         run.Explain(
             instance, node, Cause.CloneNodeMax, Scores.MinusInfinity,
-            $"the node already has {count} of {collection.Id}, which is the limit per node",
+            $"{collection.Id} already has {count} there, which is the limit per node",
             SettingOrigins.OfMeta(run, collection, "clone-node-max"));
     }
 }

@@ -14,7 +14,7 @@ internal static class UnfenceableNodes
             if (node.IsOnline && SbdReport.ProblemOf(node.State) is { } problem)
             {
                 // What runs there is left alone. The fencer does not use fence_sbd against the node, so that is safe.
-                BanStarts(run, node, Cause.NodeUnfenceable, $"fence_sbd would be unable to reset the node if it had to be fenced ({problem})");
+                BanStarts(run, node, Cause.NodeUnfenceable, $"only nodes that fence_sbd can reset may start resources, and the sbd check failed there ({problem})");
             }
         }
 
@@ -48,8 +48,8 @@ internal static class UnfenceableNodes
         foreach (var node in run.Nodes.Where(node => reports.Count > 0 && node.IsOnline))
         {
             var report = reports.GetValueOrDefault(node);
-            var text = report is null ? "the node does not use the shared storage (no storage fence device targets it)"
-                : $"the node is not unfenced (not given access to the shared storage) because {report.Problem}";
+            var text = report is null ? "the node does not use the shared storage (no fence device for that storage, such as fence_scsi, targets the node)"
+                : $"the node is not unfenced and cannot use the shared storage because {report.Problem}";
             foreach (var resource in run.All().Where(resource => resource.IsPrimitive && report?.State switch
             {
                 null => resource.Source is Primitive device && StorageFencing.UsesKeys(device),

@@ -130,7 +130,8 @@ internal static class HistoryOutcome
                 break;
             case FailureResponse.Ban:
                 Bans.Add(
-                    run, resource, node, Cause.OnFailBan, "an operation with on-fail=ban failed on that node",
+                    run, resource, node, Cause.OnFailBan,
+                    "an operation failed on that node, and either its on-fail is migrate or the agent is not installed",
                     resource.Source.Origin);
                 break;
             case FailureResponse.Stop:
