@@ -106,7 +106,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
             return false;
         }
 
-        diagnostics.Error("HA1003", at, $"values are nested more than {MaxDepth} levels deep");
+        diagnostics.Error("HA1003", at, $"values are nested more than {MaxDepth} levels deep, which exceeds the limit", "check for a missing } or ]");
         text.SkipToEnd();
         _isGivenUp = true;
         return true;
@@ -259,7 +259,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         if (text.IsComment && parts is [.., HoconNode.Scalar { IsQuoted: false } last])
         {
             diagnostics.Warning(
-                "HA1101", text.At, $"a comment starts directly after '{last.Text}', so the rest of the line is not part of the value",
+                "HA1101", text.At, $"the {(text.Here == '#' ? "#" : "//")} directly after '{last.Text}' starts a comment, so the rest of the line is not part of the value",
                 "put the whole value in quotes, or add a space before the comment");
         }
 

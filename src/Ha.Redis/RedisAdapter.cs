@@ -138,7 +138,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         {
             return new ServerView(ServerPhase.Down)
             {
-                Problem = $"see the logfile that is set in {server.Settings.ConfigFile}",
+                Problem = $"see the Redis log (the 'logfile' setting in {server.Settings.ConfigFile})",
                 DiskWarning = disk,
                 Position = files.Marker?.PositionAt(0),
                 Divergence = _isLoading && _follower.HasPrimary && files.DataFiles(server.Config).Count > 0
@@ -214,7 +214,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         var error = await server.Start(cancel);
         _isLoading = error.Length == 0;
         return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
-            : $"the server exited during startup. See the logfile that is set in {server.Settings.ConfigFile}";
+            : $"the server exited during startup. See the Redis log (the 'logfile' setting in {server.Settings.ConfigFile})";
     }
 
     /// <inheritdoc/>
@@ -328,7 +328,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
 
     private Divergence? FindDivergence(RedisStatus status) => server.Files.Marker?.Run == RedisMarker.Written
         ? new Divergence("replica-read-only was set to no or REPLICAOF was run by hand, so the data of this replica may have changed") { HasOwnWrites = true }
-        : _follower.MustKeepData(status) ? new Divergence("a full resync from the primary will replace this replica's data") { IsRoutine = true } : null;
+        : _follower.MustKeepData(status) ? new Divergence("this replica may have data that the primary lacks") { IsRoutine = true } : null;
 
     private List<(string Name, string Value)> Required(bool isPrimary) =>
     [

@@ -113,7 +113,7 @@ public sealed partial class FencerActor
     {
         foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch && isDropped(pair.Value)).ToList())
         {
-            _log.Info($"Fencing of {target} was canceled because the membership changed.");
+            _log.Info($"Fencing of {target} was canceled because the membership changed. If {target} still needs to be fenced, the cluster requests its fencing again.");
             _jobs.Remove(target);
             SetUnlogged(_unlogged.WithoutPending(work.Record.Id));
             if (_busy.Contains(target))
@@ -211,7 +211,7 @@ public sealed partial class FencerActor
 
     // Explains a job's delay for the journal.
     private string DelayReason(ReplicaView view, FencingJob work) =>
-        work.WaitedForBoot ? "because the node to be fenced was fenced a moment ago and may still be booting"
+        work.WaitedForBoot ? "because that node was already fenced a moment ago and may still be booting"
         : !work.IsInRace ? "because of priority-fencing-delay"
         : FenceRaceRules.Loses(view.Cib, _self, work.Target)
             ? "to avoid a fence race, because the node to be fenced runs at least as many resources as this node"

@@ -103,13 +103,13 @@ public static class UnfencingRules
         var where = call.Parameters.GetValueOrDefault(StorageFencing.DisksParameter) ?? call.DeviceId;
         return call.Action != Status || result.Text != "off" ? null
             : call.Target == self ? known with { State = UnfencingState.CutOff, Problem = $"it is not registered with {where}" }
-            : Failed(known, $"{call.Target} runs resources and is not registered with {where}, so a reservation would block its writes");
+            : Failed(known, $"{call.Target} runs resources and is not registered with {where}, so a SCSI reservation by this node would block the writes of {call.Target}");
     }
 
     /// <summary>Returns the report of a node whose key may be about to be removed.</summary>
     public static UnfencingReport WhileAgentRuns(UnfencingReport known, string executor) =>
         known.State == UnfencingState.CutOff ? known
-        : Failed(known, $"a fence agent that {executor} started earlier is still running");
+        : Failed(known, $"a fence agent that {executor} started earlier is still running and could revoke the storage access again");
 
     private static UnfencingReport Failed(UnfencingReport known, string problem) =>
         known with { State = UnfencingState.Failed, Problem = problem };

@@ -21,7 +21,7 @@ public static class MemberRequestRules
     {
         if (list.Find(name) is not null)
         {
-            return Refuse($"{name} is already a node of this cluster. For a new join token (the secret with which its host joins the cluster), run 'ha node add {name}' without an address.");
+            return Refuse($"{name} is already a node of this cluster. If its host still has to join and needs a new join token (the secret for 'ha cluster join'), run 'ha node add {name}' without an address.");
         }
 
         var learner = new ClusterMember(list.LastId + 1, name, 0, addresses)
@@ -30,7 +30,7 @@ public static class MemberRequestRules
             IsWitness = isWitness,
         };
         return Accept(
-            cib, list.With(list.Members.Add(learner)), $"added {(isWitness ? "witness" : "node")} {name} ({string.Join(", ", addresses)}) as a learner", reason);
+            cib, list.With(list.Members.Add(learner)), $"added {(isWitness ? "witness" : "node")} {name} ({string.Join(", ", addresses)}), which has no quorum vote until it joins the cluster", reason);
     }
 
     /// <summary>Turns a member into a witness. <see cref="WitnessRules"/> decides whether that is safe.</summary>

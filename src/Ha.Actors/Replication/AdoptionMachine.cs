@@ -121,7 +121,7 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on, so that node is not yet synchronized with the cluster.");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on. Synchronization with that node will be retried.");
                     return state;
                 }
 
@@ -196,7 +196,7 @@ internal static class AdoptionMachine
         step.Log(
             LogLevel.WarningLevel,
             $"The cluster state (CIB) on {state.NameOf(adopting.BaseNode)} lacks changes that this node had already applied, probably because a disk was restored "
-            + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" ({reason})" : "")}, and now "
+            + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" (described as \"{reason}\")" : "")}, and now "
             + "replaces its CIB with the cluster's. Run 'ha history' on this node to find the lost changes, and apply them again.");
         return CommitMachine.DiscardLog(step, state, adopting.View);
     }
@@ -229,7 +229,10 @@ internal static class AdoptionMachine
         {
             if (!SnapshotCodec.TryDecode(snapshot, out var read, out var error))
             {
-                step.Log(LogLevel.ErrorLevel, $"Cannot read the snapshot of the cluster state that another node sent: {error}");
+                step.Log(
+                    LogLevel.ErrorLevel,
+                    $"Cannot read the snapshot of the cluster state that another node sent. This node cannot rejoin the cluster until it "
+                    + $"receives a readable snapshot. The transfer is retried automatically. Cause: {error}");
                 return state with { Phase = adopting with { Received = null } };
             }
 

@@ -39,7 +39,7 @@ public static class ReplicaMachine
         Log = log,
         InactiveSince = now,
         Disk = damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
-        Phase = new ReplicaPhase.Unstable("This node is not connected to the cluster yet.", now),
+        Phase = new ReplicaPhase.Unstable("This node is not connected to the cluster yet. Wait a moment. If this persists, run 'journalctl -u ha' to see why.", now),
     };
 
     /// <summary>Processes one input and returns the new state and the effects, which the caller must perform in
@@ -181,7 +181,7 @@ public static class ReplicaMachine
         {
             return state.Phase is ReplicaPhase.Unstable
                 ? state
-                : state with { Phase = new ReplicaPhase.Unstable("Nodes are joining or leaving the cluster.", step.Now) };
+                : state with { Phase = new ReplicaPhase.Unstable("Nodes are joining or leaving the cluster. Wait for the membership to settle.", step.Now) };
         }
 
         // Count only processes on hosts that the quorum service lists too. Corosync can keep a dead node's process in
@@ -257,7 +257,7 @@ public static class ReplicaMachine
 
     private static ReplicaState OnStoreFailed(StepContext step, ReplicaState state, ReplicaInput.StoreFailed failed)
     {
-        step.Log(LogLevel.WarningLevel, $"This node cannot write the cluster state (CIB) to disk ({failed.Reason}). It does not count toward quorum until the disk is writable again.");
+        step.Log(LogLevel.WarningLevel, $"This node cannot write the cluster state (CIB) to disk ({failed.Reason}). It does not count toward quorum until that problem is fixed.");
         if (state.Phase.CurrentView is { IsQuorate: true } view)
         {
             // Report the failure, so that the other members form an epoch without this node.

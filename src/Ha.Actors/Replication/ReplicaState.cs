@@ -301,7 +301,7 @@ public sealed record ReplicaState
         (not ReplicaPhase.Working, DiskState.Failed) => new EpochState.Inactive(
             "This node cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the file system that holds /var/lib/ha, and run 'journalctl -u ha'.", IsQuorateNow, InactiveSince),
         (not ReplicaPhase.Working, DiskState.Lost) => new EpochState.Inactive(
-            "The cluster state (CIB) on this node's disk was damaged or lost. The node does not count toward quorum until it has received an intact CIB from another node.", IsQuorateNow,
+            "The cluster state (CIB) on this node's disk was damaged or lost. The node does not count toward quorum until it has received an intact CIB from another node, which happens automatically.", IsQuorateNow,
             InactiveSince),
         _ => PhaseEpoch is var epoch && epoch is EpochState.Inactive { IsQuorate: true } inactive
             ? inactive with { HasVotes = HasVotes } : epoch,
@@ -327,7 +327,7 @@ public sealed record ReplicaState
         ReplicaPhase.Minority => new EpochState.Inactive(EpochReasons.WithoutQuorum(this), false, InactiveSince),
         ReplicaPhase.Gathering { Obstacle: { Length: > 0 } obstacle } =>
             new EpochState.Inactive(obstacle, true, InactiveSince),
-        _ => new EpochState.Inactive("The nodes are agreeing on the new membership and synchronizing the cluster state (CIB).", true, InactiveSince),
+        _ => new EpochState.Inactive("The nodes are agreeing on the new membership and synchronizing the cluster state (CIB). Wait for this to finish.", true, InactiveSince),
     };
 
     /// <summary>Returns true if the node is in the engine's node list.</summary>

@@ -44,7 +44,7 @@ internal static class FeasibilityView
         where history.Entries.Any(one => one is { Operation: OperationName.MigrateTo, Status: OperationStatus.Pending })
             && !MaintenanceRules.IsUnmanaged(cib, history.ResourceId, node.Name)
             && MaintenanceRules.IsUnmanaged(CibChanges.Apply(cib, change).Cib, history.ResourceId, node.Name)
-        select $"{history.ResourceId} is being migrated, and maintenance mode would leave that migration incomplete")
+        select $"{history.ResourceId} is being migrated, and maintenance mode would leave that migration incomplete. Try again when the migration has finished")
         .FirstOrDefault();
 
     /// <summary>Returns a warning if the change stops resources while all starts wait for fencing, or null.</summary>
@@ -53,7 +53,7 @@ internal static class FeasibilityView
         && PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now).Nodes.FirstOrDefault(node => node.IsUnclean)
             is { } lost
         && PreviewView.Of(cib, change, now).Stops
-            ? $"Resources that stop now cannot start again until {lost.Name} is fenced. For details, run 'ha why {lost.Name}'"
+            ? $"Resources that this command stops cannot start again until {lost.Name} is fenced. For details, run 'ha why {lost.Name}'"
             : null;
 
     /// <summary>Returns the command that ends a node's standby after a failure with on-fail=standby.</summary>
@@ -89,7 +89,8 @@ internal static class FeasibilityView
     private static string? WhyStillStandby(Cib cib, string name, long now) =>
         PolicyEngine.Plan(cib, now).Nodes.Any(node => node.Name == name && node.Code == Cause.OnFailStandby)
         && cib.Configuration.Nodes.All(node => node.Name != name || !BooleanText.IsTrue(node.Attributes.EffectiveValue("standby")))
-            ? $"{name} is not drained. It is in standby because an operation with on-fail = standby failed there. Run '{CleanupCommand(cib, name)}'"
+            ? $"{name} would stay in standby, because an operation with on-fail = standby failed there. Undraining ends only a standby that an administrator set. "
+                + $"To clear the failure, run '{CleanupCommand(cib, name)}'"
             : null;
 
     // A move outweighs any promotion score. The agent would refuse the promotion only after the primary was demoted.
@@ -109,14 +110,18 @@ internal static class FeasibilityView
 
     private static string? WhyLeftDown(Cib cib, CibChange.RequestMove move, long now)
     {
-        IEnumerable<string> Served(Cib state) => PolicyEngine.Plan(state, now).Resources
+        IEnumerable<string> Served(Plan plan) => plan.Resources
             .Where(one => one is { IsWanted: true, Targets.IsEmpty: false }
                 && (!one.NeedsPromotion || one.Instances.Any(instance => instance.NextRole == "Promoted")))
             .Select(one => one.Id);
 
         cib = PolicyEngine.BaseOfPreview(cib, move);
-        return Served(cib).Except(Served(CibChanges.Apply(cib, move).Cib)).ToList() is [var first, ..] lost
-            ? $"Moving {move.ResourceId} would leave {string.Join(", ", lost)} stopped or without a promoted instance. For details, run 'ha why {first}'"
+        var before = PolicyEngine.Plan(cib, now);
+        var after = PolicyEngine.Plan(CibChanges.Apply(cib, move).Cib, now);
+        string Loss(string id) => before.Resources.Any(one => one.Id == id && one.NeedsPromotion) ? $"{id} without a promoted instance" : $"{id} stopped";
+
+        return Served(before).Except(Served(after)).ToList() is [var first, ..] lost
+            ? $"Moving {move.ResourceId} would leave {string.Join(", ", lost.Select(Loss))}. For details, run 'ha why {first}'"
             : null;
     }
 
@@ -146,7 +151,7 @@ internal static class FeasibilityView
             && resource.ActiveOn.Except(from).Except(resource.Targets).Any()
             && resource.Targets.Except(resource.ActiveOn).Any(node => move.ToNode is not null || from.Contains(node)));
         return back is null ? null
-            : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then immediately to {back.Targets.Except(back.ActiveOn).First()} ({back.Text}). "
+            : $"{move.ResourceId} would move to {back.ActiveOn.Except(from).First()} and then immediately to {back.Targets.Except(back.ActiveOn).First()}: {back.Text}. "
                 + "'ha move' creates no location constraint that would keep the resource in place, so raise its resource-stickiness or change its location constraints first";
     }
 

@@ -20,13 +20,13 @@ internal static class AddressServiceChecks
             {
                 diagnostics.Warning(
                     "HA2188", at,
-                    $"'{primitive.Id}': if {(isDns ? "the DNS server" : "the AWS API")} does not answer, the monitor fails, and the cluster restarts this resource and those that depend on it",
+                    $"resource '{primitive.Id}': if {(isDns ? "the DNS server that it updates" : "the AWS API")} does not answer, the monitor fails, and the cluster restarts this resource and those that depend on it",
                     "set op.monitor.on-fail = ignore");
             }
 
             foreach (var (code, text, fix) in isDns ? DnsProblems(configuration, primitive) : [])
             {
-                diagnostics.Warning(code, at, $"'{primitive.Id}': {text}", fix);
+                diagnostics.Warning(code, at, $"resource '{primitive.Id}': {text}", fix);
             }
         }
     }
@@ -50,12 +50,13 @@ internal static class AddressServiceChecks
         {
             yield return (
                 "HA2189",
-                $"this resource is not last in group '{group.Id}'. The cluster starts it again after each restart of the ha daemon, which would also restart the group members that follow it",
+                $"the dnsupdate agent always reports 'stopped' when probed, so each restart of the ha daemon starts this resource again and restarts the members after it in group '{group.Id}'",
                 $"make '{primitive.Id}' the group's last member");
         }
         else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))
         {
-            yield return ("HA2189", $"if the DNS server does not answer when this resource starts, the cluster moves all of group '{group.Id}' to another node", "set meta.critical = false");
+            yield return ("HA2189", $"if the DNS server does not answer when this resource starts, the cluster moves all of group '{group.Id}' to another node",
+                "set meta.critical = false on this resource, so that its failure does not move the group");
         }
     }
 

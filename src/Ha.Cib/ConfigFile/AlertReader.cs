@@ -47,7 +47,7 @@ internal static class AlertReader
 
         if (!alert.Attributes.IsEmpty && !alert.Events.Contains("attributes"))
         {
-            ReportError(body, "attributes", "has no effect unless the alert's 'events' list includes 'attributes'", "add 'attributes' to the alert's 'events' list");
+            ReportError(body, "attributes", "has no effect, because this alert is not sent for changes of node attributes", "add 'attributes' to the alert's 'events' list");
         }
 
         CheckSecrets(parameters, alert);
@@ -71,7 +71,7 @@ internal static class AlertReader
             {
                 parameters!.Diagnostics.PrivateError(
                     "HA2104", parameters.PlaceOf(name), $"{parameters.Join(name)} is a secret in plain text",
-                    $"write {name} = \"secret://NAME\" and run 'ha secret set NAME'");
+                    $"store the value with 'ha secret set NAME', and write {name} = \"secret://NAME\" to refer to it");
             }
         }
     }

@@ -92,7 +92,8 @@ internal static class ConfigurationChecks
             .Where(group => group.Count() > 1))
         {
             diagnostics.Error(
-                "HA2037", PlaceOf(same.Last().node.Origin), $"the node address {same.Key} is listed more than once");
+                "HA2037", PlaceOf(same.Last().node.Origin), $"the node address {same.Key} is listed more than once",
+                "give each node its own addresses, and list each address only once");
         }
 
         if (configuration.Nodes.Select(node => node.Addresses.Count).Distinct().Count() > 1)
@@ -189,7 +190,7 @@ internal static class ConfigurationChecks
                 diagnostics.Warning(
                     "HA2106", PlaceOf(configuration.Resources[0].Origin),
                     "no fence device is configured, so the resources of a failed node cannot fail over automatically",
-                    "add fencing { NAME { agent = fence_..., targets = [...] } }");
+                    "add a device with fencing { NAME { agent = fence_..., targets = [...] } }, where targets lists the nodes that it can fence");
             }
 
             return;

@@ -119,7 +119,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
         if (body.Get(name) is null or HoconScalar)
         {
-            Diagnostics.Error("HA2003", body.At, $"{path} has no {name}", what);
+            Diagnostics.Error("HA2003", body.At, $"{path} has no '{name}' setting", what);
         }
 
         return "";
@@ -309,7 +309,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             if (seen.TryGetValue(name, out var before))
             {
                 Diagnostics.Warning(
-                    "HA2101", item.At, $"{before.Name} and {item.Name} in {path} are the same option, and the value of {item.Name} is used",
+                    "HA2101", item.At, $"{before.Name} and {item.Name} in {path} are two names for the same option, and the value of {item.Name} is used",
                         "remove one of the two settings",
                     new RelatedPlace(before.At, $"{before.Name} is set here"));
                 values.RemoveAll(value => value.Name == name);
@@ -348,7 +348,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
         Diagnostics.Error(
             "HA2010", item.At, $"{Join(item.Name)} must be a string, not {item.Value.Kind}",
-            item.Value is HoconObject ? $"put a name that contains dots in quotes: \"{item.Name}...\"" : "");
+            item.Value is HoconObject ? $"if you meant a name that contains dots, put the whole name in quotes, as in \"{item.Name}.example\" = VALUE" : "");
         return (false, null);
     }
 

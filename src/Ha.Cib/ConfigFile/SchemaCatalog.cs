@@ -21,25 +21,25 @@ public static class SchemaCatalog
     [
         Object("cluster", "Name and options of the cluster"),
         Object("nodes", "Attributes of the cluster's nodes, by name; optional"),
-        Object("quorum", "A copy of corosync's quorum settings; needed only if the cluster uses corosync"),
-        Object("totem", "A copy of corosync's totem settings; needed only if the cluster uses corosync"),
+        Object("quorum", "If the cluster uses corosync, copy the quorum settings of corosync.conf here for 'ha check' and the failure simulation 'ha rehearse'. This section does not configure corosync"),
+        Object("totem", "If the cluster uses corosync, copy the totem settings of corosync.conf here for the failure simulation 'ha rehearse'. This section does not configure corosync"),
         Object("rsc-defaults", "Default meta attributes for all resources"),
         Object("rsc-defaults-sets", "Named sets of default meta attributes for resources. Each set applies only while its rule matches"),
         Object("op-defaults", "Default settings for all operations"),
         Object("op-defaults-sets", "Named sets of default operation settings. Each set applies only while its rule matches"),
-        Object("templates", "Shared resource definitions, by id. A resource uses one with its template key"),
+        Object("templates", "Resource templates (settings that several resources share), by id. A resource uses one by setting template = ID"),
         Object("resources", "The resources that the cluster manages, such as virtual IPs and services, by id"),
         Object("groups", "Groups of resources that run on the same node and start in order, by id"),
         Object("clones", "Resources that run on several nodes, by id"),
         Object("bundles", "Pacemaker's container bundles; not supported"),
         Object("fencing", "Fence devices, by id"),
-        Object("fencing-levels", "Levels of fence devices to try in order, such as n1 = [[ipmi], [pdu1, pdu2]]. All devices of a level must succeed. Each key is a node name, \"/PATTERN/\" or \"ATTRIBUTE=VALUE\""),
+        Object("fencing-levels", "Fencing topology. With n1 = [[ipmi], [pdu1, pdu2]], n1 is fenced by ipmi or, if that fails, by both pdu1 and pdu2. Each key selects nodes: a name, \"/PATTERN/\" or \"ATTRIBUTE=VALUE\""),
         Object("constraints", "Location, colocation, ordering and ticket constraints"),
         Object("alerts", "Notifications about cluster events, by id"),
         Object("tags", "Named lists of resource ids, for use in constraints"),
         Object("acls", "Pacemaker's ACLs; not supported. Use the cluster options access-admins, access-operators and access-viewers"),
         Object("balancers", "Load balancers, by id"),
-        Object("vrrp", "VRRP virtual routers, as in keepalived, which 'ha vrrp run' runs without a cluster. The cluster ignores this section"),
+        Object("vrrp", "VRRP virtual routers for 'ha vrrp run', which replaces keepalived and needs no cluster. The cluster ignores this section"),
     ]);
 
     /// <summary>The schema of the cluster section.</summary>
@@ -53,8 +53,8 @@ public static class SchemaCatalog
     /// <summary>The schema of a node.</summary>
     public static SchemaSection Node { get; } = new("nodes.NAME", "Settings of one cluster node. To add a node, run 'ha node add'",
     [
-        Text("id", "The node's ID (default: its ID in nodes.conf, or in corosync.conf if you use corosync)"),
-        List("addresses", "One address for each cluster network (default: those in nodes.conf)"),
+        Text("id", "The node's numeric ID (default: its ID in the member list /etc/ha/nodes.conf, or in corosync.conf if you use corosync)"),
+        List("addresses", "The node's addresses for cluster communication, one for each network (default: those in the member list /etc/ha/nodes.conf)"),
         new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. To change them in a running cluster, run 'ha node add NAME --votes N'"),
         new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node added with 'ha node add --witness' is already a witness"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
@@ -73,7 +73,8 @@ public static class SchemaCatalog
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. The keys are listed under rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
         Object("limits", "Limits on the memory and the number of processes that the resource may use. Changes take effect at the resource's next start"),
-        Object("op", "Operations, such as monitor { interval = 10s }. Each key is an action, or any label if you set the action with 'name', as in deep { name = monitor }. The settings are listed under op-defaults"),
+        Object("op", "Operations, by action, such as monitor { interval = 10s }. To define an action twice, choose your own key for the second, "
+            + "such as my-check { name = monitor, interval = 60s }. The settings are listed under op-defaults"),
     ]);
 
     /// <summary>The schema of the limits for a resource's processes.</summary>
@@ -102,7 +103,7 @@ public static class SchemaCatalog
         List("targets", "The nodes that the device can fence (default: those in target-map, or those that the device reports)"),
         Object("target-map", "For each node, its plug number or name on the device, such as n1 = 3"),
         new("delay-base", ValueKind.Duration, "0", "Fixed delay before fencing, so that two nodes do not fence each other at the same time"),
-        new("delay-max", ValueKind.Duration, "0", "Upper limit of a random delay before fencing"),
+        new("delay-max", ValueKind.Duration, "0", "Upper limit of a random delay before fencing, so that two nodes do not fence each other at the same time"),
         .. BlocksOf("params", "Parameters of the agent"),
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the device. The keys are listed under rsc-defaults"),
         Object("op", "Operations, such as monitor { interval = 60s } to check the device regularly"),
@@ -120,13 +121,14 @@ public static class SchemaCatalog
     /// <summary>The schema of an alert.</summary>
     public static SchemaSection Alert { get; } = new("alerts.ID", "A notification by email, webhook, journal entry or program",
     [
-        Text("path", "How the alert is sent: ha:mail, ha:webhook, ha:journal, or the path of a program that exists on every node and is run as root on the coordinator node (Pacemaker's DC); required"),
+        Text("path", "How the alert is sent: the built-in sender ha:mail, ha:webhook or ha:journal, or the path of a program "
+            + "that exists on every node and is run as root on the coordinator node (Pacemaker's DC); required"),
         List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. To keep a recipient out of the file, store it with 'ha secret set NAME' and write secret://NAME"),
         List("events", "The event types to send: nodes, fencing, resources, attributes (default: nodes, fencing and resources)"),
-        List("attributes", "Send attribute events only for these node attributes (default: all)"),
+        List("attributes", "Send alerts about changes of these node attributes only (default: all). Requires 'attributes' in the alert's 'events' list"),
         new("timeout", ValueKind.Duration, "30s", "Time limit for one delivery attempt"),
         new("retry-for", ValueKind.Duration, "1h", "How long a failed delivery is retried. Later events for that recipient wait meanwhile"),
-        Text("timestamp-format", "The format of CRM_alert_timestamp, as for date(1) (default: %H:%M:%S.%06N)"),
+        Text("timestamp-format", "The format of the time that an alert program gets in the variable CRM_alert_timestamp, as for date(1) (default: %H:%M:%S.%06N)"),
         Object("params", "Environment variables for an alert program, or the settings of ha:mail and ha:webhook, such as the SMTP server (see alerts.ID.params)"),
     ]);
 
@@ -135,11 +137,11 @@ public static class SchemaCatalog
     [
         Text("server", "For ha:mail, the SMTP server as HOST or HOST:PORT (default: localhost:25)"),
         Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: 'always' if a password is set, otherwise 'auto')"),
-        Text("from", "For ha:mail, the sender's address (default: ha@HOST)"),
+        Text("from", "For ha:mail, the sender's address (default: ha@HOST, where HOST is the host name of the node that sends the email)"),
         Text("user", "For ha:mail, the user name for SMTP authentication"),
-        Text("password", "For ha:mail, the SMTP password, as secret://NAME, file:///PATH or cred://NAME (a systemd credential)"),
+        Text("password", "For ha:mail, the SMTP password, as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
         Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization"),
-        Text("secret", "For ha:webhook, the value of the HTTP header that the 'header' parameter names, as secret://NAME, file:///PATH or cred://NAME (a systemd credential)"),
+        Text("secret", "For ha:webhook, the value of the HTTP header named in 'header', as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
     ]);
 
     /// <summary>All sections, in the order in which reference.conf lists them.</summary>
@@ -157,5 +159,5 @@ public static class SchemaCatalog
     private static PropertyDefinition Object(string name, string meaning) => new(name, ValueKind.Object, "", meaning);
 
     private static PropertyDefinition[] BlocksOf(string name, string meaning) =>
-        [Object(name, meaning), Object($"{name}-sets", $"Named sets of additional '{name}' values. Each set applies only while its rule matches")];
+        [Object(name, meaning), Object($"{name}-sets", $"Conditional '{name}' settings, written as ID {{ rule {{ ... }}, values {{ ... }} }}. Each such set applies only while its rule matches")];
 }

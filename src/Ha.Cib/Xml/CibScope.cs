@@ -128,7 +128,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         var value = text is null ? null : BooleanText.Parse(text);
         if (text is not null && value is null)
         {
-            Warning("HA4016", element, $"its {attribute} '{text}' is not true or false, so the default is used");
+            Warning("HA4016", element, $"its attribute {attribute} is '{text}', which is not true or false, so the default is used");
         }
 
         return value;
@@ -171,7 +171,8 @@ internal sealed class CibScope(DiagnosticList diagnostics)
             return number;
         }
 
-        Warning("HA4018", element, $"its {attribute} '{text}' is not a whole number and is ignored");
+        Warning("HA4018", element, $"its {attribute} '{text}' is not a whole number, so the attribute is treated as unset",
+            "write a whole number");
         return null;
     }
 
@@ -200,13 +201,14 @@ internal sealed class CibScope(DiagnosticList diagnostics)
         var isResource = ResourceXml.IsResource(element.Name) && ResourceXml.IsResource(first.Name);
         if (isResource || element.Name == first.Name && element.Name.StartsWith("rsc_", StringComparison.Ordinal))
         {
-            Diagnostics.Error("HA4020", PlaceOf(element), $"{element}: another <{first.Name}> has this id",
+            Diagnostics.Error("HA4020", PlaceOf(element), $"{element}: an earlier <{first.Name}> has this id",
                 "give the element a unique id", related);
         }
         else
         {
             Diagnostics.Warning(
-                "HA4021", PlaceOf(element), $"{element}: an earlier <{first.Name}> element has the same id", "", related);
+                "HA4021", PlaceOf(element), $"{element}: an earlier <{first.Name}> element has the same id, so an id-ref with this id refers to the earlier element",
+                "give the element a unique id", related);
         }
     }
 }

@@ -43,8 +43,9 @@ internal static class ClusterCommands
         if (!settings.IsEmbedded)
         {
             return allowsCorosync ? (ExitCode.Ok, settings, new NodeList()) : (call.Fail(
-                ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. To create a cluster without corosync, run 'ha cluster make'. "
-                    + "To change the nodes or the key of a corosync cluster, update corosync.conf or corosync's authkey on all hosts, then run 'corosync-cfgtool -R'."),
+                ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. "
+                    + "To change the nodes or the key of a corosync cluster, update corosync.conf or corosync's authkey on all hosts, then run 'corosync-cfgtool -R'. "
+                    + "To stop using corosync, create a new cluster with 'ha cluster make'."),
                 null, null);
         }
 
@@ -52,7 +53,7 @@ internal static class ClusterCommands
         return list is null ? (call.Fail(ExitCode.Failed, error), null, null)
             : list.Nodes.Any(node => node.Name == settings.Name) ? (ExitCode.Ok, settings, list)
             : (call.Fail(ExitCode.Failed, $"This host's node name '{settings.Name}' is not in {settings.NodesFile}. "
-                + "If the node was removed, run 'ha cluster leave'."), null, null);
+                + "If the node was removed, run 'ha cluster leave'. Otherwise, correct 'name' in node.conf."), null, null);
     }
 
     /// <summary>Creates invitations for nodes and prints the join command to run on each.</summary>
@@ -298,7 +299,7 @@ internal static class ClusterCommands
     {
         if (list.Nodes.FirstOrDefault(node => node.Name == name) is not { } own)
         {
-            return $"{name} has been removed from the cluster. Add it again with 'ha node add {name}=ADDRESS'.";
+            return $"{name} has been removed from the cluster. Add it again with 'ha node add {name}=ADDRESS' on a cluster node, then run the new join command here.";
         }
 
         if (!own.Addresses.Any(address => IPAddress.IsLoopback(address) || LocalAddresses.All().Contains(address)))
@@ -321,7 +322,9 @@ internal static class ClusterCommands
             Hosts.ClusterState.ForgetResources(settings);
         }
 
-        call.Note(error.Length > 0 ? "This host cannot join, because it still has the state (CIB) from when it was last in a cluster, and moving that state to a backup directory failed."
+        call.Note(error.Length > 0
+            ? $"This host cannot join, because it still has the state (CIB) from when it was last in a cluster, and moving that state to {directory} failed. "
+                + $"Fix the error below, then run 'ha node add {name}' on a cluster node to get a new join command."
             : $"This host still had the state (CIB) from when it was last in a cluster. That state was moved to {directory}. If ha is running here, restart it.");
         return error;
     }

@@ -102,14 +102,14 @@ internal static class SecretCommands
             {
                 return own.State == HostAnswer.Failed ? call.Fail(ExitCode.Failed, own.Text) : call.Fail(
                     ExitCode.NoSuchObject,
-                    own.State == HostAnswer.Ok ? $"There is no secret {request.Name}." : $"This node has no node-local value (set with --local) for the secret {request.Name}.");
+                    own.State == HostAnswer.Ok ? $"There is no secret {request.Name}." : $"This node has no node-local value (set with --local) for the secret {request.Name}, so nothing was removed.");
             }
 
             call.Print(
                 list() with { Changed = !request.IsDryRun && answers.Any(answer => answer.Changed), Nodes = answers },
                 ReplyJson.Default.SecretsReply, _ => "");
             call.Note(string.Join('\n', SecretText.Of(request, answers, hasDaemon: error is null).Concat(
-                failed.Select(id => $"{id} uses this secret and has failed before. To retry the resource, run 'ha cleanup {id}'."))));
+                failed.Select(id => $"{id} uses this secret and has a fail count. To clear the fail count and retry the resource, run 'ha cleanup {id}'."))));
             return answers.Any(answer => answer.State == HostAnswer.Failed) ? ExitCode.Failed : ExitCode.Ok;
         });
     }

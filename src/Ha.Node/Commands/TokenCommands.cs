@@ -33,7 +33,7 @@ internal static class TokenCommands
         var (name, state) = (Name("The name of the token's user. 'ha events' shows this name for the user's changes"), State());
         var role = new Option<string>("--role")
         {
-            Description = "Set the user's role: viewer, operator or admin",
+            Description = "Set the user's role: viewer (read only), operator (can also start, stop, move and clean up resources) or admin (can do everything)",
             DefaultValueFactory = _ => "viewer",
         };
         role.AcceptOnlyFromAmong("viewer", "operator", "admin");
@@ -61,7 +61,7 @@ internal static class TokenCommands
 
             if (file.All().Count >= WebTokenStore.MaxTokens)
             {
-                return call.Fail(ExitCode.Refused, $"There are already {WebTokenStore.MaxTokens} tokens. Remove some with 'ha token remove'.");
+                return call.Fail(ExitCode.Refused, $"There are already {WebTokenStore.MaxTokens} tokens, which is the limit. Remove some with 'ha token remove'.");
             }
 
             if (token is null)
@@ -93,7 +93,7 @@ internal static class TokenCommands
         call.Print(ReplyOf(made) with { Token = token, Changed = true }, ReplyJson.Default.TokenReply, reply => reply.Token + "\n");
         if (!call.Json)
         {
-            call.Note($"{made.Name} has the role {AccessRoles.Name(made.Role)} on this node until {made.Until:yyyy-MM-dd}. The token is not shown again. "
+            call.Note($"{made.Name} has the role {AccessRoles.Name(made.Role)} in this node's web UI until {made.Until:yyyy-MM-dd}. The token is not shown again. "
                 + $"To use it on another node, run 'ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same' there, with the token on standard input.");
         }
 

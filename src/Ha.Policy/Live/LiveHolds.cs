@@ -150,7 +150,7 @@ internal sealed class LiveHolds
         if (action.Task is Tasks.Start or Tasks.Promote or Tasks.MigrateTo ? state != UnfencingState.Ready
             : action is { Task: Tasks.Monitor, IntervalMs: 0 } && state == UnfencingState.Pending)
         {
-            holds.Add(new Hold(new Why(Cause.NodeNotUnfenced, $"{user.Name} has not been unfenced yet"), null));
+            holds.Add(new Hold(new Why(Cause.NodeNotUnfenced, $"it is waiting for {user.Name} to be unfenced"), null));
         }
     }
 
@@ -187,7 +187,7 @@ internal sealed class LiveHolds
 
         if (_probes.Count > 0 && Related.Of(resource) is [var first, ..] related)
         {
-            var text = $"the state of {first.Resource!.HistoryId} on {first.Node!.Name} is not known yet";
+            var text = $"the state of {first.Resource!.HistoryId} on {first.Node!.Name} is not known yet (waiting for a probe there)";
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, text), related));
         }
     }
@@ -234,7 +234,7 @@ internal sealed class LiveHolds
                 probe => probe.Node!.State?.ProcessSince > node.State?.ProcessSince && !WaitsForOldName(probe))
                 is [var first, ..] earlier)
         {
-            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"its state on {first.Node!.Name} is not known yet"), earlier));
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"it might be migrating, so it must be probed on {first.Node!.Name} first"), earlier));
         }
     }
 
@@ -277,7 +277,7 @@ internal sealed class LiveHolds
                 && !HasHistory(state, resource.HistoryId))
             {
                 var probes = _probes.GetValueOrDefault(resource.HistoryId)?.FindAll(probe => probe.Node == node);
-                var why = new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet");
+                var why = new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet (waiting for a probe there)");
                 holds.Add(new Hold(why, probes is [_, ..] ? probes : null));
             }
         }
@@ -292,7 +292,7 @@ internal sealed class LiveHolds
             if (endsAt > _run.Now && AttributeWaits.IsMissing(_run, resource, node, other))
             {
                 _run.Recheck(endsAt, "wait for a node attribute");
-                var text = $"its location depends on a node attribute that is not set yet; {start.Resource.HistoryId} is starting on {other.Name} and might set that attribute";
+                var text = $"its location depends on a node attribute that is not set yet; the cluster is waiting for resource {start.Resource.HistoryId}, which is starting on {other.Name} and might set that attribute";
                 holds.Add(new Hold(new Why(Cause.WaitsForAttribute, text), [start]));
             }
         }
@@ -366,7 +366,7 @@ internal sealed class LiveHolds
         {
             if (!HasHistory(node.State!, resource.HistoryId))
             {
-                return new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet");
+                return new Why(Cause.WaitsForProbe, $"its state on {node.Name} is not known yet (waiting for {node.Name} to join the cluster and probe it)");
             }
         }
 

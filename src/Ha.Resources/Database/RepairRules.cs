@@ -60,7 +60,7 @@ public static class RepairRules
 
         if (rewinds)
         {
-            return Attempt(state, cluster, new DatabaseDecision(DatabaseAction.Rewind, $"rewinding: {reason}"), now)
+            return Attempt(state, cluster, new DatabaseDecision(DatabaseAction.Rewind, $"rewinding this node's data with pg_rewind, because {reason}"), now)
                 with { Cause = cause };
         }
 
@@ -77,7 +77,7 @@ public static class RepairRules
         if (failures.Count >= MaxAttempts
             || (failures.Count > 1 && failures.SkipLast(1).Any(earlier => IsSame(earlier, failures[^1]))))
         {
-            return DatabaseMachine.Hold($"copying the data from the primary failed repeatedly ({failures[^1]})", cluster)
+            return DatabaseMachine.Hold($"copying the data from the primary failed repeatedly ({failures[^1]}), so the agent has stopped trying. Correct the cause before you copy the data again", cluster)
                 with { DropsRequest = state.IsRecloning };
         }
 

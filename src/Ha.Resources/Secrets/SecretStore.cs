@@ -107,7 +107,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
             if (!isThere)
             {
-                return $"{SafeText.Of(reference)} is not set on this node; {HintFor(reference, path)}";
+                return $"the secret referenced as {SafeText.Of(reference)} is not set on this node; {HintFor(reference, path)}";
             }
 
             if (RegularFile.Read(path, MaxBytes, out var file) is { Length: > 0 } refused)
@@ -117,7 +117,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
             if ((file!.Mode & ForOthers) != 0)
             {
-                return $"{path} is accessible to other users; run 'chmod 600 {path}'";
+                return $"{path} is accessible to other users, so ha refuses to read the secret from it; run 'chmod 600 {path}'";
             }
 
             // Strip the trailing newline and the byte order mark that editors may add. They are not part of the secret.
@@ -206,13 +206,13 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
         if (!SafeName().IsMatch(name))
         {
-            return ("", $"{SafeText.Of(reference)} is not a valid secret name");
+            return ("", $"{SafeText.Of(reference)} is not a valid secret name; use letters, digits, dots, dashes and underscores after ://");
         }
 
         return (scheme, credentialDirectory) switch
         {
             ("cred", { } credentials) => (Path.Combine(credentials, name), ""),
-            ("cred", null) => ("", $"{SafeText.Of(reference)} needs a systemd credential; add LoadCredential={SafeText.Of(name)}:FILE to ha.service"),
+            ("cred", null) => ("", $"{SafeText.Of(reference)} needs a systemd credential, but ha.service has none; add LoadCredential={SafeText.Of(name)}:/path/to/secret-file to ha.service, then restart ha.service"),
             _ => (Path.Combine(directory, name), ""),
         };
     }

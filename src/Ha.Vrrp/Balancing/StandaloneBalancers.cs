@@ -127,13 +127,13 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
 
         if (runner.Configured.Servers.All(one => one.Name != server))
         {
-            return Answer("The fallback server cannot be drained. Remove it from the configuration file instead.");
+            return Answer("The fallback server cannot be drained. Remove the balancer's setting 'fallback' from the configuration file instead.");
         }
 
         var key = KeyOf(id, server);
         var error = Save([.. request.Do == "drain" ? _drained.Append(key) : _drained.Where(other => other != key)]);
         return Answer(error.Length > 0 ? error
-            : await runner.Refresh() is [_, ..] failure ? $"The change to the list of drained servers was saved, but is not in effect yet: {failure}." : "");
+            : await runner.Refresh() is [_, ..] failure ? $"The change to the list of drained servers was saved, but is not in effect yet: {failure}. The load balancer keeps retrying." : "");
     }
 
     // Changes the drained servers only if they can be saved, because a restart would otherwise undo the change.
@@ -148,7 +148,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"Cannot save the list of drained servers: {e.Message}";
+            return $"Cannot save the list of drained servers, so nothing was changed: {e.Message}";
         }
     }
 }

@@ -96,7 +96,7 @@ public static class VrrpConfigResolver
                 if (router.Settings is { Source.IsNone: false } settings
                     && addressesOf(settings.Interface)?.Any(one => one.Address == settings.Source) is false)
                 {
-                    missing.Add($"{member.Origin}: {settings.Interface} does not have the address {settings.Source}");
+                    missing.Add($"{member.Origin}: {settings.Interface} does not have the address {settings.Source}, which is configured as this host's source address for advertisements");
                 }
             }
 
@@ -164,7 +164,7 @@ public static class VrrpConfigResolver
             if (router.IsUnicast && settings.Peers.Length == 0 && errors.Count == before)
             {
                 errors.Add($"{router.PlaceOf("transport")}: router '{router.Id}' uses unicast transport but has no peer for "
-                    + $"{(isIpv6 ? "IPv6" : "IPv4")}; set 'address' for its members, or set 'peers'");
+                    + $"{(isIpv6 ? "IPv6" : "IPv4")}; set 'address' of each member to that host's own IP address, or list the other hosts' addresses in 'peers'");
             }
 
             CheckPreferredAddresses(router, member, settings, errors);
@@ -181,8 +181,8 @@ public static class VrrpConfigResolver
         if (router.IsUnicast && settings.IsIpv6 && member.Address.Length == 0
             && settings.Addresses.Any(address => address.IsPreferred))
         {
-            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' (that host's own IP address), because the "
-                + "transport is unicast and a virtual IP with preferred_lft could otherwise become the source of advertisements");
+            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' to that host's own IP address, because the "
+                + "transport is unicast and a virtual IP with preferred_lft forever is configured. Without 'address', the kernel could send advertisements from that virtual IP");
         }
     }
 
@@ -383,7 +383,7 @@ public static class VrrpConfigResolver
                 var here = own.FirstOrDefault(one => one.Address == address.Address);
                 if (plan.Settings.IsOwner && here == default)
                 {
-                    missing.Add($"{member.Origin}: priority 255 is reserved for the address owner, but {name} does not have "
+                    missing.Add($"{member.Origin}: priority 255 is reserved for the address owner (the host that has the virtual IP permanently), but {name} does not have "
                         + $"{address.Address} as a permanent address; use a priority of 254 or less");
                 }
                 else if (!plan.Settings.IsOwner && here.IsHostsOwn)

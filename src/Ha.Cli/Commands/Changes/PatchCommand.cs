@@ -36,7 +36,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var unlock = new Option<bool>("--unlock") { Description = "Release the cluster-wide lock that a failed or interrupted 'ha node patch' left behind, so that other nodes can be patched" };
         var within = Arguments.DurationOption("--within", "Time limit from the start of the drain until the cluster is healthy again. If the limit is exceeded, 'ha node patch' counts as failed (default: 1h)");
         var dryRun = Arguments.DryRun();
-        var command = new Command("patch", "Drain this node, run a command such as a package upgrade, and undrain the node. Only one node at a time can run 'ha node patch'")
+        var command = new Command("patch", "Drain this node (standby), run a command such as a package upgrade, and undrain the node. Only one node at a time can run 'ha node patch'")
         {
             words, reboot, unlock, within, dryRun,
         };
@@ -64,7 +64,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var obstacle = Held is { } held ? $"an earlier 'ha node patch' is still running or has failed on {held.Node}" : WhyNotReady(reboots);
         return Done(
             (obstacle is null ? "" : $"'ha node patch' cannot begin now, because {obstacle}. ")
-                + $"Would drain {Self}, run the given command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
+                + $"{(obstacle is null ? "Would" : "Once that is resolved, it would")} drain {Self}, run the given command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
             isChanged: false);
     }
 
@@ -90,7 +90,9 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (Held is not { } held || isDryRun)
         {
-            return Done($"{(Held is null ? "No node holds the 'ha node patch' lock." : $"Would release the lock of {Held.Node}, so that other nodes can run 'ha node patch'.")} Nothing was changed.", isChanged: false);
+            return Done(
+                $"{(Held is null ? "No node holds the 'ha node patch' lock." : $"Would release the cluster-wide patch lock that {Held.Node} holds, so that other nodes can run 'ha node patch'.")} Nothing was changed.",
+                isChanged: false);
         }
 
         if (!await Commit(PatchLock.Replace(_cib, null, $"released the 'ha node patch' lock of {held.Node}")))
@@ -98,7 +100,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(_error!);
         }
 
-        return Done($"Released the patch lock, so other nodes can run 'ha node patch' again. If {held.Node} is still drained, run 'ha node undrain {held.Node}'.");
+        return Done($"Released the patch lock, so other nodes can run 'ha node patch' again. If {held.Node} is still drained (in standby), run 'ha node undrain {held.Node}'.");
     }
 
     private async Task<int> Patch(string[] program, bool reboots)
@@ -131,7 +133,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(ExitCode.Failed, $"{failed.FailureText} {failed.Advice}");
         }
 
-        return reboots ? Done($"Rebooting. The ha daemon will then undrain {Self}. Other nodes can run 'ha node patch' once the cluster is healthy.")
+        return reboots ? Done($"Rebooting. After the reboot, the ha daemon takes {Self} out of standby automatically. Other nodes can run 'ha node patch' once the cluster is healthy.")
             : await WaitForRelease();
     }
 
@@ -182,7 +184,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (!await Commit(() => PatchRules.Drain(Self, isOn: true)))
         {
-            return "the node could not be drained";
+            return "the node could not be drained (put in standby), because the cluster did not accept the request";
         }
 
         const int confirmations = 2;
@@ -193,7 +195,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
         if (!IsRunningHere || _status.Transition != "settled")
         {
-            return "the drain did not finish";
+            return "the drain did not finish, so resources may still be running on the node";
         }
 
         if (_status.State != "DOWN" && _status.Nodes.Any(node => node.Name == Self && node.Tasks == 0))
@@ -202,7 +204,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         }
 
         await Commit(() => PatchRules.Drain(Self, isOn: false));
-        return "some of the node's resources cannot run on another node, so the drain was undone";
+        return "some of the node's resources cannot run on another node, so the drain was undone and nothing was patched";
     }
 
     private async Task<string?> Execute(string[] program)
@@ -229,7 +231,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         {
             if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "ha node patch")))
             {
-                return $"the cluster did not accept the request to re-probe {resource.Id}";
+                return $"the given command has run, but the cluster did not accept the request to re-probe {resource.Id} afterward";
             }
         }
 
@@ -253,12 +255,12 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the command given to 'ha node patch' on {Self}") : null)
-            ? null : "'ha node patch' could not record its progress: the cluster did not accept the update, or the cluster-wide patch lock was released in the meantime";
+            ? null : "only the last step, the reboot or undrain, was not done. The time limit (--within) was exceeded, someone ran 'ha node patch --unlock', or the cluster did not accept the request";
     }
 
     private async Task<int> WaitForRelease()
     {
-        call.Note("Waiting until the cluster is healthy.");
+        call.Note($"Waiting until {Self} is out of standby and the cluster is healthy.");
         while (Held is { Phase: not PatchPhase.Failed } held && held.Node == Self
             && Now <= held.Deadline + s_readyTimeout.TotalSeconds)
         {
@@ -268,7 +270,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         if (Held is { } last && last.Node == Self)
         {
             return call.Fail(ExitCode.NotAchieved, last.Phase == PatchPhase.Failed ? $"{last.FailureText} {last.Advice}"
-                : $"{Self} has not returned to service within the time limit (--within). Run 'ha status' for details.");
+                : $"{Self} was patched, but the cluster did not become healthy within the time limit (--within). Run 'ha status' for details.");
         }
 
         return Done($"'ha node patch' has finished. {Self} has been patched, and the cluster is healthy.");

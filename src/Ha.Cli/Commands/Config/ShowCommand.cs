@@ -44,11 +44,12 @@ internal static class ShowCommand
         var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
         if (cib.SourceText.Length == 0)
         {
-            call.Note("This is the cluster's configuration without the comments and layout of the applied file, because that file is not stored or only admins may read it. Secrets are shown only to admins.");
+            call.Note("The configuration is shown without its original comments and layout, because the cluster has no copy of the applied file, or your user lacks the admin role. Only admins see secrets.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {
-            call.Note("Warning: This file is not the whole configuration. The rest came from conf.d, included files, environment variables or cibadmin. Run 'ha config export --as conf' to see all of it.");
+            call.Note("Warning: The output is only the applied file, not the whole configuration. Other settings were made in conf.d, included files or environment variables, or with cibadmin. "
+                + "Run 'ha config export --as conf' to see all settings.");
         }
 
         if (output is not null)

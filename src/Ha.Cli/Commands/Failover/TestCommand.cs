@@ -41,7 +41,7 @@ internal sealed class TestCommand(CommandRoot root)
     private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait at most this long for the service to recover (default: 60s)");
     private readonly Option<string> _run = new("--run") { Description = "Run this shell command during the test to cause the failover", HelpName = "COMMAND" };
     private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Start the --run command after this long (default: a third of --for)");
-    private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test this long after the --run command exits");
+    private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test this long after the --run command exits, if that is sooner than --for");
     private readonly Option<bool> _keep = new("--keep") { Description = "Keep the table that the test writes to (ha_test_failover), instead of dropping it at the end" };
 
     // This is a property, not a field, so that the agents are loaded only when this command runs and not on every start
@@ -123,7 +123,9 @@ internal sealed class TestCommand(CommandRoot root)
 
         if (ServiceProbe.TargetOf(kind, host, parsed.GetValue(_port)) is not { } target)
         {
-            return call.Fail(ExitCode.Usage, "Specify a URL such as http://10.0.0.100/. To test a TCP service, specify a host and add '--kind tcp --port PORT', where PORT is from 1 to 65535.");
+            return call.Fail(
+                ExitCode.Usage,
+                "The address to test is incomplete or invalid. Specify a URL such as http://10.0.0.100/. To test a TCP service, specify a host and add '--kind tcp --port PORT', where PORT is from 1 to 65535.");
         }
 
         var interval = TimeSpan.FromMilliseconds(
@@ -161,7 +163,7 @@ internal sealed class TestCommand(CommandRoot root)
                 ExitCode.Unreachable,
                 $"Cannot write to {kind.Name} at {UserText.Printable(plan.Host)}:{plan.Port} as user {UserText.Printable(plan.User)} "
                 + $"({(cause is OperationCanceledException ? "no primary responded in time" : UserText.Printable(cause.Message).TrimEnd('.'))})."
-                + (parsed.GetValue(_kind) is null ? $" For another kind of service, use --kind with one of {string.Join(", ", KindNames.Skip(1))}." : ""));
+                + (parsed.GetValue(_kind) is null ? $" If the service is not {kind.Name}, use --kind with one of {string.Join(", ", KindNames.Skip(1))}." : ""));
         }
     }
 

@@ -24,7 +24,8 @@ internal static class BlockedCauses
             if (isStop && !run.CanFence(failure.Node))
             {
                 return new Why(
-                    Cause.StopFailedBlocked, $"{text} and the node cannot be fenced, so the resource may still be running there", entry.Origin);
+                    Cause.StopFailedBlocked,
+                    $"{text} and the node cannot be fenced, so the resource may still be running there. Make sure that the resource has stopped, and run 'ha cleanup {resource.Source.Id}'", entry.Origin);
             }
 
             if (FenceLoopGuard.IsMisconfigured(run, resource, failure.Node))
@@ -40,7 +41,7 @@ internal static class BlockedCauses
             {
                 return new Why(
                     Cause.StopFailedBlocked,
-                    $"{text}; this failure has already caused fencing twice in a row, so the node is not fenced again. Fix the cause and "
+                    $"{text}; this failure has already caused fencing twice in a row, so the node is not fenced again and the resource may still be running there. Fix the cause and "
                         + $"run 'ha cleanup {resource.Source.Id}'",
                     entry.Origin);
             }
@@ -48,7 +49,8 @@ internal static class BlockedCauses
             if (FailureSettings.Of(run, resource, entry.Operation, entry.Interval) == FailureResponse.Block)
             {
                 return new Why(
-                    isStop ? Cause.StopFailedBlocked : Cause.OnFailBlock, $"{text} and on-fail is block", entry.Origin);
+                    isStop ? Cause.StopFailedBlocked : Cause.OnFailBlock,
+                    $"{text} and on-fail is block, so the cluster does not recover the resource. Fix the cause and run 'ha cleanup {resource.Source.Id}'", entry.Origin);
             }
         }
 
@@ -57,7 +59,8 @@ internal static class BlockedCauses
             return new Why(
                 Cause.ActiveOnSeveral,
                 $"it is active on {CauseText.Join(SchedulerReport.Names(resource.ActiveOn))}, "
-                    + "and multiple-active is block",
+                    + "and multiple-active is block, so the cluster leaves it alone. Stop it by hand on all nodes but one, and "
+                    + $"run 'ha cleanup {resource.Source.Id}'",
                 SettingOrigins.OfMeta(run, resource, "multiple-active"));
         }
 
@@ -69,12 +72,18 @@ internal static class BlockedCauses
                 {
                     return new Why(
                         Cause.TicketLost,
-                        $"ticket {ticket.TicketName} is not granted or is in standby, and the loss-policy of constraint {ticket.Id} is freeze",
+                        $"ticket {ticket.TicketName} is not granted or is in standby, and the loss-policy of constraint {ticket.Id} is freeze, so the resource is left as it is",
                         ticket.Origin);
                 }
             }
         }
 
-        return new Why(Cause.OnFailBlock, "the group, clone or container that the resource belongs to is blocked");
+        var member = resource.Parent is { Kind: ResourceKind.Group or ResourceKind.Bundle } whole
+            && whole.MultipleActive == MultipleActive.Block
+            ? whole.Children.Find(other => other != resource && other.ActiveOn.Count > 1)
+            : null;
+        var cause = member is null ? "a failure has blocked the resource, or the group, clone or bundle that it belongs to"
+            : $"{member.Id}, another member of {resource.Parent!.Id}, is active on several nodes and multiple-active is block";
+        return new Why(Cause.OnFailBlock, $"{cause}, so the cluster does not start or stop {resource.Id}");
     }
 }

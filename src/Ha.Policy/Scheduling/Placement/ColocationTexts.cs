@@ -85,8 +85,8 @@ internal static class ColocationTexts
 
         var isWith = colocation.Score >= 0;
         var relation = colocation.IsExplicit
-            ? $"{colocation.Dependent.Id} {(isWith ? "is colocated with this resource" : "is anti-colocated with this resource")} (constraint {colocation.Id})"
-            : $"{colocation.Dependent.Id} must run with this resource";
+            ? $"{colocation.Dependent.Id} is {(isWith ? "colocated" : "anti-colocated")} with {colocation.Primary.Id} (constraint {colocation.Id})"
+            : $"{colocation.Dependent.Id} must run with {colocation.Primary.Id}";
         foreach (var node in run.Nodes)
         {
             if (!before.Has(node.Index) || before[node.Index] == primary.Allowed[node.Index])
@@ -96,9 +96,10 @@ internal static class ColocationTexts
 
             var after = primary.Allowed[node.Index];
             var change = after <= Scores.MinusInfinity || after >= Scores.Infinity ? after : after - before[node.Index];
-            var preference = change <= Scores.MinusInfinity && isWith ? "and cannot run on the node"
-                : (change > 0) == isWith ? "and prefers the node"
-                : "and prefers another node";
+            var effect = $"so {colocation.Primary.Id} scores {(change > 0 ? "higher" : "lower")} on the node";
+            var preference = change <= Scores.MinusInfinity && isWith ? $"and cannot run on that node, so {colocation.Primary.Id} avoids that node too"
+                : (change > 0) == isWith ? $"and prefers the node, {effect}"
+                : $"and prefers another node, {effect}";
             run.Explain(
                 primary, node, Cause.DependentWishes, change, $"{relation} {preference}",
                 OriginOf(colocation.Dependent, colocation));
@@ -111,7 +112,11 @@ internal static class ColocationTexts
         run.ExplainPromotion(
             instance, Roles.NodeOf(instance, isCurrent: false),
             colocation.Score < 0 ? Cause.AntiColocation : Cause.ColocationWith, score,
-            run.PromotionReasons is null ? "" : $"{Describe(instance, colocation.Primary, colocation)} when promoted",
+            run.PromotionReasons is null ? "" : $"{Describe(instance, colocation.Primary, colocation)} when "
+                + (colocation.DependentRole == Role.Unpromoted ? "unpromoted" : "promoted")
+                + (score > Scores.MinusInfinity ? ""
+                    : colocation.DependentRole == Role.Unpromoted ? ", so this instance must stay unpromoted"
+                    : ", and the node of this instance does not meet that condition"),
             colocation.Origin);
 
     private static string Describe(PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
@@ -120,7 +125,7 @@ internal static class ColocationTexts
         {
             return IsInGroup(dependent, colocation)
                 ? $"it must run with {primary.Id} (group {dependent.Parent!.Id})"
-                : $"it must run with {primary.Id} (the cluster adds this colocation automatically; it is not in the configuration)";
+                : $"it must run with {primary.Id} (colocation added automatically)";
         }
 
         var attribute = colocation.NodeAttribute == NodeAttributes.Name ? "" : $", by node attribute {colocation.NodeAttribute}";

@@ -52,7 +52,7 @@ internal static class InstanceAssignment
             if (assigned >= maximum)
             {
                 Locations.BanEverywhere(
-                    run, instance, Cause.CloneMax, $"the clone already has its maximum instance count of {maximum}",
+                    run, instance, Cause.CloneMax, $"the clone already has its maximum instance count of {maximum} (clone-max)",
                     SettingOrigins.OfMeta(run, collection, "clone-max"));
 
                 BanUnavailable(run, instance, maximumPerNode);
@@ -275,7 +275,7 @@ internal static class InstanceAssignment
         var count = maximum == 1 ? "one instance" : $"{maximum} instances";
         run.Explain(
             instance, node, Cause.CloneNodeMax, Scores.MinusInfinity,
-            $"the node already has {count} of {collection.Id}, which is the limit per node",
+            $"{collection.Id} already has {count} there, which is the limit per node",
             SettingOrigins.OfMeta(run, collection, "clone-node-max"));
     }
 }

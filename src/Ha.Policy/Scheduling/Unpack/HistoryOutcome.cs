@@ -86,7 +86,7 @@ internal static class HistoryOutcome
         {
             // A guest node is fenced by recovering its container, even if fencing is disabled.
             FencingRequests.MarkFailed(resource);
-            FencingRequests.Add(run, node, $"{resource.Id} is thought to be active there", false);
+            FencingRequests.Add(run, node, resource.Id + PacemakerReasons.ThoughtActiveSuffix, false);
             return;
         }
 
@@ -95,13 +95,12 @@ internal static class HistoryOutcome
             return;
         }
 
-        var reason = $"{resource.Id} is thought to be active there";
+        var reason = resource.Id + PacemakerReasons.ThoughtActiveSuffix;
         if (node is { IsRemote: true, RemoteResource.HasFailed: false })
         {
             // Fencing is not needed if the connection recovers on another node.
             node.IsUnseen = true;
-            reason = $"{resource.Id} is active there "
-                + "(fencing will be revoked if remote connection can be re-established elsewhere)";
+            reason = resource.Id + PacemakerReasons.RevocableSuffix;
         }
 
         FencingRequests.Add(run, node, reason, false);
@@ -131,7 +130,8 @@ internal static class HistoryOutcome
                 break;
             case FailureResponse.Ban:
                 Bans.Add(
-                    run, resource, node, Cause.OnFailBan, "an operation with on-fail=ban failed on that node",
+                    run, resource, node, Cause.OnFailBan,
+                    "an operation failed on that node, and either its on-fail is migrate or the agent is not installed",
                     resource.Source.Origin);
                 break;
             case FailureResponse.Stop:
