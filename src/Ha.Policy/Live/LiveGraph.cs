@@ -175,7 +175,7 @@ internal static class LiveGraph
             meta.Add(KeyValuePair.Create(Reloads.PromotedMeta, "true"));
         }
 
-        var metaValues = ValueMap<string>.Of(meta);
+        var metaValues = WithFormerTimeout(run, action, node, ValueMap<string>.Of(meta));
         var task = action.Is(Tasks.ReloadAgent) ? Tasks.Start
             : OperationDigests.TaskOfParameters(action.Task, action.IntervalMs);
         return known with
@@ -188,6 +188,17 @@ internal static class LiveGraph
             Meta = metaValues,
             Digest = started?.Digest ?? OperationDigests.Of(run, resource, task, action.IntervalMs, node),
         };
+    }
+
+    // Agents read the timeout too, to decide when to escalate a stop.
+    private static ValueMap<string> WithFormerTimeout(
+        PolicyRun run, PolicyAction action, PolicyNode node, ValueMap<string> meta)
+    {
+        var longest = action.Task is not (Tasks.Stop or Tasks.Demote) ? 0
+            : StartedWith.FormerTimeouts(run, action.Resource!, node, action.Task)
+                .Select(text => ValueText.Milliseconds(text, 0)).DefaultIfEmpty().Max();
+        return longest > Number(meta, "timeout", DefaultTimeoutMs)
+            ? meta.SetItem("timeout", longest.ToString(CultureInfo.InvariantCulture)) : meta;
     }
 
     // The probe of a unit waits for a start or stop that an earlier daemon has left running, so it needs as much time.

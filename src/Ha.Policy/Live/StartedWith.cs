@@ -53,6 +53,18 @@ internal static class StartedWith
             || OperationDigests.Compare(run, resource, entry with { Operation = Tasks.Start }, node)
                 == DigestResult.NeedsRestart));
 
+    /// <summary>Returns the timeouts that earlier definitions set for an action, if the resource still runs on the node
+    /// with an earlier agent or earlier parameters. The new timeout may be too short for that service.</summary>
+    public static IEnumerable<string> FormerTimeouts(
+        PolicyRun run, PolicyResource resource, PolicyNode node, string task) =>
+        run.Cib.Status.Former.IsEmpty || HistoryOf(resource, node) is not { } history
+        || (history.Agent == resource.Agent && !resource.IsRemoved && OutdatedEntryOf(run, resource, node) is null) ? []
+        : from former in run.Cib.Status.Former
+          where former.Id == InstanceId.ResourceOf(resource.Source.Id) && former.Agent == history.Agent
+          from operation in former.Operations
+          where operation.Name == task
+          select operation.Attributes.GetValueOrDefault("timeout") ?? "0";
+
     /// <summary>Returns the parameters that have this digest. Returns null if they equal the current parameters or are
     /// no longer stored.</summary>
     public static IReadOnlyDictionary<string, string>? ParametersOf(
@@ -65,7 +77,7 @@ internal static class StartedWith
 
         foreach (var former in run.Cib.Status.Former)
         {
-            if (former.Id != resource.Source.Id)
+            if (former.Id != InstanceId.ResourceOf(resource.Source.Id))
             {
                 continue;
             }

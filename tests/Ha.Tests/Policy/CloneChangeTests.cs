@@ -1,3 +1,5 @@
+using Ha.Policy;
+
 namespace Ha.Tests.Policy;
 
 /// <summary>A running clone changes while another resource depends on it.</summary>
@@ -17,6 +19,7 @@ public sealed class CloneChangeTests
 
     private const string Unique = "clones.xc.meta.globally-unique = true\n";
     private const string Resized = "resources.x.params.size = 2\n";
+    private const string SlowStop = "resources.x.op.stop.timeout = 120s\n";
     private const string Migrating = "resources.app.meta.allow-migrate = true\n";
     private const string Away = "constraints.location.home.node = n2\n";
 
@@ -37,6 +40,23 @@ public sealed class CloneChangeTests
             started.Exists(line => line.StartsWith($"{history.ResourceId} ", StringComparison.Ordinal)));
 
         Assert.Equal(Instances(log, "start"), Instances(Change(after + Resized), "start"));
+    }
+
+    [Theory]
+    [InlineData("", "resources.x.agent = \"ocf:lab:other\"")]
+    [InlineData("", Resized)]
+    [InlineData("", Unique + SlowStop)]
+    [InlineData(Unique, SlowStop)]
+    [InlineData(Unique, Resized)]
+    public void A_stop_has_the_timeout_of_the_definition_that_is_running(string before, string after)
+    {
+        Start(before + SlowStop);
+        _world.Do("pass 30", "");
+        Assert.Equal("ok", _world.Do("cluster", Base + after));
+        var stops = PolicyEngine.Plan(_world.Cib, _world.Now).Graph.Actions
+            .Where(action => action is { Kind: ActionKind.Operation, Task: "stop", ResourceId: ['x', ..] }).ToList();
+        Assert.Equal([120, 120], stops.Select(stop => stop.Timeout.TotalSeconds));
+        Assert.All(stops, stop => Assert.Equal("120000", stop.Meta["timeout"]));
     }
 
     [Theory]

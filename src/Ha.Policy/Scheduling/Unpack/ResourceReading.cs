@@ -160,7 +160,7 @@ internal sealed class ResourceReading
     /// set, and is otherwise unmanaged.</summary>
     public PolicyResource? AddRemoved(ResourceHistory history, string id)
     {
-        var former = FormerOf(history.ResourceId);
+        var former = _run.IsLive ? DefinitionOf(InstanceId.ResourceOf(id)) : FormerOf(id);
         var source = new Primitive
         {
             Id = id,
@@ -204,6 +204,11 @@ internal sealed class ResourceReading
 
         return resource;
     }
+
+    // A resource is still configured if only the numbering of its instances has changed.
+    private Primitive? DefinitionOf(string id) =>
+        new[] { _run.Find(id), _run.Find(id + ":0") }.FirstOrDefault(one => one is { IsRemoved: false })?.Primitive
+        ?? FormerOf(id);
 
     // Returns the resource's last known configuration; null if there is none.
     private Primitive? FormerOf(string id)
