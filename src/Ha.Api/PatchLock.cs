@@ -33,7 +33,7 @@ internal sealed record PatchLock(string Node, PatchPhase Phase, long Deadline, s
     public string FailureText => $"Patching of {Node} failed: {Error}. Until this failure is resolved, 'ha node patch' refuses to run on other nodes.";
 
     /// <summary>What to do about a failed patch.</summary>
-    public string Advice => $"Repair {Node} and run 'ha node patch' there again. To skip {Node} instead and patch other nodes, run 'ha node undrain {Node}' and 'ha node patch --unlock'.";
+    public string Advice => $"Fix the cause and run 'ha node patch' on {Node} again. To skip {Node} instead and patch other nodes, run 'ha node undrain {Node}' and 'ha node patch --unlock'.";
 
     /// <summary>Returns the current lock, or null if no node is being patched.</summary>
     public static PatchLock? Of(Cib cib) => Parse(cib.Configuration.Property(Option));

@@ -211,7 +211,7 @@ public static class Cause
     /// <summary>The node's base score, which applies to every resource.</summary>
     public const string NodeScore = "node-score";
 
-    /// <summary>An operation with on-fail=ban (Pacemaker: migrate) failed.</summary>
+    /// <summary>An operation with on-fail=migrate (Pacemaker: migrate) failed.</summary>
     public const string OnFailBan = "on-fail-ban";
 
     /// <summary>An operation of the resource is already in progress.</summary>

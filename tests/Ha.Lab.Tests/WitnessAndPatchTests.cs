@@ -1,6 +1,6 @@
 namespace Ha.Lab.Tests;
 
-/// <summary>PostgreSQL under load on Debian hosts: with a witness and watchdogs, and through a round of reboots.</summary>
+/// <summary>PostgreSQL under load on Debian hosts: with a witness and watchdogs, and through reboots.</summary>
 [Trait("Tier", "full/manual")]
 public sealed class WitnessAndPatchTests
 {

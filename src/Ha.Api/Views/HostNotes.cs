@@ -21,7 +21,8 @@ internal static class HostNotes
     /// <summary>Returns the broken links between two other nodes. This node reports its own links itself.</summary>
     public static IEnumerable<AttentionReply> BrokenLinks(Cib cib, string self)
     {
-        var others = cib.Status.Nodes.Where(state => state is { IsMember: true, IsProcessUp: true } && state.Name != self)
+        var others = cib.Status.Nodes
+            .Where(state => state is { IsMember: true, IsProcessUp: true } && state.Name != self)
             .ToDictionary(state => state.Name, StringComparer.Ordinal);
         return others.Values
             .SelectMany(state => LinkReport.PeersOf(state).Where(others.ContainsKey)

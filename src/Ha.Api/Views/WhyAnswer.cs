@@ -113,7 +113,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var scores = $"{chosen} scores {winner} and {node} scores {loser}";
         return winner == loser ? new CauseReply(Cause.TieBroken, node, $"{scores}, and {CauseText.TieBreak}", "")
             : part is null ? new CauseReply(Cause.Better, node, scores, "")
-            : CauseOf(part, $"{scores}, mainly because {part.Text} ({Signed(part.Score)} on {part.Node})");
+            : CauseOf(part, $"{scores}, mainly because on {part.Node}, {part.Text} ({Signed(part.Score)})");
     }
 
     // Without an active epoch the cluster's current state is unknown, so explain what this node does.

@@ -189,7 +189,7 @@ public static class PropertyCatalog
         new("clone-max", ValueKind.Integer, "", "Number of instances of a clone (default: the number of nodes)"),
         new("clone-node-max", ValueKind.Integer, "1", "Maximum number of instances of a clone on one node"),
         new("clone-min", ValueKind.Integer, "0", "Number of instances that must be able to run before resources that are ordered after the clone can start"),
-        new("globally-unique", ValueKind.Boolean, "false", "Whether the instances of a clone have distinct identities, so that one node can run several"),
+        new("globally-unique", ValueKind.Boolean, "false", "Whether the instances of a clone have distinct identities, so that one node can run several. If it is not set, a clone-node-max above 1 turns it on"),
         new("notify", ValueKind.Boolean, "false", "Whether to call the agent's notify action on all instances before and after one is started, stopped, promoted or demoted"),
         new("ordered", ValueKind.Boolean, "false", "Whether to start the instances of a clone one at a time"),
         new("interleave", ValueKind.Boolean, "false", "If this clone is ordered after another clone, whether each instance waits only for the other clone's instance on the same node, instead of for all its instances"),

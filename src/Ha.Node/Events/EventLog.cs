@@ -233,6 +233,8 @@ internal sealed class EventLog
         var seconds = (entry.ExecTimeMs / 1000.0).ToString("0.000", CultureInfo.InvariantCulture);
         var end = result.Failure is null && entry.Status != OperationStatus.Timeout
             ? $"ok {seconds}s"
+            : entry.Status == OperationStatus.Timeout && entry.ExitReason.Contains("timed out", StringComparison.Ordinal)
+                ? $"failed: {entry.ExitReason}"
             : $"failed: {(entry.Status == OperationStatus.Timeout ? "timed out" : $"exit code {entry.ExitCode}")}"
                 + (entry.ExitReason.Length > 0 ? $", {entry.ExitReason}" : "");
         var parts = entry.TransitionKey.Split(':');

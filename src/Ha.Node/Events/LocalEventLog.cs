@@ -253,7 +253,7 @@ internal sealed class LocalEventLog : IDisposable
         var isOver = isSent || answer.IsFinal || _time.GetUtcNow() - record.At > alert.RetryFor;
         if (!isSent && (isOver || !isRetry))
         {
-            _warn($"alert {alert.Id}: delivery failed ({answer.Error}). {(isOver ? "Giving up on" : "Will retry")} this alert: {record.Text}");
+            _warn($"alert {alert.Id}: delivery failed ({answer.Error}). {(isOver ? "Giving up on" : "Will retry")} the alert for this event: {record.Text}");
         }
 
         lock (_gate)

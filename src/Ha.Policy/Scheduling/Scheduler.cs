@@ -44,7 +44,7 @@ internal static class Scheduler
         return Decide(Read(), Read);
     }
 
-    /// <summary>Runs the remaining stages on a run that has already been unpacked, and returns the finished run.</summary>
+    /// <summary>Runs the remaining stages on an unpacked run, and returns the finished run.</summary>
     /// <param name="run">The unpacked run.</param>
     /// <param name="unpack">Unpacks the same CIB again, if the plan has to be made anew.</param>
     public static PolicyRun Decide(PolicyRun run, Func<PolicyRun> unpack)

@@ -362,7 +362,7 @@ public sealed class PostgresExistingDataTests
         await StartAll(farm);
         await farm.Healthy("n1", "n2");
         farm.Cluster.Mark("n2", DatabaseNames.NoSync);
-        await farm.Reports("n1", "commits still wait for n2 despite the no-sync setting");
+        await farm.Reports("n1", "commits still wait for n2, because too few other standbys are available");
         Assert.Equal("1", await farm.Ask("n1", "create table t (i int); select 1"));
     }
 

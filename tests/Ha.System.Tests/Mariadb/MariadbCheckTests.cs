@@ -15,9 +15,9 @@ public sealed class MariadbCheckTests
         await farm.Rule(
             "n1", "create database d; create table d.ticks (id int primary key auto_increment); set global event_scheduler = ON; "
             + "create event d.tick on schedule every 1 second do insert into d.ticks values ()");
-        Assert.Contains("HA2158 the events d.tick will stop", await Check(farm, "n1"), StringComparison.Ordinal);
+        Assert.Contains("HA2158 the scheduled SQL events d.tick will stop", await Check(farm, "n1"), StringComparison.Ordinal);
         farm.Configure("event_scheduler = ON", "gtid_domain_id = 7");
-        Assert.Matches("(?s)HA2157 gtid_domain_id is 7.*HA2158 the events d.tick will run only on the primary", await Check(farm, "n1"));
+        Assert.Matches("(?s)HA2157 gtid_domain_id is 7.*HA2158 the scheduled SQL events d.tick will run only on the primary", await Check(farm, "n1"));
 
         await farm.Done("n1", "stop");
         await farm.StartAll();

@@ -172,7 +172,7 @@ public sealed class MariadbExistingDataTests
         farm.Signal("n2", "KILL");
         await farm.Done("n2", "stop");
         await farm.Done("n2", "start");
-        await farm.Reports("n2", "Start n1. To accept the possible data loss, run 'ha db accept-loss db'");
+        await farm.Reports("n2", "Start n1. To promote a node anyway and accept the possible data loss, run 'ha db accept-loss db'");
 
         farm.Cluster.SetOption("mariadb-accept-loss", $"{farm.Record!.Serial}");
         await farm.Done("n2", "promote");

@@ -53,19 +53,19 @@ public sealed class ApiTests : IAsyncLifetime
     [InlineData("GET", "/v1/why/", 404, 105, "The API has no path /v1/why/")]
     [InlineData("GET", "/v1/why/nobody", 404, 105, "There is no resource or node 'nobody'. Known names: a, b, power, n1, n2.")]
     [InlineData("GET", "/v1/why/a?on=n3", 404, 105, "There is no node 'n3'. Did you mean n1?")]
-    [InlineData("GET", "/v1/why/a?on=n1&on=n2", 400, 64, "The parameter on is given 2 times.")]
-    [InlineData("GET", "/v1/why/a?promoted=maybe", 400, 64, "The parameter promoted must be true or false, not 'maybe'.")]
+    [InlineData("GET", "/v1/why/a?on=n1&on=n2", 400, 64, "The query parameter 'on' is given 2 times.")]
+    [InlineData("GET", "/v1/why/a?promoted=maybe", 400, 64, "The query parameter 'promoted' must be true or false, not 'maybe'.")]
     [InlineData("GET", "/v1/why/a?promoted=true", 409, 113, "a is not a promotable clone (cluster.conf:5:")]
     [InlineData("GET", "/v1/why/a%1b%5b31m", 404, 105, "There is no resource or node 'a\\u001b[31m'")]
     [InlineData("DELETE", "/v1/status", 405, 64, "/v1/status does not support DELETE. Use GET")]
     [InlineData("POST", "/v1/status", 405, 64, "/v1/status does not support POST. Use GET")]
     [InlineData("GET", "/v1/change", 405, 64, "/v1/change does not support GET. Use POST")]
-    [InlineData("GET", "/v1/status?after=1&after=2", 400, 64, "The parameter after is given 2 times.")]
-    [InlineData("GET", "/v1/events?wait=5", 400, 64, "The parameter wait must be true or false, not '5'.")]
-    [InlineData("GET", "/v1/events?after=-1", 400, 64, "The parameter after must be an integer from 0 to 3162240000000, not '-1'.")]
-    [InlineData("GET", "/v1/events?after=99999999999999999999", 400, 64, "The parameter after must be an integer")]
-    [InlineData("GET", "/v1/events?sinceMs=9223372036854775807", 400, 64, "The parameter sinceMs must be an integer")]
-    [InlineData("GET", "/v1/settled?index=x", 400, 64, "The parameter index must be an integer")]
+    [InlineData("GET", "/v1/status?after=1&after=2", 400, 64, "The query parameter 'after' is given 2 times.")]
+    [InlineData("GET", "/v1/events?wait=5", 400, 64, "The query parameter 'wait' must be true or false, not '5'.")]
+    [InlineData("GET", "/v1/events?after=-1", 400, 64, "The query parameter 'after' must be an integer from 0 to 3162240000000, not '-1'.")]
+    [InlineData("GET", "/v1/events?after=99999999999999999999", 400, 64, "The query parameter 'after' must be an integer")]
+    [InlineData("GET", "/v1/events?sinceMs=9223372036854775807", 400, 64, "The query parameter 'sinceMs' must be an integer")]
+    [InlineData("GET", "/v1/settled?index=x", 400, 64, "The query parameter 'index' must be an integer")]
     public async Task A_request_that_makes_no_sense_is_answered_in_words(
         string method, string path, int status, int code, string text)
     {
@@ -300,7 +300,7 @@ public sealed class ApiTests : IAsyncLifetime
         var change = CibCodec.Encode(new CibChange.SetConfiguration(broken, "", null, ""));
         using var response = await _http.PostAsync("/v1/change", new ByteArrayContent(change));
         var reply = await Read(response, ReplyJson.Default.ChangeReply);
-        Assert.Equal(("fail", "the id 'a' is used twice"), (reply.Outcome, reply.Text));
+        Assert.Equal(("fail", "the id 'a' is used twice in the new configuration; give one of the two definitions a different id"), (reply.Outcome, reply.Text));
         Assert.Empty(_node.Proposed);
     }
 

@@ -285,7 +285,7 @@ public sealed class CommandTests : IAsyncLifetime
         _node.Become(CibChanges.Apply(Running("a n1", "b n2", "power n1"), new CibChange.SetAttribute("n2", "standby", "on", true, "")).Cib);
         var (code, _, error) = await CommandLine.Run(_node, "move", "a", "--to", "n2");
         Assert.Equal(ExitCode.CannotBeReached, code);
-        Assert.Contains("a cannot move to n2: n2 is drained. For details, run 'ha why a --on n2'", error, StringComparison.Ordinal);
+        Assert.Contains("a cannot move to n2: n2 is drained (in standby). For details, run 'ha why a --on n2'", error, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
     }
 

@@ -31,7 +31,7 @@ public sealed class FenceCommandTests : IDisposable
     [InlineData("fencing { p { agent = fence_x, targets = [n1, n2] } }", 0,
         "✔ n1   1 fencing method, taking at most 60 s in total|p (fence_x, plug n1, timeout 60 s, up to 2 tries)   at most 60 s")]
     [InlineData("fencing { p { agent = fence_x, targets = [n1] } }", 1, "✘ n2   no fence device can fence this node")]
-    [InlineData(TwoLevels, 0, "✔ n1   2 fencing methods, taking at most 64 s in total|level 1  p (fence_x, plug n1, timeout 4 s)")]
+    [InlineData(TwoLevels, 0, "✔ n1   2 fencing methods, tried in turn until one works, taking at most 64 s in total|level 1  p (fence_x, plug n1, timeout 4 s)")]
     [InlineData(TwoLevels, 0, "level 2  q (fence_y, plug 7, timeout 60 s, up to 2 tries)|level 1  p (fence_x, plug n2, timeout 60 s, up to 2 tries) and q")]
     [InlineData("cluster.properties.fencing-enabled = false\nfencing { p { agent = fence_x, targets = [n1, n2] } }", 1, "Fencing is disabled")]
     public async Task Targets_say_how_each_node_is_made_harmless_and_how_long_that_takes(

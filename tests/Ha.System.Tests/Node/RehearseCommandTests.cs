@@ -20,7 +20,7 @@ public sealed class RehearseCommandTests : IDisposable
         Assert.Equal((0, ""), (code, error));
         Assert.Contains("No resource ever ran on more nodes than allowed", text, StringComparison.Ordinal);
         Assert.Contains("found no configuration risks", text, StringComparison.Ordinal);
-        Assert.Contains("alpha, then", text, StringComparison.Ordinal);
+        Assert.Contains("alpha fails, then", text, StringComparison.Ordinal);
         var html = await File.ReadAllTextAsync(page);
         Assert.Equal(2, html.Split("<svg").Length - 1);
         Assert.DoesNotContain("http", html, StringComparison.Ordinal);

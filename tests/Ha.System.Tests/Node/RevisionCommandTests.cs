@@ -76,7 +76,7 @@ public sealed class RevisionCommandTests : IAsyncLifetime
     {
         var (code, text, error) = await CommandLine.Run(_node, command, revision);
         Assert.Equal((ExitCode.NoSuchObject, ""), (code, text));
-        Assert.Matches(@"^ha: n1 has no revision '\d'\. Run 'ha history' to list the available revisions\.\n$", error);
+        Assert.Matches(@"^ha: n1 has no configuration revision '\d'\. Run 'ha history' to list the available revisions\.\n$", error);
     }
 
     [Fact]

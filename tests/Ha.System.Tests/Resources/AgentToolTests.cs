@@ -138,7 +138,7 @@ public sealed class AgentToolTests
     [InlineData("crm_attribute -n hana_ha1_site_srHook_ROT -G -t crm_config -s SAPHanaSR",
         "105 crm_attribute: The cluster option hana_ha1_site_srHook_ROT is not set.")]
     [InlineData("crm_mon -p /run/x -d -i 15 -h /run/x.html",
-        "3 crm_mon: Background mode is not supported, and ClusterMon is not needed. Use 'ha status --json' instead.")]
+        "3 crm_mon: --daemonize is not supported, so ClusterMon resources do not work. To read the cluster status from a script, use 'ha status --json'.")]
     [InlineData("cibadmin -Q --xpath //nvpair[@name='rack']", "<nvpair id=\"n2-rack\" name=\"rack\" value=\"7\" />")]
     [InlineData("cibadmin -Q --xpath //node_state[@crmd='online']//nvpair[@name='none']",
         "105 cibadmin: No such device or address. No element matches.")]
@@ -148,7 +148,7 @@ public sealed class AgentToolTests
     [InlineData("cibadmin -Q -n -o nodes", "<nodes />")]
     [InlineData("cibadmin -Q --xpath //nvpair[@name='rack']/@value", "<nvpair id=\"n2-rack\" name=\"rack\" value=\"7\" />")]
     [InlineData("crmadmin -t 3600ms -S n2", "Controller on n2 in state S_IDLE: ok")]
-    [InlineData("crmadmin -S n3", "124 crmadmin: n3 did not respond, because it is not a cluster member.")]
+    [InlineData("crmadmin -S n3", "124 crmadmin: n3 did not respond, because it is unreachable or not a cluster member.")]
     [InlineData("crmadmin -t 100ms --version", "Pacemaker 2.1.5")]
     [InlineData("pacemakerd -$", "Pacemaker 2.1.5")]
     [InlineData("pacemakerd --features", "Pacemaker 2.1.5\n Supporting v3.16.1:")]

@@ -28,20 +28,20 @@ public sealed class SecretStoreTests : IDisposable
         Assert.Equal(["ipmi"], store.Names());
         Assert.Equal("", store.Delete("ipmi"));
         Assert.Equal(
-            "secret://ipmi is not set on this node; run 'ha secret set ipmi'", store.Find("secret://ipmi", out secret));
+            "the secret referenced as secret://ipmi is not set on this node; run 'ha secret set ipmi'", store.Find("secret://ipmi", out secret));
         Assert.Equal("There is no secret ipmi on this node.", store.Delete("ipmi"));
     }
 
     [Theory]
     [InlineData("file://FOLDER/good", "", "topsecret")]
     [InlineData("cred://good", "", "topsecret")]
-    [InlineData("file://FOLDER/open", "FOLDER/open is accessible to other users; run 'chmod 600 FOLDER/open'", "")]
+    [InlineData("file://FOLDER/open", "FOLDER/open is accessible to other users, so ha refuses to read the secret from it; run 'chmod 600 FOLDER/open'", "")]
     [InlineData("file://FOLDER/empty", "FOLDER/empty is empty", "")]
     [InlineData("file://FOLDER/huge", "FOLDER/huge is larger than 65536 bytes", "")]
-    [InlineData("file://FOLDER/none", "file://FOLDER/none is not set on this node; FOLDER/none does not exist", "")]
+    [InlineData("file://FOLDER/none", "the secret referenced as file://FOLDER/none is not set on this node; FOLDER/none does not exist", "")]
     [InlineData("file://relative", "file://relative needs an absolute path, as in file:///path", "")]
-    [InlineData("secret://../good", "secret://../good is not a valid secret name", "")]
-    [InlineData("secret://", "secret:// is not a valid secret name", "")]
+    [InlineData("secret://../good", "secret://../good is not a valid secret name; use letters, digits, dots, dashes and underscores after ://", "")]
+    [InlineData("secret://", "secret:// is not a valid secret name; use letters, digits, dots, dashes and underscores after ://", "")]
     public void A_reference_that_leads_nowhere_says_where_it_led(string reference, string error, string expected)
     {
         const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -74,10 +74,10 @@ public sealed class SecretStoreTests : IDisposable
         Assert.Equal("Done 0 ", await Run("start", "secret://db"));
         Assert.True((await Fence("secret://db")).Succeeded);
         Assert.Equal(
-            "NoSecrets 5 parameter passwd: secret://none is not set on this node; run 'ha secret set none'",
+            "NoSecrets 5 parameter passwd: the secret referenced as secret://none is not set on this node; run 'ha secret set none'",
             await Run("start", "secret://none"));
         Assert.Equal(
-            (false, "parameter passwd: secret://none is not set on this node; run 'ha secret set none'"),
+            (false, "parameter passwd: the secret referenced as secret://none is not set on this node; run 'ha secret set none'"),
             await Fence("secret://none") is var fence ? (fence.Succeeded, fence.Text) : default);
     }
 

@@ -125,7 +125,7 @@ public sealed class SystemdAgentTests
         systemd.OnJob = (_, unit, _) => systemd.Change(unit, "deactivating", "stop-sigterm", mainProcess: 4711);
         using var agent = new SystemdAgent(systemd.Folder);
         Assert.Equal(
-            "Timeout 1 stop timed out after 3 s: nginx.service is deactivating (stop-sigterm), main process 4711",
+            "Timeout 1 stop timed out after 3 s; last known state: nginx.service is deactivating (stop-sigterm), main process 4711",
             await Run(agent, "stop", TimeSpan.FromSeconds(3)));
     }
 

@@ -30,7 +30,7 @@ public sealed class NodeActorTests : PatientTestKit
         ExpectMsg<ReplicaEvent.StateChanged>();
         Sys.ActorSelection(node.Path / "fencer").Tell(Kill.Instance);
         AwaitCondition(() => _failures.Count > 0);
-        Assert.StartsWith("fencer failed: ", Assert.Single(_failures), StringComparison.Ordinal);
+        Assert.StartsWith("its internal component 'fencer' failed: ", Assert.Single(_failures), StringComparison.Ordinal);
     }
 
     [Fact]

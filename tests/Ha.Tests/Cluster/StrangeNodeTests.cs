@@ -127,8 +127,8 @@ public sealed class StrangeNodeTests
     [Theory]
     [InlineData("alpha", 1, "")]
     [InlineData("node3", 3, "")]
-    [InlineData("gamma", 3, "corosync.conf has no name for this host. Add 'name: gamma' to its nodelist entry")]
-    [InlineData("host2", 2, "This node is named 'host2', but corosync.conf names it 'beta'. Either set 'name = beta' in")]
+    [InlineData("gamma", 3, "corosync.conf has no name for this host, so this node cannot join the cluster. Add 'name: gamma' to its nodelist entry")]
+    [InlineData("host2", 2, "This node is named 'host2', but corosync.conf names it 'beta', so it cannot join the cluster. Either set 'name = beta' in")]
     [InlineData("delta", 4, "This host has nodeid 4, which is missing from the nodelist")]
     public void Who_has_no_name_or_another_one_in_the_list_does_not_join(string self, uint id, string expected)
     {
@@ -139,7 +139,7 @@ public sealed class StrangeNodeTests
     }
 
     [Theory]
-    [InlineData(0, "corosync has no quorum provider. Add 'provider: corosync_votequorum' to the quorum section of corosync.conf")]
+    [InlineData(0, "corosync has no quorum provider, so this node can never have quorum. Add 'provider: corosync_votequorum' to the quorum section of corosync.conf")]
     [InlineData(1, "")]
     public void An_engine_that_counts_no_votes_is_refused_in_words(uint type, string expected)
     {

@@ -20,7 +20,7 @@ public sealed class DatabaseMachineTests
         Assert.Contains("does not replicate from n1", Step(s_replica).Problem, StringComparison.Ordinal);
         Assert.Contains("not a synchronous standby yet", Step(s_replica with { IsReplicating = true }).Problem, StringComparison.Ordinal);
         Assert.Equal("", Step(s_replica with { IsReplicating = true, IsAcknowledging = true }).Problem);
-        Assert.Equal("no replica is ready to be promoted", ReadinessRules.FailoverRisk(s_cluster with { Self = "n1" }));
+        Assert.Equal("no replica is ready to be promoted, so a failover is not possible now", ReadinessRules.FailoverRisk(s_cluster with { Self = "n1" }));
         Assert.Equal("", ReadinessRules.FailoverRisk(s_cluster with { Self = "n1", Scores = [("n2", 500), ("n3", 499)] }));
     }
 

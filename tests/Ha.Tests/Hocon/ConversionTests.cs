@@ -62,7 +62,7 @@ public sealed class ConversionTests
     [InlineData("P1DT12H", "36h")]
     [InlineData("1.5s", "1500ms")]
     [InlineData("120s", "2m")]
-    [InlineData("10", "a duration needs a unit: write 10s for seconds (Pacemaker's default unit) or 10ms for milliseconds (HOCON's default unit)")]
+    [InlineData("10", "a duration needs a unit: write 10s for seconds (Pacemaker's default unit) or 10ms for milliseconds")]
     [InlineData("10x", "'x' is not a time unit (use ms, s, m, h or d)")]
     [InlineData("P", "the value is not a valid ISO 8601 duration, such as PT30S")]
     [InlineData("-PT1S", "write a number and a unit, such as 10s")]

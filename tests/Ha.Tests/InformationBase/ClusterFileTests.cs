@@ -81,13 +81,13 @@ public sealed class ClusterFileTests
     [InlineData(
         "resources.vip.op.monitor { interval = 10 }",
         "1:39 HA2011 resources.vip.op.monitor.interval has the invalid value '10': a duration needs a unit; write 10s for seconds "
-        + "(Pacemaker's default unit) or 10ms for milliseconds (HOCON's default unit)")]
+        + "(Pacemaker's default unit) or 10ms for milliseconds")]
     [InlineData(
         "resources.vip.meta { migration-treshold = 3 }",
         "1:22 HA2009 unknown key migration-treshold in resources.vip.meta; did you mean migration-threshold?")]
     [InlineData(
         "resources.x { params { a = 1 } }",
-        "1:13 HA2003 resources.x has no agent; write an agent such as \"ocf:heartbeat:IPaddr2\"")]
+        "1:13 HA2003 resources.x has no 'agent' setting; write an agent such as \"ocf:heartbeat:IPaddr2\"")]
     [InlineData(
         "resources.x { agent = nginx }",
         "1:23 HA2020 resource 'x': 'nginx' is not a valid agent name; write class:type or ocf:provider:type: "
@@ -152,7 +152,7 @@ public sealed class ClusterFileTests
         "1:13 HA2032 node 'gamma' has 999 votes; use a number from 0 to 255")]
     [InlineData(
         "nodes.gamma { id = 3, addresses = [10.0.0.2] }",
-        "1:13 HA2037 the node address 10.0.0.2 is listed more than once")]
+        "1:13 HA2037 the node address 10.0.0.2 is listed more than once; give each node its own addresses, and list each address only once")]
     [InlineData(
         "nodes.gamma { id = 3 }",
         "1:13 HA2038 node 'gamma' has fewer addresses than other nodes; give every node one address "
@@ -169,7 +169,7 @@ public sealed class ClusterFileTests
     [InlineData("acls { role { } }", "1:6 HA2014 acls are not supported; remove the acls section, and use the cluster options access-admins, access-operators and access-viewers")]
     [InlineData(
         "resources.vip.op { monitor { interval = 10s }, m2 { name = monitor, interval = 10s } }",
-        "1:48 HA2024 resources.vip.op.m2 is a second monitor operation with the interval 10s; use different intervals, "
+        "1:48 HA2024 resources.vip.op.m2 is a second monitor operation with the interval 10s; operations with the same action need different intervals, "
         + "such as 10s and 11s")]
     [InlineData(
         "resources.vip.op { monitr { interval = 10s } }",
@@ -200,7 +200,7 @@ public sealed class ClusterFileTests
         "unknown key example in nodes.web1; put a name that contains dots in quotes: \"web1.example\"")]
     [InlineData(
         "fencing.f.params.a.b = 1",
-        "fencing.f.params.a must be a string, not an object; put a name that contains dots in quotes: \"a...\"")]
+        "fencing.f.params.a must be a string, not an object; if you meant a name that contains dots, put the whole name in quotes, as in \"a.example\" = VALUE")]
     public void H1_a_name_with_dots_needs_quotes(string text, string expected) =>
         Assert.Contains(
             ClusterFileReader.ReadText(Start + text).Diagnostics, item => $"{item.Message}; {item.Fix}" == expected);

@@ -67,7 +67,7 @@ public sealed class ConstraintTableTests
     [InlineData("rsc = web, reech = site", "6:28 unknown key reech in constraints.limit.few; did you mean reach?")]
     [InlineData("rsc = web, reach = all", "6:36 constraints.limit.few.reach has the invalid value 'all'; write one of: node, site")]
     [InlineData("rsc = wep", "6:23 constraints.limit.few.rsc: there is no resource 'wep'; did you mean web?")]
-    [InlineData("strict = yes", "6:15 constraints.limit.few has no rsc; write the resource that is limited")]
+    [InlineData("strict = yes", "6:15 constraints.limit.few has no 'rsc' setting; write the resource that is limited")]
     [InlineData("rsc = web, sets = [{ members = [web] }]", "6:23 constraints.limit.few has both the key 'rsc' and the key 'sets', but only one of them is allowed; remove one of the two keys")]
     public void Mistakes_in_a_cluster_file_have_their_place(string body, string expected) =>
         Assert.Equal(expected, Show(FileWith(body).Diagnostics));
@@ -77,7 +77,7 @@ public sealed class ConstraintTableTests
     [InlineData("rsc='web' score='x'", "7:5 <rsc_limit id=\"few\">: its score 'x' is not a score and is treated as 0; write a whole number, INFINITY or -INFINITY",
         "constraint 'few' is not imported: 'x' is not a valid score")]
     [InlineData("rsc='web' reach='all'", "", "constraint 'few' is not imported: 'all' is not a valid reach")]
-    [InlineData("rsc='wep'", "7:5 constraint 'few': there is no resource 'wep', so that reference is ignored; did you mean web?",
+    [InlineData("rsc='wep'", "7:5 constraint 'few': there is no resource 'wep', so the constraint or that part of it has no effect; did you mean web?",
         "constraint 'few' is not imported: there is no resource 'wep'")]
     [InlineData("", "7:5 constraint 'few' names no resource and is ignored", "constraint 'few' is not imported: the constraint names no resource")]
     public void So_have_those_in_XML(string attributes, string expected, string note)
@@ -95,7 +95,7 @@ public sealed class ConstraintTableTests
     {
         var text = ReferenceText.Write([]);
 
-        Assert.Contains("# limit { ... }                              # How many run at once, by id\n", text, StringComparison.Ordinal);
+        Assert.Contains("# limit { ... }                              # How many run at once, each listed under its id\n", text, StringComparison.Ordinal);
         Assert.Contains("""
             # constraints.limit.ID: So many may run at once
             # rsc = ...                                  # The resource

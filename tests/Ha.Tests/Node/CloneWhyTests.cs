@@ -14,7 +14,7 @@ public sealed class CloneWhyTests
     private const long Now = 1_700_000_100;
 
     [Theory]
-    [InlineData("clone-node-max", "a:2", "a:2 is stopped: it cannot run on n1 or n2 because the node already has one instance of k, which is the limit per node.")]
+    [InlineData("clone-node-max", "a:2", "a:2 is stopped: it cannot run on n1 or n2 because k already has one instance there, which is the limit per node.")]
     [InlineData("clone-max", "a:0", "a:0 is started on n1, as configured.")]
     [InlineData("clone-max", "k", "k is started on n1 and n2 (2 of 2 instances).")]
     public void An_instance_or_the_whole(string script, string name, string expected)

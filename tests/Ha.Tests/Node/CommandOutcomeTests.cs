@@ -173,7 +173,7 @@ public sealed class CommandOutcomeTests
         Assert.Null(FeasibilityView.WhyUnachievable(_world.Cib, restart, _world.Now));
         Do("lose n2");
         Assert.StartsWith(
-            "Resources that stop now cannot start again until n2 is fenced",
+            "Resources that this command stops cannot start again until n2 is fenced",
             FeasibilityView.WhyUnachievable(_world.Cib, restart, _world.Now), StringComparison.Ordinal);
     }
 
@@ -194,7 +194,7 @@ public sealed class CommandOutcomeTests
         Do("attribute n1 master-db 100", "settle");
         var move = new CibChange.RequestMove("db-clone", null, "", _world.Now);
         Assert.StartsWith(
-            "Moving db-clone would leave db stopped or without a promoted instance",
+            "Moving db-clone would leave db without a promoted instance",
             FeasibilityView.WhyUnachievable(_world.Cib, move, _world.Now), StringComparison.Ordinal);
         Do("attribute n2 master-db 50", "settle");
         Assert.Null(FeasibilityView.WhyUnachievable(_world.Cib, move, _world.Now));

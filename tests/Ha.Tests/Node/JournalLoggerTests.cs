@@ -25,7 +25,7 @@ public sealed class JournalLoggerTests
 
         var lines = text.ToString().TrimEnd().Split('\n');
         Assert.Equal(2, lines.Length);
-        Assert.Matches(@"^<6>[0-9:.]{12} alpha/executor: start of \{vip\} begins$", lines[0]);
+        Assert.Matches(@"^<6>[0-9:.]{12} alpha: start of \{vip\} begins$", lines[0]);
         Assert.Matches(@"^<3>[0-9:.]{12} alpha: it \| failed: System.IO.IOException: no space$", lines[1]);
     }
 }

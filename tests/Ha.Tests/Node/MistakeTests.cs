@@ -20,7 +20,7 @@ public sealed class MistakeTests
     [InlineData("status --jsno", "Unknown option '--jsno' for 'ha status'. Did you mean --json?")]
     [InlineData("move a --too n1", "Unknown option '--too' for 'ha move'. Did you mean --to?")]
     [InlineData("--frobnicate", "Unknown option '--frobnicate' for 'ha'")]
-    [InlineData("why", "'ha why' requires the argument NAME. The resource or node to explain.")]
+    [InlineData("why", "'ha why' requires the argument NAME. The resource or node whose state you want explained.")]
     [InlineData("why a b", "Unexpected argument 'b'. 'ha why' takes only NAME.")]
     [InlineData("version x y z", "Unexpected argument 'x'. 'ha version' takes no arguments.")]
     [InlineData("why a/b", "'a/b' is not a valid name. Use at most 256 letters, digits, '_', '-', '.' and ':'.")]

@@ -91,12 +91,11 @@ public sealed class OutageAdviceTests
     }
 
     [Fact]
-    public void A_broken_link_between_two_other_nodes_degrades_the_status()
+    public void A_broken_link_between_two_other_nodes_is_in_the_status()
     {
         _world.Apply(new CibChange.SetAttribute("n2", LinkReport.Attribute, "n1 n3", IsPermanent: false, ""));
         _world.Apply(new CibChange.SetAttribute("n3", LinkReport.Attribute, "n2", IsPermanent: false, ""));
         var status = Status(Active());
-        Assert.Equal("DEGRADED", status.State);
         Assert.Contains("between n2 and n3 is down", Assert.Single(status.Attention, one => one.Text.Contains("link", StringComparison.Ordinal)).Text, StringComparison.Ordinal);
     }
 

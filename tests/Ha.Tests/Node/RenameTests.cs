@@ -160,7 +160,7 @@ public sealed class RenameTests
     }
 
     [Theory]
-    [InlineData("back", "back stays in maintenance mode, because it is part of shop. To end that, run 'ha resume shop'.")]
+    [InlineData("back", "back stays in maintenance mode, because it is part of shop, which is in maintenance mode. To end that, run 'ha resume shop'.")]
     [InlineData("shop", null)]
     [InlineData("lone", null)]
     public void Resuming_a_member_of_a_paused_group_causes_a_warning(string id, string? warning)

@@ -39,9 +39,11 @@ public sealed class ReleasedSampleTests
         var status = StatusView.Of(node.View, plan, now);
         var recorded = Recorded("status.json")!;
 
-        // This sentence for humans has been reworded since the recording.
+        // These sentences for humans have been reworded since the recording.
+        Assert.Equal("n2 is drained", (string?)recorded["attention"]![0]!["text"]);
+        recorded["attention"]![0]!["text"] = "n2 is drained (in standby)";
         Assert.Equal("state: n2: it is drained", (string?)recorded["attention"]![1]!["text"]);
-        recorded["attention"]![1]!["text"] = "state: n2 is drained";
+        recorded["attention"]![1]!["text"] = "state: n2 is drained (in standby)";
         AssertSame(recorded, JsonSerializer.SerializeToNode(status, ReplyJson.Default.StatusReply));
     }
 

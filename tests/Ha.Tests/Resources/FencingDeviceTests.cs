@@ -47,7 +47,7 @@ public sealed class FencingDeviceTests
     [InlineData("a b", "1:n1:a+b", "reboot", "ssss", "a.off b.off a.on b.on", "succeeded a+b")]
     [InlineData("a b", "1:n1:a+b", "reboot", "ssff", "a.off b.off a.on b.on", "succeeded a+b")]
     [InlineData("a b", "1:n1:a+b", "reboot", "sff", "a.off b.off b.off", "failed b: no")]
-    [InlineData("a:pcmk_host_list=n9", "", "reboot", "", "", "failed this node has no usable fence device for n1")]
+    [InlineData("a:pcmk_host_list=n9", "", "reboot", "", "", "failed the node that was to perform the fencing has no usable fence device for n1")]
     public void Steps_retries_and_levels(
         string devices, string levels, string action, string answers, string steps, string end)
     {

@@ -142,10 +142,11 @@ public sealed class CibImportTests
     public void What_cannot_be_carried_over_is_said_with_its_place() => Assert.Equal(
         [
             "warning cib.xml:15:7: node 'r' is not imported because it is neither a cluster member nor a remote node with a connection resource",
-            "warning cib.xml:19:9: these targets of fence device 'f' are not cluster nodes and were removed: gamma",
-            "warning cib.xml:19:9: fence device 'f' was moved out of 'fencing' into the fencing section of the imported file",
+            "warning cib.xml:19:9: these targets of fence device 'f' are not cluster nodes and were removed from its list of targets: gamma",
+            "warning cib.xml:19:9: fence device 'f' was moved out of 'fencing' into the fencing section of the imported file, because a fence device cannot be in a group or clone",
             "warning cib.xml:35:7: bundle 'web' is not imported because bundles are not supported",
-            "warning cib.xml:24:7: the resources were reordered in the imported file (primitives, then groups, then clones), which can change the placement of resources with equal priority",
+            "warning cib.xml:24:7: the resources were reordered in the imported file (primitives, then groups, then clones), which can change the placement of resources with equal priority"
+                + "; set the meta attribute 'priority' where the order matters",
             "warning cib.xml:40:7: constraint 'l' is not imported: there is no resource 'web'",
             "warning cib.xml:41:7: constraint 'n' is not imported: there is no node 'gamma'",
         ],

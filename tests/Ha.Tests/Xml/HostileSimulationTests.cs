@@ -13,8 +13,8 @@ public sealed class HostileSimulationTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData("deep", "cib.xml:1:195: <a> is nested more than 64 elements deep")]
-    [InlineData("tag", "cib.xml:1:1052673: a start tag is longer than 1048576 bytes")]
+    [InlineData("deep", "cib.xml:1:195: the XML cannot be read, because <a> is nested more than 64 elements deep")]
+    [InlineData("tag", "cib.xml:1:1052673: the XML cannot be read, because a start tag is longer than 1048576 bytes")]
     [InlineData("entity", "cib.xml:1:1: a document type declaration (DTD) is not allowed in a CIB")]
     [InlineData("cut", "cib.xml:1:")]
     [InlineData("cluster", "cib.xml:1:1: the root element is <cluster>, not a <cib>")]
@@ -36,7 +36,7 @@ public sealed class HostileSimulationTests : IDisposable
     [InlineData("<primitive id='a' class='lsb' type='D' template='t'/>", "",
         "<primitive id=\"a\">: there is no template 't'")]
     [InlineData("<primitive id='a' class='lsb' type='D'/><primitive id='a' class='lsb' type='D'/>",
-        "", "<primitive id=\"a\">: another <primitive> has this id")]
+        "", "<primitive id=\"a\">: an earlier <primitive> has this id")]
     [InlineData("<primitive id='a' class='lsb' type='D'/>",
         "<rsc_order id='o' first='a' then='b'/>", "constraint 'o': there is no resource 'b'")]
     [InlineData("<primitive id='a' class='lsb' type='D'/><primitive id='b' class='lsb' type='D'/>",

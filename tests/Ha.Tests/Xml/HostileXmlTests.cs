@@ -34,7 +34,7 @@ public sealed class HostileXmlTests
     [InlineData("<primitive class='ocf' type='x'/>", "HA4013 error 1 <primitive>: the element is missing the required attribute 'id'")]
     [InlineData("<primitive id='a'/>", "HA4013 error 2 <primitive id=\"a\">: the element is missing the required attribute 'class'")]
     [InlineData("<primitive id='a' class='x' type='y'/><group id='a'/>",
-        "HA4020 error 1 <group id=\"a\">: another <primitive> has this id", "HA4030")]
+        "HA4020 error 1 <group id=\"a\">: an earlier <primitive> has this id", "HA4030")]
     [InlineData("<primitive id='a' template='t'/>",
         "HA4060 error 1 <primitive id=\"a\">: there is no template 't'")]
     [InlineData("<clone id='c'/>", "HA4031 error 1 <clone id=\"c\">: the clone contains no resource to clone")]

@@ -15,7 +15,7 @@ internal abstract class ConstraintKind(string name, string element, string meani
 
     public string Element => element;
 
-    public PropertyDefinition Definition => new(name, ValueKind.Object, "", $"{meaning}, by id");
+    public PropertyDefinition Definition => new(name, ValueKind.Object, "", $"{meaning}, each listed under its id");
 
     public abstract SchemaSection Section { get; }
 

@@ -9,7 +9,10 @@ namespace Ha.Policy.Scheduling.Explain;
 internal static class BlockedCauses
 {
     /// <summary>Returns the most important cause of the block.</summary>
-    public static Why Of(PolicyRun run, PolicyResource resource)
+    public static Why Of(PolicyRun run, PolicyResource resource) =>
+        OfFailures(run, resource) ?? OfSettings(run, resource);
+
+    private static Why? OfFailures(PolicyRun run, PolicyResource resource)
     {
         foreach (var failure in run.Failures)
         {
@@ -54,6 +57,11 @@ internal static class BlockedCauses
             }
         }
 
+        return null;
+    }
+
+    private static Why OfSettings(PolicyRun run, PolicyResource resource)
+    {
         if (resource.ActiveOn.Count > 1 && resource.MultipleActive == MultipleActive.Block)
         {
             return new Why(

@@ -90,8 +90,8 @@ public sealed class AlertDispatcherTests : IDisposable
         Eventually.True(() => Log().Count >= 2);
         Assert.Equal(
             [
-                $"alert ops: delivery failed ({alert.Path} timed out after 0.5 s and was killed). Giving up on this alert: n1 is a member",
-                $"alert ops: delivery failed ({alert.Path} exited with status 3: no mail server). Giving up on this alert: n2 is a member",
+                $"alert ops: delivery failed ({alert.Path} timed out after 0.5 s and was killed). Giving up on the alert for this event: n1 is a member",
+                $"alert ops: delivery failed ({alert.Path} exited with status 3: no mail server). Giving up on the alert for this event: n2 is a member",
             ],
             Log());
     }

@@ -97,7 +97,7 @@ public sealed class RunningRouterTests
         await service.Reload("vrrp {");
         await service.Log.Shows("was not reloaded");
         await service.Reload(Handwritten.Replace("interface = v0", "interface = typo0", StringComparison.Ordinal));
-        await service.Log.Shows("because a reload would stop it");
+        await service.Log.Shows("because the new one would stop router");
         await service.Reload(Handwritten.Replace("101/24", "101/24 dev gone0", StringComparison.Ordinal));
         await service.Log.Shows("interface gone0 does not exist");
         await service.Reload(Handwritten.Replace("10.66.0.101", "10.66.0.102", StringComparison.Ordinal));

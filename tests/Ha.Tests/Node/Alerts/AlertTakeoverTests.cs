@@ -213,7 +213,7 @@ public sealed partial class AlertTakeoverTests
         Pass(TimeSpan.FromSeconds(1), () => _receivers.Count("http://x") == 1);
         _receivers.Dead.Add("http://x");
         Commit(Failure(0), Failure(1), Failure(2));
-        Pass(TimeSpan.FromMinutes(21), () => Log().Contains("alert chat: delivery failed (dead). Giving up on this alert: start of a0 on n2: no"));
+        Pass(TimeSpan.FromMinutes(21), () => Log().Contains("alert chat: delivery failed (dead). Giving up on the alert for this event: start of a0 on n2: no"));
         Until(() => _desks["n1"].Counts.Single(count => count.Alert == "chat") is { Delivered: 1, Lost: > 0 } counts
             && counts.Lost + counts.Waiting == 3);
     }

@@ -26,7 +26,7 @@ public sealed class BalancerFileTests
     [InlineData("listen = \"192.0.2.100:80/sctp\"", "HA2011", "listen has the invalid value")]
     [InlineData("listen = \"0.0.0.0:80\"", "HA2011", "listen has the invalid value")]
     [InlineData("listen = \"2001:db8::1:80\"", "HA2011", "listen has the invalid value")]
-    [InlineData("listen = null", "HA2003", "has no listen")]
+    [InlineData("listen = null", "HA2003", "has no 'listen' setting")]
     [InlineData("forward = tunnel", "HA2011", "write one of: direct, nat, full-nat")]
     [InlineData("servers = null", "HA2180", "either servers or servers-of")]
     [InlineData("servers.a.address = \"10.1\"", "HA2011", "address has the invalid value '10.1'")]

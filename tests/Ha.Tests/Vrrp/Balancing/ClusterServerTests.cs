@@ -61,7 +61,7 @@ public sealed class ClusterServerTests : IResourceAgents
         Do("settle");
         Assert.Equal("In In Stopped", States());
         Do("attribute n3 standby off", "begin");
-        Assert.Equal(("In In Stopped", "site is starting"), (States(), _servers[2].Reason));
+        Assert.Equal(("In In Stopped", "site is starting on the server's node"), (States(), _servers[2].Reason));
         Do("settle", "answer monitor site on n2 rc 7", "monitor site on n2");
         Assert.Equal(("In Stopped In", "site has failed on the server's node"), (States(), _servers[1].Reason));
         Do("lose n3");

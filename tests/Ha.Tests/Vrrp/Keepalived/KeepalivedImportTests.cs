@@ -158,7 +158,7 @@ public sealed class KeepalivedImportTests
     [InlineData("vrrp_instance A { virtual_router_id 0 }", "1: virtual_router_id is '0'; use a number from 1 to 255")]
     [InlineData("vrrp_instance A { priority x }", "1: priority is 'x'; use a number from 1 to 255")]
     [InlineData("vrrp_instance A { advert_int soon }", "1: advert_int is 'soon'; use a number of seconds")]
-    [InlineData("vrrp_instance A {\n interface e\n}", "1: vrrp_instance A has no vrid")]
+    [InlineData("vrrp_instance A {\n interface e\n}", "1: vrrp_instance A has no virtual_router_id")]
     [InlineData("vrrp_instance A {", "1: the block vrrp_instance A has no closing }")]
     [InlineData("include other.conf", "1: the included file other.conf was not read; import it separately")]
     public void What_must_be_mended_is_said(string text, string expected) =>
