@@ -45,17 +45,20 @@ public static class NodeListChecks
             return error;
         }
 
+        string WithNode(IPAddress address) =>
+            $"{address} (node {list.Nodes.First(node => node.Addresses.Contains(address)).Name})";
         for (var network = 0; network < NodeList.MaxNetworks; network++)
         {
             var addresses = list.Nodes.SelectMany(node => node.Addresses.Skip(network).Take(1)).ToList();
             if (addresses.Find(other => other.AddressFamily != addresses[0].AddressFamily) is { } family)
             {
-                return $"{addresses[0]} cannot reach {family}, because their IP versions differ. Use the same IP version for address number {network + 1} of every node";
+                return $"{WithNode(addresses[0])} cannot reach {WithNode(family)}, because their IP versions differ. "
+                    + "Use the same IP version on all nodes; if the nodes have several addresses, list them in the same order of networks";
             }
 
             if (addresses.Find(other => IPAddress.IsLoopback(other) != IPAddress.IsLoopback(addresses[0])) is { } other)
             {
-                return $"{addresses[0]} cannot reach {other}, because one of them is a loopback address. Use each host's network address";
+                return $"{WithNode(addresses[0])} cannot reach {WithNode(other)}, because one of them is a loopback address. Use each host's network address";
             }
         }
 

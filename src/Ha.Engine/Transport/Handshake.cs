@@ -132,7 +132,7 @@ internal static class Handshake
         var (peer, wanted) = await ReadIdentity(stream, cancel);
         await stream.WriteAsync(EncodeIdentity(self, peer.NodeId), cancel);
         return wanted == self.NodeId ? peer
-            : throw new InvalidDataException($"the node with ID {peer.NodeId} expects ID {wanted} at this address, but this node has ID {self.NodeId}; compare nodes.conf on both hosts");
+            : throw new InvalidDataException($"the connecting host (node ID {peer.NodeId}) expects this node to have ID {wanted}, but this node has ID {self.NodeId}; compare nodes.conf on both hosts");
     }
 
     /// <summary>Returns true if the connection was refused, reset or closed from the other side.</summary>

@@ -61,8 +61,8 @@ public static class JoinProtocol
             }
             catch (AuthenticationException)
             {
-                return ($"The node at {endpoint} belongs to another cluster, or the cluster key was rotated. "
-                    + $"For a new join token (the secret in the join command), run 'ha node add {token.Node}' on a node of the cluster.", false);
+                return ($"The node at {endpoint} belongs to another cluster (not the one that created this join command), or the cluster key was rotated after the command was created. "
+                    + $"In both cases, run 'ha node add {token.Node}' on a node of the cluster that you want to join, and use the new join command that it prints.", false);
             }
             catch (Exception e) when (e is IOException or InvalidDataException)
             {

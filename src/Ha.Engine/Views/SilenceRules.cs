@@ -18,5 +18,5 @@ public static class SilenceRules
         select new PeerProblem(
             node.Name, PeerProblemKind.NoHeartbeat,
             $"{node.Name} has stopped sending heartbeats, and will count as failed after {config.LostAfter.TotalSeconds:0.#} s of silence ('lost-after' in nodes.conf). "
-            + "Until then, this status may be out of date, and changes and recovery may be delayed.");
+            + "Until then, this status may be out of date, and configuration changes and the recovery of resources may be delayed.");
 }

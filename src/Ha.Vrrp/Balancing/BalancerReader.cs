@@ -127,7 +127,8 @@ internal static class BalancerReader
         if (balancer.Servers.IsEmpty == (balancer.ServersOf.Length == 0))
         {
             scope.Diagnostics.Error(
-                "HA2180", scope.Place, $"{scope.Path} must have either servers or servers-of, but not both. 'servers' lists the backend servers, and 'servers-of' names a resource whose nodes are the backend servers",
+                "HA2180", scope.Place, $"{scope.Path} must have either servers or servers-of, but has {(balancer.Servers.IsEmpty ? "neither" : "both")}. "
+                + "'servers' lists the backend servers; 'servers-of' names a resource, and the nodes that run that resource become the backend servers",
                 balancer.Servers.IsEmpty ? "write servers { a { address = 192.0.2.21 } }" : "remove one of the two settings");
         }
 

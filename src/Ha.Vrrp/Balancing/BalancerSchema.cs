@@ -12,7 +12,8 @@ internal static class BalancerSchema
         Of("listen", ValueKind.Text, "", "Address, port and protocol of the service, such as \"192.0.2.100:80/tcp\" or \"[2001:db8::100]:53/udp\"; required"),
         new("forward", ValueKind.Word, "full-nat", "How packets are forwarded to the backend servers. direct: direct routing; nat: destination NAT; full-nat: destination and source NAT", ["direct", "nat", "full-nat"]),
         Of("servers", ValueKind.Object, "", "The backend servers, by name; at most 64"),
-        Of("servers-of", ValueKind.Text, "", "ID of a resource, usually a clone; the cluster nodes that run it become the backend servers, by default at their cluster addresses. Set either this or 'servers'"),
+        Of("servers-of", ValueKind.Text, "", "ID of a resource, usually a clone; the cluster nodes that run it become the backend servers. Traffic goes to the address that a node uses for cluster communication, "
+            + "unless the node attribute balancer-address names another. Set either this or 'servers'"),
         Of("port", ValueKind.Integer, "", "Port of the backend servers, if it differs from the port in 'listen'"),
         Of("check", ValueKind.Object, "", "Health check of the backend servers; by default a TCP connection for a TCP service, and none for a UDP service"),
         Of("persistence", ValueKind.Duration, "0", "Keep sending a client to the same backend server for this long after its last new connection, up to 1d; 0 disables persistence"),
@@ -29,7 +30,7 @@ internal static class BalancerSchema
         Of("check", ValueKind.Object, "", "Health check of this backend server; it overrides the balancer's 'check' and accepts the same settings"),
     ]);
 
-    public static SchemaSection Check { get; } = new("balancers.ID.check", "A server's health check. Without http or command, it opens a TCP connection",
+    public static SchemaSection Check { get; } = new("balancers.ID.check", "A backend server's health check. If neither of the settings 'http' and 'command' is set, the check opens a TCP connection",
     [
         Of("enabled", ValueKind.Boolean, "true", "Whether to run the health check; with false, the backend server is assumed to be healthy"),
         Of("http", ValueKind.Text, "", "Path to request with HTTP GET, such as \"/healthz\""),

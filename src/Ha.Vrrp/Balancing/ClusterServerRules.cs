@@ -28,15 +28,16 @@ internal static class ClusterServerRules
         {
             var target = TargetOf(node, members, balancer) is { } own && targets.Add(own) ? own : null;
             var known = previous.FirstOrDefault(one => one.Server.Name == node.Name && one.Server.Target is not null);
-            var (state, reason) = StateOn(cib.Status.Find(node.Name), parts, balancer.ServersOf)
+            var (state, reason) = StateOn(cib, node.Name, parts, balancer.ServersOf)
                 ?? (IsNeverProbed(cib, node.Name, parts)
-                    ? (ServerState.Stopped, $"{balancer.ServersOf} is assumed to be stopped on the server's node, because resource-discovery in a location constraint disables probing the resource there")
+                    ? (ServerState.Stopped, $"the load balancer's backend resource {balancer.ServersOf} is assumed to be stopped on {node.Name}, "
+                        + "because resource-discovery in a location constraint disables probing the resource there")
                     : (known?.State ?? ServerState.In, known?.Reason ?? ""));
             var status = new ServerStatus(new Server(node.Name, target, 1, balancer.Check), state, reason);
             servers.Add(target is null && state == ServerState.In
                 ? status.Out(
                     ServerState.Unreachable,
-                    $"the cluster knows no unique {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address for the server's node; set the node attribute {AddressAttribute} to the address that the load balancer should forward to")
+                    $"the cluster knows no unique {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address for node {node.Name}; set the node attribute {AddressAttribute} to the address that the load balancer should forward to")
                 : status);
         }
 
@@ -55,7 +56,7 @@ internal static class ClusterServerRules
            let balancer = BalancerParameters.Read(resource).Balancer
            where balancer is { ServersOf.Length: > 0 }
            let parts = PartsOf(cib.Configuration, balancer.ServersOf)
-           where parts.Contains(primitive) && StateOn(cib.Status.Find(node), parts, balancer.ServersOf)
+           where parts.Contains(primitive) && StateOn(cib, node, parts, balancer.ServersOf)
                is (ServerState.In or ServerState.Stopping, _)
            select balancer,
     ];
@@ -82,11 +83,13 @@ internal static class ClusterServerRules
             && (location.Resource is not { } id || PartsOf(cib.Configuration, id).Intersect(parts).Any()));
 
     // Returns null if the node has not been probed yet.
-    private static (ServerState State, string Reason)? StateOn(NodeState? node, List<string> parts, string resource)
+    private static (ServerState State, string Reason)? StateOn(
+        Cib cib, string name, List<string> parts, string resource)
     {
+        var node = cib.Status.Find(name);
         if (node is not { IsMember: true } or { Expected: "down", IsProcessUp: not true })
         {
-            return (ServerState.Offline, "the backend server's node is offline");
+            return (ServerState.Offline, $"node {name} is offline, so the load balancer cannot use it as a backend server");
         }
 
         var (isKnown, isStopping) = (true, false);
@@ -101,20 +104,20 @@ internal static class ClusterServerRules
                 .MaxBy(entry => entry.CallId);
             if (IsPending(OperationName.Start))
             {
-                return (ServerState.Stopped, $"{part} is starting on the server's node");
+                return (ServerState.Stopped, $"the load balancer's backend resource {part} is still starting on {name}");
             }
 
             if (last is not null && !IsServing(last))
             {
                 var isClean = last.Interval == TimeSpan.Zero && ActivityChecks.After(last) == Activity.Stopped;
-                return (ServerState.Stopped, $"{part} {(isClean ? "is not running" : "has failed")} on the server's node");
+                return (ServerState.Stopped, $"the load balancer's backend resource {part} {(isClean ? "is not running" : "has failed")} on {name}");
             }
 
             (isKnown, isStopping) = (isKnown && last is not null, isStopping || IsPending(OperationName.Stop));
         }
 
-        return parts.Count == 0 ? (ServerState.Stopped, $"there is no resource {resource}, which the balancer's setting 'servers-of' names")
-            : isStopping ? (ServerState.Stopping, $"the cluster is stopping {resource} on the server's node")
+        return parts.Count == 0 ? (ServerState.Stopped, $"the load balancer forwards to the nodes that run {resource} (setting 'servers-of'), but there is no resource with that name")
+            : isStopping ? (ServerState.Stopping, $"the cluster is stopping the load balancer's backend resource {resource} on {name}")
             : isKnown ? (ServerState.In, "") : null;
     }
 

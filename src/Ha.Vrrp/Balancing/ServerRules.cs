@@ -84,7 +84,7 @@ internal static class ServerRules
     /// <summary>Takes out a server that has weight 0 or that an administrator has drained.</summary>
     public static ServerStatus WithDrain(ServerStatus status, bool isDrained) =>
         status.State is ServerState.Offline ? status
-        : isDrained ? status.Out(ServerState.Drained, "an administrator drained this backend server")
+        : isDrained ? status.Out(ServerState.Drained, "an administrator drained this backend server (took it out of the load balancer's rotation)")
         : status.Server.Weight == 0 ? status.Out(ServerState.Drained, "the backend server's weight is 0")
         : status;
 
@@ -101,7 +101,7 @@ internal static class ServerRules
             var fallback = Decide(
                 balancer, new ServerStatus(new Server(Balancer.FallbackName, target, 1, null)), healthOf, routeOf);
             decided.Add(fallback.State == ServerState.In && decided.Exists(status => status.State == ServerState.In)
-                ? fallback.Out(ServerState.Standby, "the fallback server is used only while no other server is available") : fallback);
+                ? fallback.Out(ServerState.Standby, "the load balancer uses its fallback server only while no regular backend server is available, and at least one is available now") : fallback);
         }
 
         return decided;
@@ -133,8 +133,8 @@ internal static class ServerRules
         if (route == ServerRoute.None || (route == ServerRoute.Gateway && balancer.Forward == Forwarding.Direct))
         {
             return status.Out(
-                ServerState.Unreachable, route == ServerRoute.None ? "the load balancer's host has no route to it"
-                    : "it is behind a router, but direct routing needs it on the same network as the load balancer's host");
+                ServerState.Unreachable, route == ServerRoute.None ? "the load balancer's host has no route to this backend server"
+                    : "this backend server is behind a router, but a load balancer with forward = direct (direct routing) can reach only servers on its own network");
         }
 
         return status.Server.Check is not { } check ? status : healthOf(status.Server) switch

@@ -148,7 +148,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"Cannot save the list of drained servers, so nothing was changed: {e.Message}";
+            return $"The VRRP process cannot save the list of drained backend servers to {_drainedFile}, so nothing was changed: {e.Message}";
         }
     }
 }

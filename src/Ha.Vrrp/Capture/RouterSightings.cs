@@ -84,7 +84,7 @@ public sealed class RouterSightings
         var description = string.Create(
             CultureInfo.InvariantCulture,
             $"version {advert.Version}, priority {advert.Priority}, advertisement interval {HoconUnits.Show(interval)}, {addresses}");
-        var isNew = router.LastAdvertText != description;
+        var previous = router.LastAdvertText;
         (router.Claim, router.Timeout, router.IsSilent) = (claim, interval * SilentIntervals, false);
         router.HasResigned = advert.Priority == 0;
         if (router.HasResigned)
@@ -102,12 +102,12 @@ public sealed class RouterSightings
                 + (wasResigned ? "gave up the active role" : $"last advertised {Ago(now - before.At)} ago"))],
             ClaimChange.Fight => [new Sighting(
                 now, "fight", name, sender, $"{name}: {sender} and {claim.Former} are both active (split brain). They do "
-                + "not receive each other's advertisements, or their versions, passwords or addresses differ.")],
+                + "not receive each other's advertisements, or they are configured with different VRRP versions, passwords or virtual IPs.")],
             ClaimChange.Settled => [new Sighting(now, "active", name, sender, $"{name}: conflict resolved; only {sender} is active")],
             _ when wasSilent || wasResigned =>
                 [new Sighting(now, "back", name, sender, $"{name}: {sender} is active again ({description})")],
-            _ when isNew && !claim.IsConflict =>
-                [new Sighting(now, "changed", name, sender, $"{name}: {sender} changed its advertisement ({description})")],
+            _ when previous != description && !claim.IsConflict =>
+                [new Sighting(now, "changed", name, sender, $"{name}: {sender} changed its advertisement (now: {description}; before: {previous})")],
             _ => [],
         };
     }

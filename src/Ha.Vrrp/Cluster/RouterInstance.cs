@@ -98,12 +98,14 @@ internal sealed class RouterInstance : IDisposable
         {
             if (!_facts.IsFencingEnabled)
             {
-                return (OcfExit.Failed, "the virtual router has the parameter class = fenced, which requires fencing, but fencing is disabled in the cluster");
+                return (OcfExit.Failed, "fencing is disabled, but the agent parameter class = fenced (move the virtual IPs off a lost node only after it is fenced) requires fencing; "
+                    + "enable fencing, or set class = free to let VRRP move the virtual IPs without fencing");
             }
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "the virtual router has the parameter class = fenced, so it may become active only if the scheduler ordered its promotion, but the CIB shows no such order for this node");
+                return (OcfExit.Failed, "the agent refused the promotion, because the CIB does not list this promote action as pending on this node; "
+                    + "with the agent parameter class = fenced, only a promotion that the cluster has recorded may assign the virtual IPs");
             }
         }
 
@@ -124,7 +126,7 @@ internal sealed class RouterInstance : IDisposable
             return (Ok, "");
         }
 
-        var why = $"the router did not become active and is in state {DescribeRole(_process.Role)}";
+        var why = $"the virtual router (VRRP) did not become active and is in state {DescribeRole(_process.Role)}";
         if (router.Class == "fenced")
         {
             _reconciler.EndGrant();
@@ -159,7 +161,7 @@ internal sealed class RouterInstance : IDisposable
 
         if (!await WaitForRole(role => role is not VirtualRouterRole.Active, limit / 2, cancel))
         {
-            return (OcfExit.Failed, "the router did not leave the active role in time, so this node may still hold the virtual IPs");
+            return (OcfExit.Failed, "the virtual router (VRRP) did not leave the active role in time, so this node may still hold the virtual IPs");
         }
 
         return router.Class == "fenced" ? await AwaitRelease(limit / 3, cancel) : (Ok, "");
@@ -208,7 +210,7 @@ internal sealed class RouterInstance : IDisposable
         }
 
         var isFault = role == VirtualRouterRole.Fault;
-        var reason = isFault ? $"the router cannot become active and is in state {DescribeRole(role)}" : "";
+        var reason = isFault ? $"the virtual router (VRRP) cannot become active and is in state {DescribeRole(role)}" : "";
         if (_router!.Class != "fenced")
         {
             return expected == OcfExit.RunningPromoted
@@ -220,7 +222,7 @@ internal sealed class RouterInstance : IDisposable
         {
             (_, VirtualRouterRole.Active) => (OcfExit.RunningPromoted, ""),
             (true, VirtualRouterRole.Fault) => (OcfExit.DegradedPromoted, reason),
-            (true, _) => (Ok, $"the router is no longer active and is in state {DescribeRole(role)}"),
+            (true, _) => (Ok, $"the virtual router (VRRP) is no longer active and is in state {DescribeRole(role)}"),
             (false, VirtualRouterRole.Fault) => (OcfExit.Degraded, reason),
             _ => (Ok, ""),
         };
@@ -234,7 +236,10 @@ internal sealed class RouterInstance : IDisposable
     }
 
     private string DescribeRole(VirtualRouterRole? role) =>
-        $"{role?.ToString().ToLowerInvariant() ?? "unknown"} (cause: {Ha.Vrrp.Notify.RoleChange.CauseText(_process.Cause)})";
+        $"{role?.ToString().ToLowerInvariant() ?? "unknown"} (cause: {DescribeCause(_process.Cause)})";
+
+    private string DescribeCause(RoleCause cause) => cause == RoleCause.LinkDown
+        ? $"the link of interface {_router!.Router.Interface} is down" : Ha.Vrrp.Notify.RoleChange.JournalText(cause);
 
     // Polls the kernel until the addresses are gone, instead of trusting the process's report.
     private async Task<(int Code, string Reason)> AwaitRelease(TimeSpan limit, CancellationToken cancel)
@@ -292,7 +297,8 @@ internal sealed class RouterInstance : IDisposable
             {
                 if (e is not OperationCanceledException)
                 {
-                    _log($"Cannot synchronize the virtual router with the cluster state (will retry): {SafeText.Of(e.Message)}");
+                    _log("The ha daemon cannot exchange state (role, priority and quorum) with the VRRP process, and will retry. "
+                        + $"Until that succeeds, the virtual IPs may not follow the cluster's decisions. Error: {SafeText.Of(e.Message)}");
                 }
             }
         }

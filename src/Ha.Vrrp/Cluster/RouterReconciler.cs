@@ -66,7 +66,7 @@ internal sealed class RouterReconciler(
     public RouterOrder BeginGrant(ClusterRouter router, ulong grantNumber)
     {
         (_grantNumber, _renewedAt) = (grantNumber, Now);
-        log($"The cluster promoted the router on this node, so this node may now take the virtual IPs (promotion ID for debugging: {grantNumber.ToString(CultureInfo.InvariantCulture)}).");
+        log($"The cluster promoted the virtual router (VRRP) on this node in CIB update {grantNumber.ToString(CultureInfo.InvariantCulture)}, so this node is now allowed to take the virtual IPs.");
         return new RouterOrder(RouterOrderKind.Grant, GrantNumber: grantNumber, Length: router.GrantLength);
     }
 
@@ -221,9 +221,9 @@ internal sealed class RouterReconciler(
         var why = Ha.Vrrp.Notify.RoleChange.CauseText(process.Cause);
         var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel);
         _isReported = error.Length == 0;
-        log(_isReported ? $"The router on this node became active through VRRP election ({why}). This node now holds the virtual IPs."
-            : "The router on this node became active through VRRP election and holds the virtual IPs, but the cluster does not list this node as promoted yet. "
-                + $"The ha daemon will retry recording the promotion in the CIB. Result of the last attempt: {error}");
+        log(_isReported ? $"The virtual router on this node became active through VRRP election ({why}). This node now holds the virtual IPs."
+            : "The virtual router on this node became active through VRRP election and holds the virtual IPs, but the CIB does not show it in the matching role (Promoted) yet. "
+                + $"Only the CIB update is missing, and the ha daemon will retry it. Result of the last attempt to update the CIB: {error}");
     }
 
     private bool IsForeign(RouterStatus? status) => status is { ActivePeer: { Length: > 0 } peer }

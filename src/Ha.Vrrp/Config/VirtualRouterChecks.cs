@@ -81,16 +81,16 @@ public static class VirtualRouterChecks
         if (router.Class == "fenced" && (!configuration.IsFencingEnabled || !hasDevice))
         {
             diagnostics.Error(
-                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the parameter class = fenced requires fencing, because with this class the virtual IPs of an "
-                + "unreachable node can fail over only after that node has been fenced",
-                "configure fence devices for all nodes, or let VRRP move the virtual IPs without fencing: set class = free to allow any node, or class = bound to allow only nodes that run the resource in bound_to");
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the agent parameter class = fenced requires fencing. With this value, the virtual IPs of an "
+                + "unreachable node fail over only after that node has been fenced",
+                "enable fencing and configure fence devices for all nodes, or set class = free, which lets VRRP move the virtual IPs to any node without fencing");
         }
 
         if (router.Class == "fenced" && configuration.Property("no-quorum-policy") is "ignore" or "freeze")
         {
             diagnostics.Error(
-                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the parameter class = fenced guarantees that only one node has the virtual IPs, so it cannot be used with a no-quorum-policy that keeps "
-                + "resources running without quorum", "set no-quorum-policy = stop");
+                "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the agent parameter class = fenced guarantees that only one node has the virtual IPs, but "
+                + $"no-quorum-policy = {configuration.Property("no-quorum-policy")} breaks that guarantee, because resources keep running without quorum", "set no-quorum-policy = stop");
         }
     }
 

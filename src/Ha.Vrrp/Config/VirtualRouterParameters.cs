@@ -26,13 +26,15 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "interface", IsRequired = true, ShortDescription = "Interface on which advertisements are sent and received" },
             new AgentParameter { Name = "addresses", IsRequired = true, ShortDescription = "Virtual IP addresses, comma-separated, such as 192.0.2.1/24 or 192.0.2.1/24 dev eth1" },
             new AgentParameter { Name = "more_addresses", ShortDescription = "Additional virtual IP addresses that are not listed in advertisements" },
-            Select("class", "Which node may hold the virtual IPs. free: any node that VRRP elects; bound: only a node that runs the bound_to resource; fenced: only the node that the cluster promotes",
+            Select("class", "Which node may hold the virtual IPs. free: any node that VRRP elects; bound: only a node that runs the resource named in the parameter 'bound_to'; "
+                + "fenced: only the node that the cluster promotes, after a lost holder has been fenced",
                 "free", "free", "bound", "fenced"),
-            new AgentParameter { Name = "bound_to", ShortDescription = "With class = bound, the resource that a node must run in order to hold the virtual IPs" },
+            new AgentParameter { Name = "bound_to", ShortDescription = "The resource that a node must run in order to hold the virtual IPs; required if this agent's parameter 'class' is set to 'bound'" },
             new AgentParameter
             {
                 Name = "track_resources",
-                ShortDescription = "Resources that a node must run to hold the virtual IPs. An entry with a weight, such as web:-50, only lowers the promotion score of a node without that resource by 50",
+                ShortDescription = "Resources that a node must run to hold the virtual IPs. An entry with a weight, such as web:-50, is a preference instead: "
+                    + "a node on which web is not running stays eligible, but its promotion score drops by 50",
             },
             new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up on the active node" },
             Select("version", "VRRP version", "3", "2", "3"),
@@ -40,14 +42,24 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "down_after", Type = "integer", Default = "3", ShortDescription = "Number of missed advertisements after which a backup takes over" },
             new AgentParameter { Name = "virtual_mac", Type = "boolean", Default = "false", ShortDescription = "Use the VRRP virtual MAC address instead of the interface's MAC address" },
             new AgentParameter { Name = "unicast", ShortDescription = "Addresses of all routers, including this host, for unicast advertisements; multicast is used if unset" },
-            Select("foreign", "Whether routers outside the cluster, such as keepalived, share this VRID", "false", "true", "false"),
-            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "Take over from a lower-priority master; only if routers outside the cluster share the VRID (foreign = true)" },
-            new AgentParameter { Name = "priority", Type = "integer", Default = "240", ShortDescription = "VRRP priority, 1 to 254; only if routers outside the cluster share the VRID (foreign = true)" },
+            Select("foreign", "Whether hosts outside the cluster, such as keepalived hosts, take part in this virtual router; if true, no node is promoted while such a host is the VRRP master", "false", "true", "false"),
+            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "Take over from a lower-priority master outside the cluster; requires the parameter foreign = true" },
+            new AgentParameter
+            {
+                Name = "priority", Type = "integer", Default = "240",
+                ShortDescription = "VRRP priority (1 to 254) of the preferred node; each further node gets 10 less. Change it only to rank the nodes against routers outside the cluster",
+            },
             Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto uses the form that the peers use", "auto", "auto", "rfc9568", "rfc5798"),
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
-            Select("without_quorum", "With class = free, whether an active node that loses quorum keeps the virtual IPs (keep) or releases them (yield)", "keep", "keep", "yield"),
-            new AgentParameter { Name = "grant_length", Default = "30s", ShortDescription = "With class = fenced, the promoted node releases the virtual IPs this long after its ha daemon hangs or exits, 1s to 120s" },
+            Select("without_quorum", "Whether an active node that loses quorum keeps the virtual IPs (keep) or releases them (yield). "
+                + "It always releases them if this agent's parameter 'class' is changed from its default, 'free'", "keep", "keep", "yield"),
+            new AgentParameter
+            {
+                Name = "grant_length", Default = "30s",
+                ShortDescription = "Longest time (1s to 120s) for which the promoted node keeps the virtual IPs after its ha daemon hangs or exits; "
+                    + "applies only if this agent's parameter 'class' is set to 'fenced'",
+            },
             new AgentParameter
             {
                 Name = "announcements", Type = "integer", Default = "5",
@@ -175,20 +187,21 @@ public static class VirtualRouterParameters
     {
         if (router.Class == "bound" && router.BoundTo.Length == 0)
         {
-            from.AddError("class", "class = bound requires bound_to, the resource that a node must run in order to hold the virtual IPs", "set bound_to = RESOURCE");
+            from.AddError("class", "this value of the agent parameter requires bound_to, the parameter that names the resource that a node must run to hold the virtual IPs", "set bound_to = RESOURCE");
         }
 
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
             from.AddError(
-                "bound_to", "bound_to cannot be used with class = free (any node may hold the virtual IPs)",
+                "bound_to", "this parameter cannot be used with class = free, the agent parameter that lets any node hold the virtual IPs",
                 "set class = bound, so that only a node that runs the bound_to resource can hold them, or list that resource in track_resources");
         }
 
         if (router.HasForeignPeers && router.Class != "free")
         {
             from.AddError(
-                "foreign", $"routers outside the cluster are supported only with class = free (any node may hold the virtual IPs), but the parameter 'class' is {router.Class}",
+                "foreign", $"routers outside the cluster are supported only with class = free (any node may hold the virtual IPs), but this resource has the agent parameter class = {router.Class} "
+                + (router.Class == "bound" ? "(only a node that runs a given resource may hold them)" : "(only the node that the cluster promotes may hold them)"),
                 "remove the parameter 'foreign', or set class = free");
         }
 
@@ -229,7 +242,7 @@ public static class VirtualRouterParameters
             else
             {
                 from.AddError(
-                    "track_resources", $"'{text}' is not a resource name with an optional weight",
+                    "track_resources", $"'{text}' must be a resource name, optionally followed by a colon and a negative weight (-1 to -100000)",
                     "use RESOURCE, or RESOURCE:-50 to subtract 50 from the router's promotion score on a node that does not run the resource");
             }
         }

@@ -137,7 +137,7 @@ public static class VrrpConfigResolver
 
         if (advertised.Count > 255)
         {
-            errors.Add($"{router.PlaceOf("addresses")}: an advertisement holds at most 255 addresses; move the others to more-addresses");
+            errors.Add($"{router.PlaceOf("addresses")}: an advertisement holds at most 255 addresses; keep 255 in 'addresses', and move the rest to the setting 'more-addresses', whose virtual IPs are not advertised");
         }
 
         foreach (var isIpv6 in families)
@@ -164,7 +164,7 @@ public static class VrrpConfigResolver
             if (router.IsUnicast && settings.Peers.Length == 0 && errors.Count == before)
             {
                 errors.Add($"{router.PlaceOf("transport")}: router '{router.Id}' uses unicast transport but has no peer for "
-                    + $"{(isIpv6 ? "IPv6" : "IPv4")}; set 'address' of each member to that host's own IP address, or list the other hosts' addresses in 'peers'");
+                    + $"{(isIpv6 ? "IPv6" : "IPv4")}; in the router's 'members' block, set each host's 'address' to its own IP address, or list the other hosts' addresses in the router's setting 'peers'");
             }
 
             CheckPreferredAddresses(router, member, settings, errors);

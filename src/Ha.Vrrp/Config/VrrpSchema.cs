@@ -24,10 +24,12 @@ public static class VrrpSchema
         Of("user", ValueKind.Text, "", "Account that runs the track script; overrides the setting vrrp.script-user"),
         Of("interface", ValueKind.Text, "", "Interface that must be up"),
         Of("process", ValueKind.Text, "", "Name of a process that must be running"),
-        Of("file", ValueKind.Text, "", "File that contains a number, where 0 means success and any other number failure; if the check has a weight, the priority changes by the weight times this number instead"),
+        Of("file", ValueKind.Text, "",
+            "File that contains a number, where 0 means success and any other number failure. If the check has a weight, the file's number times the weight is added to the router's VRRP priority"),
         Of("tcp", ValueKind.Text, "", "Address and port that must accept a TCP connection, such as \"127.0.0.1:3306\""),
         Of("http", ValueKind.Text, "", "URL that must return a status from 200 to 299, such as \"http://127.0.0.1/healthz\"; its host must be an IP address, and a certificate is not verified"),
-        Of("if-missing", ValueKind.Integer, "", "For a check that reads a file, the number to assume if the file is missing; if unset, a missing file fails the check"),
+        Of("if-missing", ValueKind.Integer, "",
+            "For a check that reads a number from a file (setting 'file'), the number to use while the file is missing, where 0 means success; if unset, a missing file fails the check"),
         Of("interval", ValueKind.Duration, "1s", "Time between runs of the check"),
         Of("timeout", ValueKind.Duration, "1s", "Timeout of the track script, TCP connection or HTTP request"),
         Of("rise", ValueKind.Integer, "1", "Number of consecutive successes after which the check passes"),
@@ -58,14 +60,15 @@ public static class VrrpSchema
         Of("virtual-mac-prefix", ValueKind.Boolean, "false", "With virtual-mac, add each virtual IP with its prefix length, which adds a route to its subnet; needed if the interface has no address in that subnet"),
         Of("accept", ValueKind.Boolean, "true", "Accept packets addressed to the virtual IPs; set to false on a router that only forwards; the address owner (priority 255) always accepts them"),
         new("transport", ValueKind.Word, "multicast", "Whether advertisements are sent by multicast, or by unicast to each peer", ["multicast", "unicast"]),
-        Of("peers", ValueKind.List, "", "With unicast, the addresses of peer routers that are not listed under the key 'members'"),
+        Of("peers", ValueKind.List, "", "With unicast, further addresses to send advertisements to; the hosts in this router's 'members' block are peers automatically and need not be listed"),
         Of("min-ttl", ValueKind.Integer, "0", "With unicast, the minimum TTL of received advertisements; 255 allows only peers on the same link"),
         new("checksum", ValueKind.Word, "auto", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto uses the form that the peers use",
             ["auto", "rfc9568", "rfc5798"]),
         Of("password", ValueKind.Text, "", "VRRP version 2 password, at most 8 characters; sent in plain text, so it protects only against misconfiguration"),
         Of("key", ValueKind.Text, "", "Shared key that signs advertisements, at least 16 characters; only routers that run ha support signed advertisements"),
         new("key-mode", ValueKind.Word, "enforce",
-            "How the shared key (setting 'key') is used. receive: verify signed advertisements, accept unsigned ones, send unsigned; permissive: the same, but send signed; enforce: send signed, drop unsigned ones",
+            "Whether advertisements are signed with the shared key in the setting 'key'. receive: send them unsigned, and accept unsigned ones; permissive: sign them, and accept unsigned ones; "
+            + "enforce: sign them, and drop unsigned ones. An advertisement with a wrong signature is always dropped",
             ["receive", "permissive", "enforce"]),
         Of("members", ValueKind.Object, "", "The hosts that run this virtual router, each with its own settings, as members.NODE { priority = ... }; required"),
         Of("track", ValueKind.Object, "", "Checks and interfaces that the router tracks"),
@@ -79,7 +82,8 @@ public static class VrrpSchema
         Of("notify-stopped", ValueKind.List, "", "Script to run when the router stops; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-backup-on-stop", ValueKind.Boolean, "true", "When an active router stops, run the notify scripts twice: first for a change to backup, and then for the stop"),
         Of("notify-user", ValueKind.Text, "", "Account that runs the notify scripts; overrides the setting vrrp.script-user"),
-        Of("notify-timeout", ValueKind.Duration, "10s", "Timeout of a notify script; with 0 a script is never killed, and if it is still running after 10s, the next script starts alongside it"),
+        Of("notify-timeout", ValueKind.Duration, "10s", "Time after which a notify script is killed; 0 means never. A router's notify scripts run one at a time, "
+            + "but with 0, each waits at most a fixed 10s for the previous one"),
     ]);
 
     /// <summary>The schema of the per-node settings of a virtual router.</summary>

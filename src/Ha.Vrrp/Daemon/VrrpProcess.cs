@@ -284,13 +284,15 @@ internal sealed class VrrpProcess : IAsyncDisposable
                 HandleRoleChange(what);
                 break;
             case VrrpLinkEventKind.Note:
-                _log.Write(LevelOf(what.Note), id, Describe(what.Note) + AdviceFor(what.Note));
+                _log.Write(
+                    LevelOf(what.Note), id,
+                    Describe(what.Note) + AdviceFor(what.Note, _config.Routers[what.Router].Settings.Class));
                 _control.Broadcast(what, id);
                 break;
             case VrrpLinkEventKind.Discarded when ShouldLog(what):
                 _log.Write(
                     LogLevel.WarningLevel, id,
-                    $"Discarded an advertisement from {what.Address}, because {DiscardText.Of((VrrpDiscard)what.Number)}. Compare the VRRP settings of both hosts.");
+                    $"Discarded an advertisement from {what.Address}, because {DiscardText.Of((VrrpDiscard)what.Number)}. {DiscardText.AdviceFor((VrrpDiscard)what.Number)}");
                 break;
             case VrrpLinkEventKind.Conflict:
                 _log.Write(
@@ -391,8 +393,14 @@ internal sealed class VrrpProcess : IAsyncDisposable
     };
 
     // Returns what the journal adds to a diagnostic: its consequence, and what to do.
-    private static string AdviceFor(VirtualRouterNote note) => note switch
+    private static string AdviceFor(VirtualRouterNote note, VipClass vipClass) => note switch
     {
+        VirtualRouterNote.SilentWithoutLeave => vipClass switch
+        {
+            VipClass.Fenced => ". This node waits until the cluster promotes it, which may first require fencing the previously active node. Run 'ha status' if the wait continues.",
+            VipClass.Bound => ". Check that this node has quorum, and that it runs the resource named in the router's parameter 'bound_to'.",
+            _ => ". This node has no quorum, and the router's parameter without_quorum = yield forbids a takeover until quorum returns.",
+        },
         VirtualRouterNote.LowerActive => ". This host keeps the virtual IPs. If this message repeats, check that the other host receives this host's VRRP advertisements.",
         VirtualRouterNote.SecondOwner => ". Only one host may have that priority; lower it on the other hosts.",
         VirtualRouterNote.DuplicateAddress => ". They are ignored, so both hosts may hold the virtual IPs. Check the network for a duplicate IP address.",
@@ -408,9 +416,8 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.SecondOwner => "another router also advertises as the address owner (priority 255)",
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
         VirtualRouterNote.ActiveBesideGrant => "another host also advertises as VRRP master, although the cluster promoted the router on this node",
-        VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but this node is not permitted to take over; "
-            + "check that this node has quorum. A router with class = bound also needs its bound_to resource to run on this node, and a router with class = fenced must be promoted on this node",
-        VirtualRouterNote.OldGrant => "ignored a request from the cluster to promote this router, because the request had already expired, been revoked or been replaced by a newer one; the router keeps its current role",
+        VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but the cluster does not permit this node to take over the virtual IPs",
+        VirtualRouterNote.OldGrant => "ignored a late message from the cluster about an earlier promotion of this router, which has already ended; the message does not affect the virtual IPs, and no action is needed",
         VirtualRouterNote.PriorityChanged => "this router's priority changed, because the result of a tracked check changed",
         VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",
         _ => "",

@@ -70,7 +70,8 @@ internal sealed class AddressGuard : IDisposable
             {
                 // Either the interface is gone along with the addresses, or their leases will expire.
                 _ = _sharedMemory.TryTransfer(index, AddressHolder.Guard, AddressHolder.Nobody);
-                _log($"The VRRP process has exited, and the virtual IPs of router '{settings.Id}' cannot be kept on this host until it restarts or a backup takes over: {e.Message}");
+                _log($"The VRRP process has exited. The virtual IPs of router '{settings.Id}' may be unreachable until that process restarts or a backup host takes over, "
+                    + $"because the attempt to keep them on this host failed: {e.Message}");
             }
         }
 

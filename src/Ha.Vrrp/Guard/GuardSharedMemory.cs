@@ -124,7 +124,8 @@ public sealed unsafe class GuardSharedMemory : IDisposable
                 || BitConverter.ToUInt64(bytes) != FingerprintOf(config))
             {
                 file.Dispose();
-                throw new LinkException("The VRRP process cannot start, because it and its parent ha process have different configurations. Restart the service or resource that runs the virtual routers.");
+                throw new LinkException("The VRRP process cannot start, because it and the ha process that supervises it have different configurations of the virtual routers, as can happen after an upgrade of ha. "
+                    + "To restart both processes, run 'systemctl restart ha-vrrp', or in a cluster 'ha restart' with the name of the virtual router resource.");
             }
 
             return (new GuardSharedMemory(file, routers, guard), config);

@@ -24,7 +24,7 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
             }
             else
             {
-                file.Note(line, "was skipped, because the router already has this address");
+                file.NoteAt(line, $"the virtual IP {line.Name} was skipped, because the router already has this address");
             }
         }
 
@@ -65,10 +65,10 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
                 // keepalived ignores the label of an IPv6 address too.
                 case ("label" or "track_group", _):
                 case ("scope", _) when line.Name.StartsWith("fe80:", StringComparison.OrdinalIgnoreCase):
-                    file.Note(line, $"was imported without {option}{value}, which ha does not use for this address");
+                    file.NoteAt(line, $"the option '{option}{value}' of the virtual IP {line.Name} was skipped, because ha does not use it for this address");
                     break;
                 default:
-                    file.Lose(line, $"was imported without {option}{value}, which is not supported");
+                    file.LoseAt(line, $"the option '{option}{value}' of the virtual IP {line.Name} is not supported and was skipped");
                     break;
             }
         }
@@ -76,7 +76,7 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
         if (isPreferred && isSourceUnset)
         {
             isPreferred = false;
-            file.Lose(line, "was imported as a deprecated IPv6 address (preferred_lft 0), so that it cannot become the source address of advertisements; "
+            file.LoseAt(line, $"the virtual IP {line.Name} was imported as a deprecated IPv6 address (preferred_lft 0), so that it cannot become the source address of advertisements; "
                 + "to import it with 'preferred_lft forever' instead, set unicast_src_ip in keepalived.conf and import again");
         }
 

@@ -155,7 +155,8 @@ internal static class KeepalivedChecks
         else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))
             || words.Any(word => word is "&&" or "||" or ">>" or "2>") || words is [['<' or '>', ..], ..])
         {
-            file.Lose(statement, "uses shell syntax, so ha runs it with /bin/sh -c; keepalived 2.2 uses no shell and treats operators such as && as plain arguments, so results may differ; move the command to a script");
+            file.LoseAt(statement, "the command of this 'script' line uses shell syntax, so ha runs it with /bin/sh -c; keepalived 2.2 uses no shell and treats operators such as && as plain arguments, "
+                + "so results may differ; put the command in an executable file, and give that file's path instead");
             Add(check, "command", KeepalivedFile.Texts(["/bin/sh", "-c", text]));
         }
         else if (words.Count > 0)

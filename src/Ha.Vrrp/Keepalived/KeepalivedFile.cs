@@ -87,6 +87,12 @@ internal sealed class KeepalivedFile(
     /// imported.</summary>
     public void Lose(KeepalivedStatement statement, string what) => Losses.Add($"{statement.Line}: {statement.Name} {what}");
 
+    /// <summary>Adds a note whose text names its own subject, for a line that does not start with a keyword.</summary>
+    public void NoteAt(KeepalivedStatement statement, string text) => notes.Add($"{statement.Line}: {text}");
+
+    /// <summary>Like <see cref="Lose"/>, with a text that names its own subject.</summary>
+    public void LoseAt(KeepalivedStatement statement, string text) => Losses.Add($"{statement.Line}: {text}");
+
     /// <summary>True if one top-level statement comes before another in the file.</summary>
     public bool IsBefore(KeepalivedStatement first, KeepalivedStatement second) =>
         _positions[first] < _positions[second];
@@ -100,7 +106,8 @@ internal sealed class KeepalivedFile(
             return false;
         }
 
-        Lose(script, "was skipped, because enable_script_security is set and this host has no user keepalived_script; keepalived skips the script too; set script_user, or remove the script");
+        LoseAt(script, $"'{string.Join(' ', script.Words.Take(2))}' was not imported, because enable_script_security is set and this host has no user keepalived_script to run the script as; "
+            + "keepalived does not run this script either; set script_user, or remove the script");
         return true;
     }
 

@@ -247,7 +247,7 @@ public static class KeepalivedImport
                     hasWeights = true;
                     break;
                 case var name when file.InstanceNames.Contains(name):
-                    file.Note(statement, "was not added to the sync group, because it is outside the 'group' block; keepalived ignores it too");
+                    file.NoteAt(statement, $"vrrp_instance {name} was not added to the sync group {group.Value}, because its name is written outside the 'group' block; keepalived ignores that line too");
                     break;
                 default:
                     file.Drop(statement);

@@ -207,7 +207,7 @@ internal sealed class KeepalivedInstance
         if (statement.Words.Count > 1)
         {
             _file.Lose(statement, $"was imported without the device name {statement.Value}; "
-                + "ha names the device vr4.VRID.INDEX (INDEX is the parent interface's index; vr6 for IPv6), so update references to the old name");
+                + "update references to that name, because ha names the device vr4.VRID.INDEX (for IPv6, vr6.VRID.INDEX), where INDEX is the number that 'ip link' shows for the router's interface");
         }
     }
 
@@ -324,12 +324,12 @@ internal sealed class KeepalivedInstance
         {
             if (number > least.Min())
             {
-                _file.Lose(peer, $"was imported with min_ttl {least.Min()}, because ha applies the lowest min_ttl to all peers of a router");
+                _file.LoseAt(peer, $"min_ttl of unicast_peer {peer.Name} was lowered from {number} to {least.Min()}, because ha applies the lowest min_ttl to all peers of a router");
             }
 
             if (peer.Words.Contains("max_ttl") && !peer.Words.Contains("255"))
             {
-                _file.Lose(peer, "was imported without max_ttl, which is not supported");
+                _file.LoseAt(peer, $"the option 'max_ttl' of unicast_peer {peer.Name} is not supported and was skipped");
             }
         }
     }
@@ -341,18 +341,19 @@ internal sealed class KeepalivedInstance
         var isInterface = statement.Name == "track_interface";
         foreach (var line in statement.Block ?? [])
         {
+            var subject = $"{statement.Name} {line.Name}";
             var known = isInterface
                 ? new KeepalivedCheck($"interface-{line.Name}", [("interface", HoconWriter.Text(line.Name))], 0, false)
                 : _file.Checks.Find(check => check.Name == line.Name);
             if (known is null)
             {
-                _file.Note(line, "is not tracked, because no vrrp_script, track file or track process with this name was imported");
+                _file.NoteAt(line, $"{subject} is not tracked, because no vrrp_script, track file or track process with this name was imported");
                 continue;
             }
 
             if (known.Source is { } source && !_file.IsBefore(source, block))
             {
-                _file.Note(line, "was skipped, because keepalived ignores a check that is defined further down in the file; to use the check, define it above this block");
+                _file.NoteAt(line, $"{subject} was skipped, because keepalived ignores a check that is defined further down in the file; to use the check, define it above this block");
                 continue;
             }
 
@@ -360,15 +361,15 @@ internal sealed class KeepalivedInstance
                 ? known.WithWeight(_file, line, [.. line.Words.Skip(2)]) ?? known : known;
             if (isInterface && _isHighest)
             {
-                _file.Note(line, "was skipped, because keepalived does not track interfaces for a router with priority 255");
+                _file.NoteAt(line, $"{subject} was skipped, because keepalived does not track interfaces for a router with priority 255");
                 continue;
             }
 
             if (own.Weight != 0 && (_isHighest || !hasWeights))
             {
-                _file.Note(line, isInterface ? "was imported without its weight, because the router is in a sync group"
-                    : _isHighest ? "was skipped, because weighted checks do not apply to a router with priority 255"
-                    : "was skipped, because weighted checks do not apply to a router in a sync group");
+                _file.NoteAt(line, isInterface ? $"the weight of {subject} was skipped, because vrrp_instance {_instance.Value} is in a sync group"
+                    : _isHighest ? $"{subject} was skipped, because weighted checks do not apply to a router with priority 255"
+                    : $"{subject} was skipped, because weighted checks do not apply to a router in a sync group");
                 if (!isInterface)
                 {
                     continue;

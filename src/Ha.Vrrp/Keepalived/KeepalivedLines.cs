@@ -69,7 +69,9 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
     {
         if (source.Include is null || depth >= MaxDepth)
         {
-            Problem = $"{number}: the included file {name} was not read; import it separately";
+            Problem = $"{number}: the import stopped, because the included file {name} was not read; " + (source.Include is null
+                ? "this import cannot read other files, so replace the include line with the file's content"
+                : $"includes are nested more than {MaxDepth} levels deep, so check whether a file includes itself");
             return;
         }
 

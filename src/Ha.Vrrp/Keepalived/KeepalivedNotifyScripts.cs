@@ -43,7 +43,8 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (_entries.Count > 0 && user != _user)
         {
-            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "the default account for scripts (setting script-user)")}, because ha runs all notify scripts of a router as the user of the first one");
+            file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "the default account for scripts (setting script-user)")} instead of {(user.Length > 0 ? user : "the default account")}, "
+                + "because ha runs all notify scripts of a router as one user, which it takes from the router's first notify script");
         }
         else
         {

@@ -27,7 +27,8 @@ internal static class KeepalivedRoutes
         var texts = new List<string>();
         foreach (var line in block.Block ?? [])
         {
-            var text = TextOf(file, line);
+            var subject = $"the {(isRule ? "rule" : "route")} '{string.Join(' ', line.Words)}'";
+            var text = TextOf(file, line, subject);
             var (route, problem) = isRule ? (null, RuleText.Read(text).Problem) : RouteText.Read(text);
             if (problem.Length > 0)
             {
@@ -42,7 +43,8 @@ internal static class KeepalivedRoutes
 
             if (line.Words.FirstOrDefault(word => word.StartsWith("vrrp.", StringComparison.Ordinal)) is { } device)
             {
-                file.Lose(line, $"refers to keepalived's device {device}, which ha names vr4.VRID.INDEX (INDEX is the parent interface's index; vr6 for IPv6); rename it in this route or rule in the generated file");
+                file.LoseAt(line, $"{subject} uses keepalived's device {device}, to which ha gives another name; in the generated file, replace {device} with "
+                    + "vr4.VRID.INDEX (for IPv6, vr6.VRID.INDEX), where INDEX is the number that 'ip link' shows for the router's interface");
             }
 
             texts.Add(route is not null && NeedsScope(route) ? $"{text} scope global" : text);
@@ -55,7 +57,7 @@ internal static class KeepalivedRoutes
     private static bool NeedsScope(Route route) => route is { Kind: "unicast", Scope: null }
         && route.To.Address.AddressFamily == AddressFamily.InterNetwork && route.Hops.All(hop => hop.Via is null);
 
-    private static string TextOf(KeepalivedFile file, KeepalivedStatement line)
+    private static string TextOf(KeepalivedFile file, KeepalivedStatement line, string subject)
     {
         var words = new List<string>();
         for (var at = 0; at < line.Words.Count; at++)
@@ -63,7 +65,7 @@ internal static class KeepalivedRoutes
             var word = line.Words[at];
             if (s_dropped.TryGetValue(word, out var count))
             {
-                Report(file, line, string.Join(' ', line.Words.Skip(at).Take(count + 1)));
+                Report(file, line, subject, string.Join(' ', line.Words.Skip(at).Take(count + 1)));
                 at += count;
                 continue;
             }
@@ -83,19 +85,19 @@ internal static class KeepalivedRoutes
         return string.Join(' ', words);
     }
 
-    private static void Report(KeepalivedFile file, KeepalivedStatement line, string option)
+    private static void Report(KeepalivedFile file, KeepalivedStatement line, string subject, string option)
     {
         if (option == "no_track")
         {
-            file.Note(line, "was imported without no_track, so ha adds this route or rule again if another program deletes it");
+            file.NoteAt(line, $"the option 'no_track' was skipped, so ha restores {subject} if another program deletes it");
         }
         else if (option.StartsWith("track_group", StringComparison.Ordinal))
         {
-            file.Note(line, $"was imported without {option}, because ha does not support keepalived's track_group");
+            file.NoteAt(line, $"the option '{option}' of {subject} was skipped, because ha does not support keepalived's track_group");
         }
         else
         {
-            file.Lose(line, $"was imported without {option}, which is not supported");
+            file.LoseAt(line, $"the option '{option}' of {subject} is not supported and was skipped");
         }
     }
 }

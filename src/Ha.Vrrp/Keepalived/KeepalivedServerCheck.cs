@@ -57,8 +57,8 @@ internal static class KeepalivedServerCheck
         {
             file.NoteOnce(
                 service,
-                $"{service.Value} was imported without delay_before_retry, so ha waits delay_loop before it repeats a failed check; "
-                + "to detect a failure within a second, remove 'interval' from each server's check in the generated file, so that the shorter default interval applies");
+                $"{service.Value} may detect a failed real_server later than with keepalived, because ha has no delay_before_retry and repeats a failed check only after delay_loop (imported as 'interval'); "
+                + "for faster detection, remove 'interval' from each server's check in the generated file, so that the default of 300ms (1s for a script) applies");
         }
 
         DropOthers(file, checker);
@@ -91,7 +91,8 @@ internal static class KeepalivedServerCheck
             }
             else if (statement.Name is "notify_up" or "notify_down")
             {
-                file.Lose(statement, "is not supported and was skipped; to give up a virtual IP when a service fails, define a tcp or http check in the generated file, and add it to the router's 'track' block");
+                file.Lose(statement, "is not supported and was skipped, so its script no longer runs; ha only logs when a real_server goes up or down. "
+                    + "If the script's purpose is to move a virtual IP to another host, let that IP's virtual router track a tcp or http check in the generated file instead");
             }
             else if (statement.Name is not ("weight" or "lb_kind" or "lvs_method") && !IsInherited(statement.Name))
             {

@@ -34,12 +34,13 @@ public static class RequiredSysctls
     {
         var v4 = $"net/ipv4/conf/{device}/";
         var v6 = $"net/ipv6/conf/{device}/";
+        var named = $"{device} (the interface that ha created for a virtual MAC address)";
         List<KernelSetting> settings =
         [
-            new(v4 + "arp_ignore", "1", "a virtual MAC device must answer ARP requests only for its own addresses"),
+            new(v4 + "arp_ignore", "1", $"{named} must answer ARP requests only for its own addresses"),
             new(v4 + "arp_announce", "2", "ARP requests must use an address of the sending interface"),
-            new(v4 + "accept_local", "0", "the previously active router must not answer the gratuitous ARPs of the newly active router"),
-            new(v4 + "rp_filter", "0", "reverse path filtering would drop packets whose replies leave through the parent interface"),
+            new(v4 + "accept_local", "0", $"after a failover, {named} could otherwise reply to the new active router's gratuitous ARP and draw traffic back to this host"),
+            new(v4 + "rp_filter", "0", $"reverse path filtering would drop packets that arrive on {named}, since the replies leave through the underlying interface"),
             new(v4 + "promote_secondaries", "1", "deleting one address must not delete the others in its subnet"),
         ];
         settings.AddRange(isIpv6
@@ -48,12 +49,12 @@ public static class RequiredSysctls
                 new(v6 + "addr_gen_mode", "1", "all hosts of the virtual router share the virtual MAC, so the kernel must not generate an IPv6 link-local address from that MAC"),
                 new(v6 + "accept_dad", "0", "duplicate address detection must not reject an address that fails over"),
                 new(v6 + "dad_transmits", "0", "duplicate address detection must not reject an address that fails over"),
-                new(v6 + "accept_ra", "0", "the virtual MAC device must not configure itself from router advertisements"),
-                new(v6 + "autoconf", "0", "the virtual MAC device must not configure itself from router advertisements"),
+                new(v6 + "accept_ra", "0", $"{named} must not configure itself from router advertisements"),
+                new(v6 + "autoconf", "0", $"{named} must not configure itself from router advertisements"),
                 new(v6 + "router_solicitations", "0", "a backup router must not send router solicitations from the virtual MAC"),
-                new(v6 + "forwarding", isRouter ? "1" : "0", "the router flag in neighbor advertisements must show whether this host forwards packets"),
+                new(v6 + "forwarding", isRouter ? "1" : "0", $"the IPv6 neighbor advertisements from {named} must state correctly whether this host forwards packets"),
             ]
-            : [new(v6 + "disable_ipv6", "1", "an IPv4 virtual MAC device must not send IPv6 packets")]);
+            : [new(v6 + "disable_ipv6", "1", $"{named} belongs to an IPv4 router and must not send IPv6 packets")]);
         return settings;
     }
 

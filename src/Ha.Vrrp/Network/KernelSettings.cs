@@ -50,7 +50,7 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
 
             if (before != setting.Value && !TryWrite(setting.Path, setting.Value))
             {
-                failed.Add($"Cannot change sysctl {setting.Path} from {before} to {setting.Value}. The change is needed because {setting.Why}.");
+                failed.Add($"Cannot change sysctl {setting.Path} from {before} to {setting.Value}; check that ha may write to /proc/sys. The virtual routers (VRRP) need this value, because {setting.Why}.");
             }
         }
 
@@ -83,7 +83,7 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
         {
             if (Read(setting.Path) is { } now && now != setting.Value)
             {
-                changed.Add($"Sysctl {setting.Path} was changed to {now}. Setting it back to {setting.Value}, because {setting.Why}.");
+                changed.Add($"Sysctl {setting.Path} was changed to {now}. Setting it back to {setting.Value} for the virtual routers (VRRP), because {setting.Why}.");
                 _ = TryWrite(setting.Path, setting.Value);
             }
         }

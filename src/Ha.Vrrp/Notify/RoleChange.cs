@@ -62,13 +62,15 @@ public sealed record RoleChange(
         CultureInfo.InvariantCulture,
         $"router \"{Router}\" {RoleName(From)} {RoleName(To)} {Priority} \"{CauseText(Cause)}\""));
 
-    // Scripts read CauseText from JSON and from the named pipe, so only the journal gets the longer wording.
-    private static string JournalText(RoleCause cause) => cause switch
+    // Scripts read CauseText from JSON and from the named pipe, so only the journal and the agent's exit reasons get
+    // the longer wording.
+    internal static string JournalText(RoleCause cause) => cause switch
     {
-        RoleCause.GrantEnded => "the cluster withdrew this host's permission to be active, or did not renew it in time",
+        RoleCause.GrantEnded => "the cluster demoted the router, or the ha daemon did not confirm the router's promotion again within the time in the agent parameter grant_length",
         RoleCause.BoundStarted => "the resource named in the router's bound_to parameter started here",
         RoleCause.BoundStopped => "the resource named in the router's bound_to parameter is no longer active here",
         RoleCause.TrackerFailed => "a health check or interface that the router tracks failed",
+        RoleCause.LinkDown => "the link of the router's network interface is down",
         RoleCause.LateWakeUp => "the VRRP process was stalled for so long that another host may have taken over",
         _ => CauseText(cause),
     };

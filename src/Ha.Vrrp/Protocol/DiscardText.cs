@@ -25,4 +25,8 @@ internal static class DiscardText
         VrrpDiscard.Trailer => "its HMAC signature is missing or invalid",
         _ => "it is invalid",
     };
+
+    /// <summary>Returns a sentence that says what to do.</summary>
+    public static string AdviceFor(VrrpDiscard reason) => reason == VrrpDiscard.Own
+        ? "Check the network for a duplicate IP address or a loop." : "Compare the VRRP settings of both hosts.";
 }

@@ -44,7 +44,7 @@ public static partial class ScriptChecks
                 if (number >= 0)
                 {
                     return $"{path}:{number + 1} starts, stops or checks keepalived, but ha has replaced keepalived, so that line no longer works as intended. "
-                        + "If it is meant to cause a failover, replace it with 'exit 1' in a check script, and set no weight on that check";
+                        + "If the purpose of that line is a failover, remove the line, and instead let one of the router's track scripts that has no weight exit with status 1";
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or RegexMatchTimeoutException)
