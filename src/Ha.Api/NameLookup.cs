@@ -56,4 +56,8 @@ internal static class NameLookup
         .ThenBy(candidate => candidate.Name, StringComparer.Ordinal)
         .Select(candidate => candidate.Name)
         .FirstOrDefault();
+
+    /// <summary>Returns the word for a resource's kind in a message, such as "group".</summary>
+    public static string KindOf(Resource resource) =>
+        resource switch { Group => "group", Clone => "clone", Bundle => "bundle", _ => "resource" };
 }

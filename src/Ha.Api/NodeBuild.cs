@@ -55,7 +55,8 @@ internal static class NodeBuild
         && !DeviceTargets.Enabled(before.Configuration).Any(StorageFencing.IsDevice)
         && before.Status.Nodes.FirstOrDefault(node => node is { IsProcessUp: true, Join: "member" }
             && node.Attributes.FindFirst(RestartAttribute) is null) is { } old
-            ? $"{old.Name} has only just joined, or runs a version of ha that does not support unfencing. Upgrade it if necessary, and try again."
+            ? "The configuration was refused, because its storage fence device needs unfencing on every node. "
+                + $"{old.Name} runs a version of ha without unfencing, or has just joined and not yet reported its version. Upgrade {old.Name} if necessary, and try again."
             : null;
 
     /// <summary>Returns the name of a member that has published no version, or null if there is none. Such a member

@@ -50,8 +50,8 @@ internal static class PatchRules
         {
             return held.Fail(view.Cib, held.Phase switch
             {
-                PatchPhase.Running => "the node was not drained and patched within the time limit of 'ha node patch' (--within)",
-                PatchPhase.Rebooting => "the node did not return from its reboot within the time limit of 'ha node patch' (--within)",
+                PatchPhase.Running => $"{held.Node} was not drained (put in standby) and patched within the time limit of 'ha node patch' (--within)",
+                PatchPhase.Rebooting => $"{held.Node} did not return from its reboot within the time limit of 'ha node patch' (--within)",
                 _ => "the cluster did not become healthy within the time limit of 'ha node patch' (--within)",
             });
         }

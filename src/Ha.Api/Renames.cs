@@ -53,8 +53,8 @@ internal static class Renames
             if (FileValueOf(edited, "target-role") is { } role && role != FileValueOf(old, "target-role")
                 && OverrideOf(edited, "target-role") is { } other && !other.Equals(role, StringComparison.OrdinalIgnoreCase))
             {
-                yield return $"target-role = {role} has no effect on {edited.Id}, because an earlier 'ha start' or 'ha stop' overrides it. "
-                    + $"To remove that override, run '/run/ha/tools/crm_resource --resource {edited.Id} --meta --delete-parameter target-role'.";
+                yield return $"target-role = {role} has no effect on {edited.Id}, because an earlier 'ha start' or 'ha stop' set a runtime override ({other}), which takes precedence over the file. "
+                    + $"To remove only that override and keep the file's setting, run '/run/ha/tools/crm_resource --resource {edited.Id} --meta --delete-parameter target-role'.";
             }
         }
 
@@ -64,7 +64,8 @@ internal static class Renames
                 .Where(id => kept.Contains(id) && !MaintenanceRules.IsUnmanaged(after, id, "")).ToList();
             if (resumed.Count > 0)
             {
-                yield return $"Maintenance mode ends for {string.Join(", ", resumed)}, because the maintenance setting belongs to {paused.Id}, which will no longer contain {string.Join(", ", resumed)}.";
+                yield return $"Maintenance mode ends for {string.Join(", ", resumed)}, because that mode was set on {NameLookup.KindOf(paused)} {paused.Id}, "
+                    + $"and in the new configuration {paused.Id} no longer contains {string.Join(", ", resumed)}.";
             }
         }
 
@@ -76,8 +77,9 @@ internal static class Renames
 
         foreach (var (old, added) in ChangedPairs(cib, after))
         {
-            yield return $"If you rename {old} to {added} and also change its settings during maintenance mode, the cluster stops {old} when that mode ends but may assume that {added} is running. "
-                + "The service is then down until the next monitor detects this. Apply the rename and the new settings separately.";
+            yield return $"If you rename {old} to {added} and also change its settings during maintenance mode, the service may go down when that mode ends. "
+                + $"The cluster stops the service under its old name, and may not start it again until the next monitor of {added} finds it stopped. "
+                + "To avoid this, apply the rename and the new settings separately.";
         }
 
         foreach (var (old, added) in Pairs(cib.Configuration, after.Configuration))

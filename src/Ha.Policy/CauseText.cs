@@ -30,6 +30,10 @@ public static class CauseText
     /// <summary>Fills in the node's name if the text describes a node's state, as in "n1 is drained".</summary>
     public static string OnNode(string node, string text) => IsNodeState(text) ? $"{node} is {Core(text)}" : text;
 
+    /// <summary>Replaces "the node" and "that node" with a name, for a text that is reported for one node.</summary>
+    public static string WithNodeName(string node, string text) => text
+        .Replace("the node", node, StringComparison.Ordinal).Replace("that node", node, StringComparison.Ordinal);
+
     /// <summary>Describes a ban from one or more nodes, such as "n1 and n2 are drained".</summary>
     /// <param name="nodes">The names of the nodes; not empty.</param>
     /// <param name="text">The text that the bans have in common.</param>

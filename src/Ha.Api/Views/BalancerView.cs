@@ -46,16 +46,17 @@ internal static class BalancerView
 
         var servers = shown.Servers.ToLookup(server => server.State == BalancerServerReport.In);
         var names = servers[true].Select(server => server.Name).ToList();
-        var reasons = servers[false].Select(server => $"Server {server.Name} is out of service: {server.Reason}.").ToList();
+        var reasons = servers[false].Select(server => $"Backend server {server.Name} is out of service{(server.State == "failing" ? " after failed health checks" : "")}: {server.Reason}.").ToList();
         var problems = reports.Where(report => report.Problem.Length > 0).ToList();
-        var where = shown.Active ? $"{shown.Node} has the balancer's IP address" : on is null ? "No node that runs the balancer has its IP address" : $"{on} does not have the balancer's IP address";
+        var where = shown.Active ? $"{shown.Node} has that IP address" : on is null ? "That IP address is not assigned to any node that runs the balancer" : $"{on} does not have that IP address";
+        var targets = $"backend {(names.Count == 1 ? "server" : "servers")} {CauseText.Join(names)}";
         var serving = names.Count == 0 ? "no backend server is in service"
-            : shown.Active ? $"new connections go to {CauseText.Join(names)}"
-            : $"the balancer gets no traffic{(on is null ? "" : " on that node")}. Once the address is assigned{(on is null ? " to such a node" : " there")}, new connections will go to {CauseText.Join(names)}";
+            : shown.Active ? $"new connections go to {targets}"
+            : $"the balancer gets no traffic{(on is null ? "" : " on that node")}. Once {on ?? "one of the balancer's nodes"} has the address, new connections will go to {targets}";
         return reply with
         {
             Answer = string.Join(
-                ' ', [reply.Answer, $"{where} ({shown.Listen}), and {serving}.", .. reasons, .. problems.Select(Problem)]),
+                ' ', [reply.Answer, $"The load balancer's listen address is {shown.Listen}. {where}, and {serving}.", .. reasons, .. problems.Select(Problem)]),
             Causes =
             [
                 .. reply.Causes,
@@ -98,6 +99,6 @@ internal static class BalancerView
            orderby report.Active descending
            group (report.Node, server.Reason) by server.Name into same
            let nodes = same.Count() == reports.Count ? "" : $" on {CauseText.Join(same.Select(one => one.Node))}"
-           select $"Server {same.Key} is out of service in balancer {reports[0].Id}{nodes}: {same.First().Reason}.",
+           select $"Backend server {same.Key} is out of service in balancer {reports[0].Id}{nodes}: {same.First().Reason}.",
     ];
 }

@@ -34,7 +34,8 @@ internal static class FeasibilityView
         && NameLookup.AllResources(after.Configuration).Where(one => one.Id == pause.ResourceId)
             .SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .FirstOrDefault(part => !MaintenanceRules.IsUnmanaged(after, part.Id, "")) is { } managed
-            ? $"{managed.Id} would stay managed, because it has its own setting maintenance = false. Remove that setting, or run 'ha pause {managed.Id}' and then repeat this command"
+            ? $"{managed.Id} would stay managed, because its own setting maintenance = false overrides the maintenance mode of {pause.ResourceId}, which contains it. "
+                + $"Remove that setting, or override it with 'ha pause {managed.Id}' and then repeat this command"
             : null;
 
     // Maintenance mode would keep the remaining steps of a live migration from running.
@@ -81,8 +82,10 @@ internal static class FeasibilityView
         var pair = sets
             .Where(set => set.Rule is null && !set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal))
             .SelectMany(set => set.Values).FirstOrDefault(one => one.Name == name && BooleanText.IsTrue(one.Value));
+        var subject = change is CibChange.SetAttribute attribute ? attribute.Node : "The cluster";
         return pair.Name is null ? null
-            : $"This command has no effect, because the configuration file sets '{name}'{(pair.Origin.File is { Length: > 0 } ? $" at {pair.Origin}" : "")}. Remove that setting and run 'ha apply'";
+            : $"{subject} would stay in {(name == "standby" ? "standby" : "maintenance mode")}, because the configuration file sets '{name}'{(pair.Origin.File is { Length: > 0 } ? $" at {pair.Origin}" : "")}. "
+                + "This command does not edit the file. Remove that setting and run 'ha apply'";
     }
 
     // Undraining a node that is also drained does change something, so it is allowed.

@@ -23,7 +23,7 @@ internal static class FenceReadinessView
                     report.State == UnfencingState.CutOff
                         ? $"{state.Name} cannot write to the shared storage, because {report.Problem}. It will be unfenced (given access again) once its resources have stopped."
                         : $"{state.Name} is not unfenced (has not been given access to the shared storage) and starts no resources, because {report.Problem}.",
-                    $"ha fence test  (on {state.Name})");
+                    $"ha fence test  (run on {state.Name} to check its access to the storage; the test fences no node)");
             }
         }
 

@@ -37,8 +37,8 @@ internal static class MemberStatusView
             if (!view.LinkMembers.Contains(member.Name) && !member.IsLeaving && (member.IsLearner || !hasJoined))
             {
                 attention.Add(new AttentionReply(
-                    $"{member.Name} has not joined the cluster yet. Run 'ha cluster join' on it, or remove it with 'ha node remove {member.Name}'. 'ha node add {member.Name}' prints the full join command.",
-                    $"ha node add {member.Name}"));
+                    $"{member.Name} has not joined the cluster yet. Run its join command on {member.Name}, or remove the node with 'ha node remove {member.Name}'.",
+                    $"ha node add {member.Name}  (repeat this here to print the join command for {member.Name})"));
             }
         }
 
@@ -112,8 +112,8 @@ internal static class MemberStatusView
         if (list is not null)
         {
             return MembershipRules.Unlisted(configuration, list).Select(node => new AttentionReply(
-                $"{node.Name} is in the cluster configuration but not in the node list (nodes.conf), so it can never join. Remove the node, or add it to nodes.conf with 'ha node add {node.Name}=ADDRESS'.",
-                $"ha node remove {node.Name}"));
+                $"{node.Name} is in the cluster configuration but not in the node list (nodes.conf), so it can never join. To keep {node.Name}, add it to that list with 'ha node add {node.Name}=ADDRESS'.",
+                $"ha node remove {node.Name}  (run this instead to remove {node.Name} from the configuration)"));
         }
 
         // No member list is committed while the configured votes belong to nodes that do not exist.

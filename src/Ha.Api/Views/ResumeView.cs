@@ -38,17 +38,23 @@ internal static class ResumeView
             where setting.Block.Rule is null && (pair.Name == "maintenance" ? BooleanText.IsTrue(pair.Value)
                 : pair.Name == "is-managed" && BooleanText.IsFalse(pair.Value))
             where !(hasOwnPause && IsPause(setting.Block, pair))
-            select Describe(set.ResourceId, setting.Owner, setting.Block, pair);
+            select Describe(
+                set.ResourceId, setting.Owner, RelationOf(all, setting.Owner, set.ResourceId), setting.Block, pair);
         return causes.FirstOrDefault();
     }
 
     private static bool IsPause(AttributeSet block, NameValue pair) =>
         pair.Name == "maintenance" && block.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal);
 
-    private static string Describe(string named, string owner, AttributeSet block, NameValue pair) =>
+    // The owner of a setting either contains the named resource, or is one of its members.
+    private static string RelationOf(List<Resource> all, string owner, string named) =>
+        all.Find(one => one.Id == owner && ResourceTree.Of(one).Any(part => part.Id == named)) is { } parent
+            ? NameLookup.KindOf(parent) : "member";
+
+    private static string Describe(string named, string owner, string relation, AttributeSet block, NameValue pair) =>
         !block.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
             ? $"{named} would stay unmanaged, because the configuration file sets '{pair.Name}'{(pair.Origin.File is { Length: > 0 } ? $" at {pair.Origin}" : "")}. Remove that setting and run 'ha apply'"
             : pair.Name == "maintenance"
-            ? $"{named} would stay unmanaged, because {owner} is in maintenance mode. Run 'ha resume {owner}'"
+            ? $"{named} would stay unmanaged, because its {relation} {owner} is in maintenance mode. Run 'ha resume {owner}'"
             : $"{named} would stay unmanaged, because the meta attribute '{pair.Name}' was set for {owner} by a command. Run '/run/ha/tools/crm_resource --resource {owner} --meta --delete-parameter {pair.Name}'";
 }

@@ -147,7 +147,11 @@ internal static class StatusView
             var isOnlyCause = running.Count > 0 && !view.Cib.Configuration.Nodes.IsEmpty && view.Cib.Configuration.Nodes
                 .All(one => one.Name == view.Self || view.LinkMembers.Contains(one.Name) || running.Contains(one.Name));
             yield return new AttentionReply(
-                isOnlyCause ? $"No quorum until the nodes can connect to each other. Do not confirm {string.Join(" or ", running)} as powered off, because ha is running there." : inactive.Reason, "");
+                isOnlyCause
+                    ? $"No quorum until the connection problem above is fixed. Do not confirm {string.Join(" or ", running)} as powered off (ha node confirm-off), "
+                        + "because the connection attempts show that ha is running there."
+                    : inactive.Reason,
+                "");
         }
     }
 
@@ -227,14 +231,15 @@ internal static class StatusView
         foreach (var resource in HealthRules.UnstoppableResources(cib, plan))
         {
             yield return new AttentionReply(
-                $"{resource.Id} should be stopped, but may still be running on {string.Join(", ", resource.ActiveOn)}, and the cluster is not stopping it.",
+                $"{resource.Id} should be stopped, but may still be running on {string.Join(", ", resource.ActiveOn)}, and the cluster is not stopping it. "
+                    + "Possible causes are a failed stop and maintenance mode; the command ha why shows the actual cause.",
                 $"ha why {resource.Id}");
         }
 
         foreach (var (resource, node) in HealthRules.IgnoredFailures(cib, plan))
         {
             yield return new AttentionReply(
-                $"The monitor of {resource} fails on {node}, but the cluster is configured to ignore the failure.", $"ha restart {resource}");
+                $"The monitor of {resource} fails on {node}, but the cluster is configured to ignore the failure.", $"ha restart {resource}  (run this to recover {resource})");
         }
 
         foreach (var (resource, nodes) in HealthRules.WithoutSpareNode(cib, plan))

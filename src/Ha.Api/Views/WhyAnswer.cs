@@ -55,7 +55,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             .Where(reason => reason.Node == node && reason.Score.IsBan)
             .OrderBy(reason => IsAboutNode(reason.Code) ? 0 : reason.Code == resource.Code ? 1 : 2)
             .FirstOrDefault();
-        var cause = own is not null ? CauseOf(own, CauseText.OnNode(node, own.Text))
+        var cause = own is not null ? CauseOf(own, CauseText.OnNode(node, own.Text) + RuleNote(view.Cib, own))
             : resource.AssignedTo is null || resource.AssignedTo == node ? Of(view, resource).Main
             : CompareNodes(resource, resource.AssignedTo, node);
         if (cause is null)
@@ -95,6 +95,39 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             : null;
     }
 
+    /// <summary>For a ban by a location rule on node attributes, returns a phrase to append that gives their values on
+    /// the banned node. Otherwise returns an empty string.</summary>
+    public static string RuleNote(Cib cib, Reason reason)
+    {
+        if (reason.Code != Cause.Location || !reason.Score.IsBan)
+        {
+            return "";
+        }
+
+        var tests = RuleAttributes(cib, reason.Subject)
+            .Select(name => $"node attribute {name}, which is {PlainText.Line(ValueOn(cib, reason.Node, name))} on {reason.Node}")
+            .ToList();
+        return tests.Count == 0 ? "" : $" through a rule that depends on {CauseText.Join(tests)}";
+    }
+
+    /// <summary>Returns the node attributes that a location constraint's rules test, without the built-in
+    /// ones.</summary>
+    public static List<string> RuleAttributes(Cib cib, string? constraint) => cib.Configuration.Constraints
+        .OfType<LocationConstraint>().Where(one => one.Id == constraint)
+        .SelectMany(one => one.Rules.SelectMany(rule => AttributesOf(rule))).Distinct().ToList();
+
+    private static IEnumerable<string> AttributesOf(RuleExpression expression) => expression switch
+    {
+        Rule rule => rule.Expressions.SelectMany(inner => AttributesOf(inner)),
+        AttributeExpression test when !test.Attribute.StartsWith('#') => [test.Attribute],
+        _ => [],
+    };
+
+    private static string ValueOn(Cib cib, string node, string attribute) =>
+        cib.Status.Find(node)?.Attributes.EffectiveValue(attribute)
+        ?? cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node)?.Attributes.EffectiveValue(attribute)
+        ?? "not set";
+
     private static bool AppliesToAllNodes(string code) => code is Cause.TargetStopped or Cause.StopAll or Cause.Removed
         or Cause.Unmanaged or Cause.MaintenanceCluster or Cause.MaintenanceResource;
 
@@ -111,9 +144,10 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             .FirstOrDefault();
         var (winner, loser) = (resource.Scores.GetValueOrDefault(chosen), resource.Scores.GetValueOrDefault(node));
         var scores = $"{chosen} scores {winner} and {node} scores {loser}";
-        return winner == loser ? new CauseReply(Cause.TieBroken, node, $"{scores}, and {CauseText.TieBreak}", "")
+        var tie = resource.Reasons.FirstOrDefault(reason => reason.Code == Cause.TieBroken && reason.Node == chosen);
+        return winner == loser ? new CauseReply(Cause.TieBroken, node, $"{scores}, and {tie?.Text ?? CauseText.TieBreak}", "")
             : part is null ? new CauseReply(Cause.Better, node, scores, "")
-            : CauseOf(part, $"{scores}, mainly because on {part.Node}, {part.Text} ({Signed(part.Score)})");
+            : CauseOf(part, $"{scores}, mainly because {CauseText.WithNodeName(part.Node, part.Text)} (score {Signed(part.Score)} on {part.Node})");
     }
 
     // Without an active epoch the cluster's current state is unknown, so explain what this node does.
@@ -186,16 +220,13 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         DateExpression => ["the date"],
         AttributeExpression { Attribute: "#uname" } => ["the node's name"],
         AttributeExpression { Attribute: ['#', ..] and var builtIn } => [$"node attribute {builtIn}"],
-        AttributeExpression { Attribute: var name } => [$"node attribute {name}, whose value is {ValuesOf(cib, name)}"],
+        AttributeExpression { Attribute: var name } => [$"node attribute {name}, which is {ValuesOf(cib, name)}"],
         _ => [],
     };
 
     // Returns a phrase such as "0 on n1 and n2 and not set on n3".
     private static string ValuesOf(Cib cib, string attribute) => string.Join(" and ", cib.Configuration.Nodes
-        .GroupBy(
-            node => cib.Status.Find(node.Name)?.Attributes.EffectiveValue(attribute)
-                ?? node.Attributes.EffectiveValue(attribute) ?? "not set",
-            node => node.Name)
+        .GroupBy(node => ValueOn(cib, node.Name, attribute), node => node.Name)
         .Select(same => $"{PlainText.Line(same.Key)} on {CauseText.Join([.. same])}"));
 
     // Describes the resource's pending operation: when it started and why the previous attempt failed. An operation

@@ -24,7 +24,7 @@ internal static class WhyNext
                 : OfNoQuorum(view);
         }
 
-        var fixes = resource.Code == Cause.None && on is not null ? OfBansOn(resource, on) : [];
+        var fixes = resource.Code == Cause.None && on is not null ? OfBansOn(view, resource, on) : [];
         return Journal(view, resource, on).Concat(fixes.Count > 0 ? fixes : OfCause(view, resource));
     }
 
@@ -39,16 +39,18 @@ internal static class WhyNext
             .Where(node => node.Kind == NodeKind.Member && !NodeExplanations.IsConnected(view, node.Name))
             .Select(node => node.Name);
         var port = MemberList.Of(view.Cib.Configuration) is null ? "" : " for the TCP port in nodes.conf (default 5490)";
-        return [$"ha status     run on {CauseText.Join(missing)}; if the ha daemon is running there, check the network and the firewalls{port}"];
+        return [$"ha status     run this on {CauseText.Join(missing)}, which {view.Self} cannot reach; if the ha daemon answers there, check the network and the firewalls{port}"];
     }
 
     // The resource runs elsewhere, and a move to this node would be refused until these bans are lifted.
-    private static List<string> OfBansOn(ResourcePlan resource, string node) =>
+    private static List<string> OfBansOn(ReplicaView view, ResourcePlan resource, string node) =>
     [
+        .. resource.Reasons.Where(reason => reason.Node == node && reason.Score.IsBan && reason.Code == Cause.Location)
+            .SelectMany(reason => CheckAttributes(view, reason.Subject)).Distinct(),
         .. resource.Reasons.Where(reason => reason.Node == node && reason.Score.IsBan)
             .Select(reason => IsFailure(reason.Code) ? $"ha cleanup {InstanceId.ResourceOf(resource.Id)} --node {node}{AfterFixHint}"
                 : reason.Code == Cause.NodeDrained ? $"ha node undrain {node}"
-                : reason.Code == Cause.Location ? EditConfiguration(reason.Origin).FirstOrDefault()
+                : reason.Code == Cause.Location ? EditConfiguration(reason.Code, reason.Origin).FirstOrDefault()
                 : null)
             .OfType<string>()
             .Distinct(),
@@ -94,7 +96,7 @@ internal static class WhyNext
         {
             Cause.None => resource.ActiveOn.IsEmpty ? [] : [$"ha move {MovableId(view, resource)} --to NODE     to move it to another node"],
             Cause.TargetStopped => [$"ha start {HolderOf(view, resource, "target-role", IsStopped)}"],
-            Cause.StopAll => EditConfiguration(resource.Origin),
+            Cause.StopAll => EditConfiguration(resource.Code, resource.Origin),
             var code when IsFailure(code) => [$"ha cleanup {resource.Id}{AfterFixHint}"],
             Cause.MaintenanceCluster => ["ha resume"],
             Cause.MaintenanceResource => [$"ha resume {HolderOf(view, resource, "maintenance", BooleanText.IsTrue)}"],
@@ -104,11 +106,13 @@ internal static class WhyNext
             Cause.AntiColocation => [.. ExplainPartner(view, resource), .. Drained(view, resource)],
             Cause.ColocationWith or Cause.PartnerCannotStart or Cause.GroupPredecessor => ExplainPartner(
                 view, resource),
-            Cause.Location or Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
-                EditConfiguration(resource.Origin),
+            Cause.Location =>
+                CheckAttributes(view, resource.Subject).Concat(EditConfiguration(resource.Code, resource.Origin)),
+            Cause.OptIn or Cause.UtilizationLacking or Cause.Unmanaged or Cause.DiscoveryExclusive =>
+                EditConfiguration(resource.Code, resource.Origin),
             Cause.ShutdownLock => [$"ha move {MovableId(view, resource)} --to NODE     to release the shutdown-lock and start the resource on another node"],
             Cause.NodeUnfenceable => ["ha fence test     run on each node to check whether it could be fenced (the test fences no node)"],
-            Cause.NodeNotUnfenced => ["ha fence test     run on the node that is not unfenced, to check its access to the shared storage"],
+            Cause.NodeNotUnfenced => [$"ha fence test     run on {NotUnfenced(resource)} to check access to the shared storage (the test fences no node)"],
             Cause.NodeAboutToReset => ["ha fence history"],
             Cause.NoFencingDevice => ["ha apply     after you have added a fence device for each node to cluster.conf"],
             _ => [],
@@ -133,15 +137,38 @@ internal static class WhyNext
         OnlyDrained(view, resource).Select(node => $"ha node undrain {node}");
 
     private static IEnumerable<string> ExplainPartner(ReplicaView view, ResourcePlan resource) =>
-        Partner(view, resource) is { } partner ? [$"ha why {partner}"] : EditConfiguration(resource.Origin);
+        Partner(view, resource) is { } partner ? [$"ha why {partner}"]
+            : EditConfiguration(resource.Code, resource.Origin);
 
     private static IEnumerable<string> Unclean(ReplicaView view) => view.Cib.Status.Fencing
         .GroupBy(record => record.Target, StringComparer.Ordinal)
         .Where(records => records.Last().State == FencingState.Failed)
         .Select(records => ConfirmOff(records.Key));
 
-    private static IEnumerable<string> EditConfiguration(Origin origin) =>
-        SourceText.Of(origin) is { Length: > 0 } place ? [$"ha apply     after you have changed the setting at {place}"] : [];
+    // Such a node is either banned, or is the target on which the start waits.
+    private static string NotUnfenced(ResourcePlan resource) => CauseText.Join(resource.Reasons
+        .Where(reason => reason.Code == Cause.NodeNotUnfenced).Select(reason => reason.Node)
+        .Concat(resource.Targets).Distinct().DefaultIfEmpty("each node"));
+
+    // A rule on a node attribute usually works as intended, and the fault is in what the attribute measures.
+    private static IEnumerable<string> CheckAttributes(ReplicaView view, string? constraint) =>
+        WhyAnswer.RuleAttributes(view.Cib, constraint).Select(name =>
+            $"Check why node attribute {name} has this value (if a ping resource sets it, check the network). The ban ends by itself when the rule no longer matches.");
+
+    private static IEnumerable<string> EditConfiguration(string code, Origin origin)
+    {
+        var edit = code switch
+        {
+            Cause.StopAll => "removed stop-all-resources",
+            Cause.Location => "changed or removed the location constraint, if the ban is not intended",
+            Cause.OptIn => "added a location constraint that allows a node, or changed symmetric-cluster",
+            Cause.UtilizationLacking => "lowered the resource's utilization or raised a node's capacity",
+            Cause.Unmanaged => "removed is-managed = false",
+            Cause.DiscoveryExclusive => "changed the location constraints that have resource-discovery = exclusive",
+            _ => "changed or removed the dependency on the other resource",
+        };
+        return SourceText.Of(origin) is { Length: > 0 } place ? [$"ha apply     after you have {edit} ({place})"] : [];
+    }
 
     // Returns the other resource of the responsible constraint, or the preceding group member.
     private static string? Partner(ReplicaView view, ResourcePlan resource)

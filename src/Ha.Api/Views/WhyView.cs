@@ -107,7 +107,7 @@ internal static class WhyView
             {
                 Resource = collective.Id,
                 Answer = $"{collective.Id} is a {collective.GetType().Name.ToLowerInvariant()} that contains no primitive resource, so there is nothing to explain.",
-                Causes = [new CauseReply(Cause.NotSupported, "", "'ha why' needs at least one primitive resource to explain", collective.Origin.ToString())],
+                Causes = [new CauseReply(Cause.NotSupported, "", $"the definition of {collective.Id} lists no primitive resource to run", collective.Origin.ToString())],
                 Scores = [],
                 History = [],
                 Next = [],
@@ -141,9 +141,12 @@ internal static class WhyView
             causes.Add(cause);
         }
 
+        // The answer already gives the attribute values for the constraint that it names.
+        string TextOf(Reason reason) => on is null && reason.Subject == resource.Subject ? reason.Text
+            : reason.Text + WhyAnswer.RuleNote(view.Cib, reason);
         causes.AddRange(reasons
             .Where(reason => reason.Score.IsBan || (reason.Score == Score.Zero && reason.Code.Length > 0))
-            .Select(reason => new CauseReply(reason.Code, reason.Node, reason.Text, SourceText.Of(reason.Origin)))
+            .Select(reason => new CauseReply(reason.Code, reason.Node, TextOf(reason), SourceText.Of(reason.Origin)))
             .Where(other => !causes.Any(known => known.Code == other.Code && known.Node == other.Node)));
         bool IsBanned(string node) => reasons.Any(reason => reason.Node == node && reason.Score.IsBan);
         return new WhyReply

@@ -106,7 +106,7 @@ internal sealed class LiveHolds
         if (!action.Is(Tasks.Monitor) && !action.Is(Tasks.Cancel) && _reprobed.TryGetValue(
             resource.HistoryId, out var probed))
         {
-            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"it is being probed again on {probed}"), null));
+            holds.Add(new Hold(OfRepeatedProbe(resource.HistoryId, probed), null));
         }
 
         AddMigrationHolds(action, resource, node, holds);
@@ -135,6 +135,12 @@ internal sealed class LiveHolds
 
         return holds;
     }
+
+    private static Why OfRepeatedProbe(string subject, string node) =>
+        new(Cause.WaitsForProbe, $"{subject} is being probed again on {node}, and the result may change the planned actions");
+
+    private static string DescribeRelated(string id, PolicyResource resource) => id == resource.HistoryId ? id
+        : $"{id} (linked to {resource.HistoryId} by a group or by constraints)";
 
     // A probe waits only for the first attempt. Otherwise one node without storage would block every start.
     private void AddUnfencingHold(PolicyAction action, PolicyNode node, List<Hold> holds)
@@ -180,14 +186,14 @@ internal sealed class LiveHolds
         {
             if (_run.Find(id) is { } other && Related.AreRelated(resource, other))
             {
-                holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"{id} is being probed again on {probed}"), null));
+                holds.Add(new Hold(OfRepeatedProbe(DescribeRelated(id, resource), probed), null));
                 break;
             }
         }
 
         if (_probes.Count > 0 && Related.Of(resource) is [var first, ..] related)
         {
-            var text = $"the state of {first.Resource!.HistoryId} on {first.Node!.Name} is not known yet (waiting for a probe there)";
+            var text = $"{DescribeRelated(first.Resource!.HistoryId, resource)} has yet to be probed on {first.Node!.Name}, and the result may change the planned actions";
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, text), related));
         }
     }
@@ -214,7 +220,8 @@ internal sealed class LiveHolds
             if (source.IsUnclean)
             {
                 var fencing = _run.Actions.FindAll(other => other.Is(Tasks.Fence) && other.Node == source);
-                var why = new Why(Cause.WaitsForFencing, $"it was migrating from {source.Name}, which must be fenced first") { Subject = source.Name };
+                var incomplete = $"the migration of {resource.Id} from {source.Name} to {node.Name} is incomplete, and {source.Name} must be fenced before {resource.Id} can be recovered";
+                var why = new Why(Cause.WaitsForFencing, incomplete) { Subject = source.Name };
                 holds.Add(new Hold(why, fencing.Count > 0 ? fencing : null));
             }
             else if (source.IsOnline && migration.Departure.Status == OperationStatus.Pending)
@@ -223,7 +230,7 @@ internal sealed class LiveHolds
             }
             else if (!action.Is(Tasks.MigrateFrom) && LiveMigrations.IsArrivalAssumed(node.State, resource.HistoryId))
             {
-                holds.Add(new Hold(new Why(Cause.Running, $"it is migrating from {source.Name}"), null));
+                holds.Add(new Hold(new Why(Cause.Running, $"the migration of {resource.Id} from {source.Name} to {node.Name} must finish first"), null));
             }
         }
 
@@ -234,7 +241,9 @@ internal sealed class LiveHolds
                 probe => probe.Node!.State?.ProcessSince > node.State?.ProcessSince && !WaitsForOldName(probe))
                 is [var first, ..] earlier)
         {
-            holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"it might be migrating, so it must be probed on {first.Node!.Name} first"), earlier));
+            var other = first.Node!.Name;
+            var text = $"{other} is probed first, in case a migration of {resource.Id} was running there when the ha daemon on {other} last started";
+            holds.Add(new Hold(new Why(Cause.WaitsForProbe, text), earlier));
         }
     }
 

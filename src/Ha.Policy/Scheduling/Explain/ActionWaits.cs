@@ -26,7 +26,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             action.Code.Length > 0 ? action.Code : Cause.WaitsFor,
             action.Resource is { } resource && action.Node is null
                 ? $"{resource.Id} cannot run on any node"
-                : $"its {action.Task} action must follow another action that cannot run; check the ordering constraints and the resources that it depends on");
+                : $"its {action.Task} is ordered after an action that cannot run, and ha could not determine which; check the ordering constraints of {action.Resource?.Id ?? "the resource"}");
 
     /// <summary>Returns what a runnable action waits for, in this order: holds, fencing, the resource's own probes,
     /// actions of other resources, and the resource's other actions.</summary>
@@ -162,7 +162,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         }
 
         return node.IsPending || (node.State is { IsMember: true } && !node.IsOnline)
-            ? new Why(Cause.NodePending, $"{(node.IsRemoteKind ? "" : "the ha daemon on ")}{node.Name} has not joined the cluster yet, so nothing can be started or stopped there")
+            ? new Why(Cause.NodePending, $"its {action.Task} action must wait, because {(node.IsRemoteKind ? "" : "the ha daemon on ")}{node.Name} has not joined the cluster yet")
             : !node.IsOnline && !node.IsGuest
                 ? new Why(Cause.NodeOffline, $"{node.Name} is offline")
                 : null;
@@ -367,8 +367,9 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             var task => $"finished with its {task} operation",
         };
         var where = (input.Is(Tasks.Start) && input.Node != asked.Node) || isOwn ? $" on {node}" : "";
+        var turn = isOwn ? $"{mustBe}{done}{where}" : $"it is waiting for the planned {input.Task} of {resource.Id} on {node}";
         return (isOwn ? 5 : 3, input.Id, IsSerialized(asked, input)
-            ? new Why(Cause.Serialized, $"{mustBe}{done}{where}, because actions of the two resources must not run at the same time{relation}", origin)
+            ? new Why(Cause.Serialized, $"{turn}, because an ordering of kind Serialize{relation} lets only one of the two actions run at a time", origin)
             : new Why(Cause.WaitsFor, $"{mustBe}{done}{where}{relation}", origin));
     }
 

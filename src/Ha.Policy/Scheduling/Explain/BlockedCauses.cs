@@ -91,7 +91,7 @@ internal static class BlockedCauses
             ? whole.Children.Find(other => other != resource && other.ActiveOn.Count > 1)
             : null;
         var cause = member is null ? "a failure has blocked the resource, or the group, clone or bundle that it belongs to"
-            : $"{member.Id}, another member of {resource.Parent!.Id}, is active on several nodes and multiple-active is block";
+            : $"{member.Id}, another member of {(resource.Parent!.Kind == ResourceKind.Group ? "group" : "bundle")} {resource.Parent!.Id}, is active on several nodes and multiple-active is block";
         return new Why(Cause.OnFailBlock, $"{cause}, so the cluster does not start or stop {resource.Id}");
     }
 }

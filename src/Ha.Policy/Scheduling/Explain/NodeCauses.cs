@@ -67,7 +67,8 @@ internal static class NodeCauses
         var whyNot = !run.Options.IsFencingEnabled ? "fencing is disabled"
             : !run.HasFencingDevice && !run.Options.HasWatchdog ? "no fence device is configured"
             : !run.CanFence(node) ? "there is no quorum"
-            : "no resource is managed, for example in maintenance mode";
+            : run.Options.IsInMaintenance ? "the cluster is in maintenance mode ('ha resume' ends that mode)"
+            : "every resource in the cluster is unmanaged or in maintenance mode";
         return $"{reason}; it cannot be fenced while {whyNot}";
     }
 
@@ -112,7 +113,7 @@ internal static class NodeCauses
         PacemakerReasons.UnknownWithoutConnection =>
             "the state of its resources is unknown, and its remote connection cannot be recovered",
         var reason when reason.EndsWith(PacemakerReasons.ThoughtActiveSuffix, StringComparison.Ordinal) =>
-            $"it is offline and {reason}",
+            $"it went offline while {reason[..^PacemakerReasons.ThoughtActiveSuffix.Length]} was still recorded as active there",
         var reason when reason.EndsWith(PacemakerReasons.RevocableSuffix, StringComparison.Ordinal) =>
             $"its remote connection is down and {reason[..^PacemakerReasons.RevocableSuffix.Length]} is active there (fencing is not needed if another node can restore the connection)",
         var reason when reason.EndsWith(FenceLoopGuard.FailureMarker, StringComparison.Ordinal)

@@ -67,14 +67,19 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             Tasks.Cancel => new Why(Cause.None, "this recurring monitor is no longer needed on the node"),
             Tasks.ClearFailCount => ClearWhy(action),
             Tasks.Delete or Tasks.LrmDelete => resource.IsRemoved
-                ? new Why(Cause.Removed, "it was removed from the configuration")
-                : new Why(Cause.None, "the resource's operation history on the node may no longer match its state or configuration"),
+                ? new Why(Cause.Removed, "the resource was removed from the configuration")
+                : new Why(Cause.None, DeletionText(resource, action)),
             Tasks.ReloadAgent => new Why(Cause.ParametersChanged, "its parameters changed", resource.Source.Origin),
             Tasks.Start or Tasks.Stop or Tasks.Promote or Tasks.Demote or Tasks.MigrateTo or Tasks.MigrateFrom =>
                 ExplainChange(resource, action),
             Tasks.Monitor => new Why(Cause.None, "a recurring monitor operation is configured for the resource", action.Origin),
             _ => new Why(Cause.None, ""),
         };
+
+    private string DeletionText(PolicyResource resource, PolicyAction action) =>
+        action.Is(Tasks.LrmDelete) ? $"the shutdown-lock of {resource.Id} has expired"
+        : run.Options.IsRemovingAfterStop ? "remove-after-stop is true, so the history is deleted after each stop"
+        : $"the configuration now names a different agent for {resource.Id}";
 
     private Why OfOther(PolicyAction action) =>
         action.Is(Tasks.Fence) && action.Node is { } node
@@ -104,23 +109,24 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         if (run.Options.IsInMaintenance)
         {
             return new Why(
-                Cause.MaintenanceCluster, "the cluster is in maintenance mode, so no resource is started, stopped or monitored",
+                Cause.MaintenanceCluster, "the cluster is in maintenance mode, so it does not start, stop or monitor any resource",
                 SettingOrigins.OfOption(run, "maintenance-mode"));
         }
 
         if (BooleanText.Parse(resource.Meta.GetValueOrDefault("maintenance"), false))
         {
             return new Why(
-                Cause.MaintenanceResource, "it is in maintenance mode, so it is not started, stopped or monitored",
+                Cause.MaintenanceResource, "the resource is in maintenance mode, so the cluster does not start, stop or monitor it",
                 SettingOrigins.OfMeta(run, resource, "maintenance"));
         }
 
         if (resource.IsInMaintenance)
         {
-            return new Why(Cause.MaintenanceNode, "its node is in maintenance mode, so it is not started, stopped or monitored");
+            var name = resource.ActiveOn.Find(one => one.IsInMaintenance)?.Name ?? "the resource's node";
+            return new Why(Cause.MaintenanceNode, $"{name} is in maintenance mode, so the cluster does not start, stop or monitor the resource");
         }
 
-        const string Text = "it is unmanaged, so it is monitored but not started, stopped or moved";
+        const string Text = "the resource is unmanaged, so the cluster monitors it but does not start, stop or move it";
         return resource.Meta.TryGetValue("is-managed", out var isManagedText) && !BooleanText.Parse(isManagedText, true)
             ? new Why(Cause.Unmanaged, $"{Text} while is-managed is false", SettingOrigins.OfMeta(run, resource, "is-managed"))
             : WithoutFencing() ?? new Why(Cause.Unmanaged, Text);
@@ -183,7 +189,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             }
         }
 
-        return new Why(Cause.Removed, "it was removed from the configuration");
+        return new Why(Cause.Removed, "the resource was removed from the configuration");
     }
 
     private Why OfUnassigned(PolicyResource resource, List<Reason> reasons)
@@ -222,7 +228,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .FirstOrDefault();
         return best is not null ? OfBan(bans, best)
             : worst is not null ? new Why(
-                worst.Code, $"its score on {worst.Node} is negative because {worst.Text} (score {worst.Score})", worst.Origin)
+                worst.Code, $"its score on {worst.Node} is negative because {CauseText.WithNodeName(worst.Node, worst.Text)} (score {worst.Score})", worst.Origin)
             : run.Nodes.Exists(node => node.IsAvailable)
                 ? new Why(Cause.Location, "the resource has a negative score on every node")
                 : new Why(Cause.NodeOffline, "every node is offline, unclean, shutting down, in standby or in maintenance mode");
@@ -249,7 +255,8 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .Distinct()
             .Order(StringComparer.Ordinal)
             .ToList();
-        return new Why(best.Code, CauseText.OfBan(names, best.Text, run.Nodes.Count), best.Origin)
+        var text = best.Code == Cause.ActiveOnSeveral ? best.Text : CauseText.OfBan(names, best.Text, run.Nodes.Count);
+        return new Why(best.Code, text, best.Origin)
         {
             Subject = best.Code == Cause.NodeUnclean ? best.Node : best.Subject,
         };
@@ -340,7 +347,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
             .FirstOrDefault();
         return ban is not null ? OfBan([ban], ban)
             : DecisiveReason(reasons, from.Name, resource.AssignedTo!.Name) is { } part
-                ? otherwise with { Text = $"{otherwise.Text}, mainly because {part.Text} (score {part.Score} on {part.Node})", Origin = part.Origin }
+                ? otherwise with { Text = $"{otherwise.Text}, mainly because {CauseText.WithNodeName(part.Node, part.Text)} (score {part.Score} on {part.Node})", Origin = part.Origin }
                 : otherwise;
     }
 
@@ -395,7 +402,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             var failure = FailureTexts.Last(run, resource, resource.CurrentNode);
             return failure is null
-                ? new Why(Cause.MonitorFailed, "it is treated as failed because of a related failure, for example of its container, its remote connection or a resource that runs inside it")
+                ? new Why(Cause.MonitorFailed, FailureTexts.DescribeIndirect(resource))
                 : new Why(Cause.MonitorFailed, FailureTexts.Describe(failure), failure.Origin);
         }
 

@@ -102,7 +102,10 @@ internal static class ScoreParts
 
         if (NodeAttributes.IsBundled(resource) || resource.Launcher is not null)
         {
-            Add(Cause.InContainer, score, "the resource is tied to a container or virtual machine that is not available on that node", resource.Source.Origin);
+            var text = resource.Launcher is { } host && !NodeAttributes.IsBundled(resource)
+                ? $"the resource is hosted by {host.Id} (a container or virtual machine), so it cannot be placed on that node independently"
+                : $"the resource is part of bundle {resource.Top(includeBundle: true).Id}, which does not place this part on that node";
+            Add(Cause.InContainer, score, text, resource.Source.Origin);
         }
         else if (node.RemoteResource is not null)
         {

@@ -1,6 +1,7 @@
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Ordering;
+using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Scheduling.Placement;
 
@@ -20,7 +21,7 @@ internal static class ColocationTexts
     {
         var place = primary.AssignedTo;
         var whole = Describe(dependent, primary, colocation)
-            + (place is null ? ", which is disabled or cannot run anywhere" : $", which is placed on {place.Name}");
+            + (place is null ? NowhereSuffix(primary) : $", which is placed on {place.Name}");
         foreach (var node in run.Nodes)
         {
             if (!dependent.Allowed.Has(node.Index))
@@ -61,7 +62,7 @@ internal static class ColocationTexts
         var isPromoted = colocation.PrimaryRole == Role.Promoted;
         var where = (isNowhere, score) switch
         {
-            (true, _) => isPromoted ? ", but no instance is promoted" : ", which is disabled or cannot run anywhere",
+            (true, _) => isPromoted ? ", but no instance is promoted" : NowhereSuffix(primary),
             (_, null) => isPromoted ? ", which is not promoted on that node" : ", which does not run on that node",
             _ => isPromoted ? ", which is promoted on that node" : ", which runs on that node",
         };
@@ -96,10 +97,10 @@ internal static class ColocationTexts
 
             var after = primary.Allowed[node.Index];
             var change = after <= Scores.MinusInfinity || after >= Scores.Infinity ? after : after - before[node.Index];
-            var effect = $"so {colocation.Primary.Id} scores {(change > 0 ? "higher" : "lower")} on the node";
+            var effect = $"so {colocation.Primary.Id} scores {(change > 0 ? "higher" : "lower")} on that node";
             var preference = change <= Scores.MinusInfinity && isWith ? $"and cannot run on that node, so {colocation.Primary.Id} avoids that node too"
-                : (change > 0) == isWith ? $"and prefers the node, {effect}"
-                : $"and prefers another node, {effect}";
+                : (change > 0) == isWith ? $"and prefers that node, {effect}"
+                : $"and prefers to run elsewhere, {effect}";
             run.Explain(
                 primary, node, Cause.DependentWishes, change, $"{relation} {preference}",
                 OriginOf(colocation.Dependent, colocation));
@@ -119,13 +120,18 @@ internal static class ColocationTexts
                     : ", and the node of this instance does not meet that condition"),
             colocation.Origin);
 
+    private static string NowhereSuffix(PolicyResource primary) => ResourceSettings.TargetRole(primary) == Role.Stopped
+        ? $", and {primary.Id} is disabled by target-role = Stopped" : $", and {primary.Id} cannot run anywhere";
+
     private static string Describe(PolicyResource dependent, PolicyResource primary, PolicyColocation colocation)
     {
         if (!colocation.IsExplicit)
         {
             return IsInGroup(dependent, colocation)
                 ? $"it must run with {primary.Id} (group {dependent.Parent!.Id})"
-                : $"it must run with {primary.Id} (colocation added automatically)";
+                : dependent.Launcher != colocation.Primary ? $"it must run with {primary.Id} (required by its bundle)"
+                : dependent.RemoteNode is { } guest ? $"it must run with {primary.Id} (the resource that hosts guest node {guest.Name})"
+                : $"it must run with {primary.Id} (its container)";
         }
 
         var attribute = colocation.NodeAttribute == NodeAttributes.Name ? "" : $", by node attribute {colocation.NodeAttribute}";

@@ -243,7 +243,7 @@ internal static class LocationConstraints
         return location.Code switch
         {
             Cause.Flapping =>
-                $"it kept failing soon after starting on {node.Name} and was banned from that node (run 'ha cleanup {location.Resource.Id}' to lift the ban)",
+                $"{location.Resource.Id} kept failing soon after starting on {node.Name}, so it is banned there as flapping (see flapping-window; run 'ha cleanup {location.Resource.Id}' to lift the ban)",
             Cause.Move => $"a move {(score < 0 ? "away from" : "to")} {node.Name} was requested",
             _ => $"location constraint {location.Id}{LeftoverNote(location.Id)} {effect}",
         };

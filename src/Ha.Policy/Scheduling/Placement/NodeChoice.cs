@@ -40,11 +40,12 @@ internal static class NodeChoice
             }
         }
 
-        Explain(run, resource, chosen, best);
+        Explain(run, resource, chosen, best, current);
         Assignments.Set(resource, chosen, force: false, stopIfFailed);
     }
 
-    private static void Explain(PolicyRun run, PolicyResource resource, PolicyNode? chosen, PolicyNode? best)
+    private static void Explain(
+        PolicyRun run, PolicyResource resource, PolicyNode? chosen, PolicyNode? best, PolicyNode? current)
     {
         if (run.Reasons is null || chosen is null || chosen != best || !PlacementQueries.CanRun(
             resource.Allowed, chosen))
@@ -52,18 +53,33 @@ internal static class NodeChoice
             return;
         }
 
+        PolicyNode? second = null;
         foreach (var node in run.Nodes)
         {
             if (node != chosen && resource.Allowed.Has(node.Index) && PlacementQueries.CanRun(node)
-                && resource.Allowed[node.Index] == resource.Allowed[chosen.Index])
+                && resource.Allowed[node.Index] == resource.Allowed[chosen.Index]
+                && (second is null || Compare(run, resource.Allowed, node, second, current) < 0))
             {
-                run.Explain(
-                    resource, chosen, Cause.TieBroken, 0,
-                    "this node was chosen from several with the same score; " + CauseText.TieBreak, Origin.None);
-                return;
+                second = node;
             }
         }
+
+        if (second is not null)
+        {
+            run.Explain(
+                resource, chosen, Cause.TieBroken, 0,
+                $"{chosen.Name} won the tie between equal scores, because {TieBreakText(run, chosen, second, current)}", Origin.None);
+        }
     }
+
+    // Names the criterion of Compare that puts the chosen node before the second best.
+    private static string TieBreakText(PolicyRun run, PolicyNode chosen, PolicyNode second, PolicyNode? current) =>
+        run.Options.Placement == "minimal" ? "it is first by name (placement-strategy is minimal)"
+        : run.Options.Placement == "balanced" && Capacities.Compare(chosen, second) != 0
+            ? "it has the most free capacity (placement-strategy is balanced)"
+        : chosen.AssignedCount != second.AssignedCount ? "the fewest resources had been assigned to it"
+        : chosen == current ? "the resource already runs there"
+        : $"it comes before {second.Name} by name, and both had been assigned the same number of resources";
 
     /// <summary>Returns the most preferred node; null if the table is empty.</summary>
     public static PolicyNode? Best(PolicyRun run, NodeTable table, PolicyNode? current)

@@ -48,7 +48,7 @@ internal static class UnfenceableNodes
         foreach (var node in run.Nodes.Where(node => reports.Count > 0 && node.IsOnline))
         {
             var report = reports.GetValueOrDefault(node);
-            var text = report is null ? "the node does not use the shared storage (no fence device for that storage, such as fence_scsi, targets the node)"
+            var text = report is null ? "a fence_scsi or fence_mpath device runs only on nodes that are registered with shared disks, and only the targets of a storage fence device are registered"
                 : $"the node is not unfenced and cannot use the shared storage because {report.Problem}";
             foreach (var resource in run.All().Where(resource => resource.IsPrimitive && report?.State switch
             {

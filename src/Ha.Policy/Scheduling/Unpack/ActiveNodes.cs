@@ -81,7 +81,7 @@ internal static class ActiveNodes
                     resource.Allowed.Set(node.Index, Scores.MinusInfinity);
                     run.Explain(
                         resource, node, Cause.ActiveOnSeveral, Scores.MinusInfinity,
-                        "it was found active on several nodes, and multiple-active is stop_only, which stops it on all nodes",
+                        "the resource was found active on several nodes and multiple-active is stop_only, so the cluster must now stop it on all nodes",
                         SettingOrigins.OfMeta(run, resource, "multiple-active"));
                 }
 

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Live;
 using Ha.Policy.Scheduling.Model;
 
@@ -129,10 +130,7 @@ internal static class HistoryOutcome
                 resource.IsBlocked = true;
                 break;
             case FailureResponse.Ban:
-                Bans.Add(
-                    run, resource, node, Cause.OnFailBan,
-                    "an operation failed on that node, and either its on-fail is migrate or the agent is not installed",
-                    resource.Source.Origin);
+                Bans.Add(run, resource, node, Cause.OnFailBan, BanText(run, resource, node), resource.Source.Origin);
                 break;
             case FailureResponse.Stop:
                 resource.NextRole = Role.Stopped;
@@ -150,6 +148,13 @@ internal static class HistoryOutcome
                 break;
         }
     }
+
+    // An agent that is not installed bans the resource even if on-fail is ignore.
+    private static string BanText(PolicyRun run, PolicyResource resource, PolicyNode node) =>
+        run.Failures.Exists(failure => failure.Node == node && failure.ResourceId == resource.HistoryId
+            && failure.Entry.Status == OperationStatus.NotInstalled)
+            ? "its agent, or something that the agent needs, is not installed on that node"
+            : "one of its operations failed on that node, and that operation's setting on-fail = migrate bans the resource there until the failure is cleared";
 
     private static void RestartContainer(
         HistoryReading reading, PolicyResource resource, PolicyNode node, bool isActive)
