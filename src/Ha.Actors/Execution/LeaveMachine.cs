@@ -221,8 +221,8 @@ public static class LeaveMachine
                 ? new LeaveStep.Wait() : new LeaveStep.EnterMaintenance()
             : new LeaveStep.End(
                 IsClean: true,
-                $"{text} This host's watchdog stays armed for fencing, so it resets the host unless ha is started again within the watchdog timeout. "
-                + "Next time, enter maintenance mode with 'ha pause' before stopping ha.");
+                $"{text} However, the watchdog stays armed for fencing, and will reset this host unless ha is started again within watchdog-timeout (set in node.conf). "
+                + "Next time, run 'ha pause' before stopping ha, because maintenance mode lets ha disarm the watchdog.");
     }
 
     /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>

@@ -184,6 +184,14 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         }
     }
 
+    private static string WhyDropped(Cib cib, string target, string id) =>
+        cib.Status.Fencing.FirstOrDefault(record => record.Id == id) switch
+        {
+            { State: FencingState.Pending } => "another node takes over the fencing request",
+            { State: FencingState.Succeeded } => $"{target} is already fenced or confirmed to be powered off",
+            _ => $"the fencing request failed or was canceled. Run 'ha status' to see whether {target} must still be fenced",
+        };
+
     // Drops the jobs whose request is no longer pending or is assigned to another node.
     private void DropCanceled(Cib cib)
     {
@@ -192,7 +200,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             if (!cib.Status.Fencing.Any(record =>
                 record.Id == work.Id && record.State == FencingState.Pending && record.Executor == _self))
             {
-                _log.Info($"Fencing of {target} was canceled on this node, because the request is no longer pending or was assigned to another node.");
+                _log.Info($"This node stops trying to fence {target}, because {WhyDropped(cib, target, work.Id)}.");
                 _jobs.Remove(target);
                 if (_busy.Contains(target))
                 {

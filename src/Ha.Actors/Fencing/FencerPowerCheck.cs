@@ -40,7 +40,7 @@ public sealed partial class FencerActor
                     _ => new PowerCheck(target, id, step.Progress));
                 break;
             case FencingNext.Succeeded off:
-                _log.Info($"Fencing {target} without further delay, because {off.Devices} reports that it is powered off.");
+                _log.Info($"Fencing {target} now, without the delay that avoids a fence race, because the fence device {off.Devices} reports that {target} is powered off.");
 
                 // The new ID discards the timer of the delay.
                 BeginAttempt(work with { Id = $"epoch-{_requests++}" });

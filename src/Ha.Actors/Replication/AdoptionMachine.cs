@@ -195,9 +195,9 @@ internal static class AdoptionMachine
             .LastOrDefault()?.Reason;
         step.Log(
             LogLevel.WarningLevel,
-            $"The cluster state (CIB) on {state.NameOf(adopting.BaseNode)} lacks changes that this node had already applied, probably because a disk was restored "
+            $"The cluster now uses the cluster state (CIB) of {state.NameOf(adopting.BaseNode)}, which lacks changes that this node had already applied. Another node's disk was probably restored "
             + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" (described as \"{reason}\")" : "")}, and now "
-            + "replaces its CIB with the cluster's. Run 'ha history' on this node to find the lost changes, and apply them again.");
+            + $"replaces its own CIB with that of {state.NameOf(adopting.BaseNode)}. This node's history is kept, so run 'ha history' here to find the lost changes, and apply them again.");
         return CommitMachine.DiscardLog(step, state, adopting.View);
     }
 

@@ -41,9 +41,10 @@ internal static class EpochReasons
             && VoteChecks.Missing(state, present, basis).IsEmpty
             && VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, present)))
         {
-            return $"No quorum. {names} {(missing.Count == 1 ? "is" : "are")} connected but may have a newer cluster state (CIB) than this node, "
-                + "so it is not sufficient to confirm on this node that the unreachable nodes are powered off. "
-                + $"On {names}, also run 'ha node confirm-off NODE' for each node that you have verified is powered off.";
+            var away = VoteChecks.Missing(state, present, []);
+            return $"No quorum. To continue without {(away.IsEmpty ? "the unreachable nodes" : string.Join(", ", away))}, the cluster needs a manual power-off confirmation. "
+                + $"A confirmation on this node is not enough, because {names} may have a newer cluster state (CIB). "
+                + $"On {names}, run 'ha node confirm-off NODE' for each unreachable node that you have verified is powered off.";
         }
 
         if (missing.IsEmpty || !VoteChecks.IsAtLeastHalf(state, votes))
@@ -56,10 +57,11 @@ internal static class EpochReasons
         var isConnected = state.Members.Any(member => missing.Contains(state.NameOf(member.NodeId)));
         var confirm = string.Join(" and ", missing.Select(name => $"'ha node confirm-off {name}'"));
         var cib = CommitMachine.CibWithUncommitted(state);
-        var problem = !state.WasActive ? $"The cluster cannot manage resources without {names}. Start ha on {names}, or repair the network."
+        var problem = !state.WasActive ? $"The cluster cannot manage resources without {names}, whose vote is needed for quorum. Start ha on {names}, or repair the network."
             : missing.Select(name => FormationChecks.WhyNotFenced(state, cib, name))
                 .FirstOrDefault(why => why.Length > 0) is { } why
-            ? $"The cluster cannot manage resources without {names}, which will not be fenced because {why}. Start ha on {names}."
+            ? $"The cluster cannot manage resources without {names}, which {verb} {(isConnected ? "hung or unable to write to disk" : "unreachable")} and must rejoin or be fenced to restore quorum. "
+                + $"Fencing is not attempted, because {why}. Start ha on {names}."
             : isConnected
             ? $"{names} {verb} connected but not counted toward quorum, probably because ha is hung or cannot write to disk there. {names} must be fenced before {its} resources can fail over."
             : $"{names} {verb} unreachable and must be fenced before {its} resources can fail over.";
@@ -81,5 +83,5 @@ internal static class EpochReasons
 
     /// <summary>Returns the journal line for the start of an epoch.</summary>
     public static string Started(CibChange.StartEpoch start) =>
-        $"The cluster has quorum. Members: {string.Join(", ", start.Members.Select(member => member.Node))} (coordinator {start.Coordinator}).";
+        $"The cluster has quorum. Members: {string.Join(", ", start.Members.Select(member => member.Node))}. The coordinator (DC) is {start.Coordinator}.";
 }

@@ -23,11 +23,14 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
 
     private async Task Run(HttpContext context, byte[] body)
     {
-        if (ParseArguments(body) is not { } words || !ChangeInterceptor.CanIntercept(words))
+        var words = ParseArguments(body);
+        if (words is null || !ChangeInterceptor.CanIntercept(words))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData,
-                "The body must be the arguments of one ha command that changes the cluster, as a JSON array, such as [\"move\",\"vip\",\"--to\",\"beta\"]. Other commands are available only on the command line.");
+                words is null
+                    ? "The body of this API request must be a JSON array with the arguments of one ha command, such as [\"move\",\"vip\",\"--to\",\"beta\"]."
+                    : "The web UI and the API cannot run this ha command. They run only certain commands that change the cluster, such as 'ha move'. Use the command line instead.");
             return;
         }
 
@@ -74,12 +77,14 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 ReplyJson.Default.PlanReply),
             GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
                 context, ExitCode.Refused,
-                $"This command would also stop or move {string.Join(", ", disturbed)}, so nothing was changed. To accept that side effect, add '--allow {string.Join(' ', disturbed)}' or '--yes' to the command."),
+                $"This command would also stop or move {string.Join(", ", disturbed)}, so nothing was changed. "
+                    + $"To accept that side effect, repeat the ha command with '--allow {string.Join(' ', disturbed)}' or '--yes', on the command line or through the API."),
             GuardVerdict.Unreachable unreachable => Refuse(
-                context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To request it anyway, add '--yes'."),
+                context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To proceed anyway, repeat the ha command with '--yes', on the command line or through the API."),
             _ when !wanted.IsConfirmed && DisruptionPrompt.WithoutDaemon(cib, change, time) is [var name, ..] => Refuse(
                 context, ExitCode.Refused,
-                $"This change would cause {name} to be fenced, because ha is not running there. Start ha on that node first, or add '--yes'."),
+                $"This command would cause {name} to be fenced, because ha is not running there. Start ha on {name} first. "
+                    + "To accept the fencing instead, repeat the ha command with '--yes', on the command line or through the API."),
             _ => changes.Propose(context, change),
         });
     }

@@ -38,7 +38,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     {
         if (!CibCodec.TryDecode(body, out CibChange? change, out var error))
         {
-            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.BadData, $"The request body is not a valid change: {error}");
+            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.BadData, $"The ha daemon cannot decode the CIB update in this API request, so nothing was changed. Cause: {error}");
             return;
         }
 
@@ -46,7 +46,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
-                $"Only the ha daemon can submit a change of type {change!.GetType().Name}.");
+                $"This API request was refused, because it contains an internal CIB update (of type {change!.GetType().Name}) that only the ha daemon may make. Nothing was changed.");
             return;
         }
 

@@ -51,7 +51,7 @@ internal sealed class ApiQuery(IQueryCollection query)
         var values = query[name];
         if (values.Count > 1)
         {
-            Fail($"The query parameter '{name}' is given {values.Count} times. Give it only once.");
+            Fail($"The query parameter '{name}' is given {values.Count} times. Give it only once in the URL of the API request.");
         }
 
         return values.Count == 0 ? null : values[0];

@@ -21,7 +21,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
             || !AgentTools.Names.Contains(name))
         {
             await ApiServer.Refuse(
-                context, StatusCodes.Status400BadRequest, ExitCode.BadData, "The API request does not name a supported Pacemaker tool, such as crm_attribute.");
+                context, StatusCodes.Status400BadRequest, ExitCode.BadData,
+                $"This API path runs a Pacemaker tool, but the request body is malformed or names an unsupported tool. The supported tools are {string.Join(", ", AgentTools.Names)}.");
             return;
         }
 

@@ -18,7 +18,7 @@ namespace Ha.Node.Commands;
 /// connects.</summary>
 internal static class AddressCommand
 {
-    private const string Apply = "Then run 'ha apply', so that resources such as databases use the new address.";
+    private const string Apply = "Finally, run 'ha apply', so that resources such as databases use the new address.";
 
     public static Command Create()
     {
@@ -53,10 +53,13 @@ internal static class AddressCommand
 
     private static async Task<int> Commit(MemberSession session, List<EngineNode> changed)
     {
-        var (call, text) = (session.Call, SetupSteps.Describe(changed));
+        var (call, hosts) = (session.Call, string.Join(", ", changed.Select(node => node.Name)));
+        var text = string.Join(" and ", changed.Select(node => $"of {node.Name} to {string.Join(", ", node.Addresses)}"));
         if (With(session.NodeList, changed) == session.NodeList)
         {
-            return ClusterCommands.Unchanged(call, session.NodeList, $"The node addresses are already set to {text}.");
+            return ClusterCommands.Unchanged(
+                call, session.NodeList,
+                string.Join(" ", changed.Select(node => $"{node.Name} already has the address {string.Join(", ", node.Addresses)}.")));
         }
 
         if (NodeListChecks.FirstErrorOfNew(With(session.NodeList, changed)) is { Length: > 0 } error)
@@ -92,11 +95,11 @@ internal static class AddressCommand
                 ? new MemberDecision(null, taken)
                 : MemberRequestRules.SetAddresses(session.Cib, session.Members, next.ToMembers(), session.Reason));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
-            ? $"Would change the addresses to {text}."
-            : $"Changed the node addresses to {text}. " + (offline.Count > 0
-                ? $"Offline nodes do not receive this change, so run the same command on {string.Join(", ", offline)} before you start ha there. {Apply}"
-                : $"Check 'ha status' before you remove the old address from the host. "
-                    + $"If the old and new addresses are in one IPv4 subnet, first run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, or the kernel removes both. {Apply}"));
+            ? $"Would change the address {text}."
+            : $"Changed the address {text}. " + (offline.Count > 0
+                ? $"{string.Join(", ", offline)} {(offline.Count == 1 ? "is" : "are")} offline and did not receive this change, so run the same command there before you start ha there. {Apply}"
+                : $"When 'ha status' shows {hosts} as online, remove the old address from the network interface there. "
+                    + $"If the old and new addresses are in one IPv4 subnet, run 'sysctl net.ipv4.conf.all.promote_secondaries=1' on {hosts} before you remove the old one, or the kernel removes both. {Apply}"));
     }
 
     private static async Task<int> WriteFile(MemberSession session, List<EngineNode> changed)

@@ -27,7 +27,7 @@ internal static class AgentSnippet
         var parameters = Required(metadata.Parameters, agent.IsFencing)
             .Union(metadata.Parameters.Where(one => agent.IsFencing && one.Name is "ip" or "username" or "password"))
             .Select(one => $"{HoconWriter.Key(one.Name)} = "
-                + (SecretChecks.IsSecret(one.Name) ? $"\"secret://{id}\"" : RecipeDraft.Placeholder));
+                + (SecretChecks.IsSecret(one.Name) ? $"\"secret://{id}\"   # Store the value with 'ha secret set {id}'" : RecipeDraft.Placeholder));
         Block(text, "params", [.. parameters]);
         var isPromotable = metadata.Actions.Any(action => action.Name == OperationName.Promote);
         Block(text, "op", agent.IsFencing ? [] : [.. Operations(metadata, isPromotable)]);

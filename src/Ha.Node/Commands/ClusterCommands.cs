@@ -43,9 +43,9 @@ internal static class ClusterCommands
         if (!settings.IsEmbedded)
         {
             return allowsCorosync ? (ExitCode.Ok, settings, new NodeList()) : (call.Fail(
-                ExitCode.Refused, "This command works only in a cluster without corosync, but ha on this host is set to use corosync. "
-                    + "To change the nodes or the key of a corosync cluster, update corosync.conf or corosync's authkey on all hosts, then run 'corosync-cfgtool -R'. "
-                    + "To stop using corosync, create a new cluster with 'ha cluster make'."),
+                ExitCode.Refused, "This command needs ha's built-in cluster communication, but this host uses corosync instead. "
+                    + "With corosync, the nodes are defined in corosync.conf and the key is in corosync's authkey. To change them, update those files on all hosts, then run 'corosync-cfgtool -R'. "
+                    + "To switch to the built-in communication, create a new cluster with 'ha cluster make'."),
                 null, null);
         }
 
@@ -166,13 +166,14 @@ internal static class ClusterCommands
     {
         if (isDryRun)
         {
-            return Unchanged(call, list, "This cluster already exists.");
+            return Unchanged(call, list, $"A cluster of {SetupSteps.Describe(list.Nodes)} already exists, and this host is a member.");
         }
 
         using var client = call.Connect();
         var cib = (await client.ReadCib(cancel)).Cib;
         var members = cib is null ? null : MemberList.Of(cib.Configuration);
-        call.Note($"This cluster already exists. Nothing was changed.{(cib is null ? " ha is not running on this host. Run 'systemctl enable --now ha', and repeat this command to get the join tokens." : "")}");
+        call.Note($"A cluster of {SetupSteps.Describe(list.Nodes)} already exists, and this host is a member. Nothing was changed."
+            + (cib is null ? " ha is not running on this host. Run 'systemctl enable --now ha', and repeat this command to get the join tokens." : ""));
         return Invite(
             call, settings, list,
             list.Nodes.Where(

@@ -83,7 +83,8 @@ internal static class ClusterRestoreCommand
             : old.Nodes.IsEmpty ? "The backup is of a corosync cluster, which this command cannot recreate. Set up corosync and start ha on all hosts, then run 'ha restore FILE'."
             : changed.Find(node => old.Nodes.All(one => one.Name != node.Name)) is { } unknown
             ? $"The backup has no node '{unknown.Name}'. Its nodes are {SetupSteps.Describe(old.Nodes)}."
-            : self is null ? $"This host has none of the addresses of {SetupSteps.Describe(list.Nodes)}. Add NAME=ADDRESS for each node whose address has changed."
+            : self is null ? $"This host has none of the addresses of the nodes to restore, which are {SetupSteps.Describe(list.Nodes)}. "
+                + "Repeat the command with an argument NAME=ADDRESS for each node whose address has changed since the backup."
             : NodeListChecks.FirstErrorOfNew(list));
     }
 
@@ -92,8 +93,8 @@ internal static class ClusterRestoreCommand
         SetupSteps.Refusal(settings) is { Length: > 0 } refusal ? refusal
         : await SetupSteps.IsDaemonRunning(call, settings, cancel) ? "ha is running on this host. Run 'systemctl stop ha' first."
         : await SetupSteps.Listening(list, old.Nodes.Union(list.Nodes), cancel) is { Count: > 0 } running
-        ? $"ha is still running on {string.Join(", ", running)}, so a second cluster could cause split brain. "
-            + "Nothing was restored. To rebuild only this host, run 'ha node replace NAME' in the running cluster."
+        ? $"ha is still running on {string.Join(", ", running)}, so restoring the backup would create a second cluster and could cause split brain. "
+            + "Nothing was restored. To rebuild only this host, run 'ha node replace NAME' in the running cluster, where NAME is this host's node name."
         : "";
 
     private static async Task<int> Restore(

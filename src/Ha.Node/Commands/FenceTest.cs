@@ -158,7 +158,8 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
             .Select(probe => StorageFencing.DevicesOf(configuration, probe.Node).Any(one => one.Id == probe.Device)
                 ? $"{probe.Node} is running, but is not registered with {probe.Device}, so it cannot write to the shared storage. Run 'ha status' to see why it is not unfenced."
                 : $"{probe.Device} reports that {probe.Node} is off, but the node is running. "
-                    + $"The device's address or plug ({probe.Plug}) belongs to another machine, so fencing would hit the wrong one. Correct the device in cluster.conf."));
+                    + $"The device is therefore checking another machine, and would fence that machine instead of {probe.Node}. "
+                    + $"In cluster.conf, correct the device's address, or the plug (outlet or virtual machine name) that it uses for {probe.Node}, which is now '{probe.Plug}'."));
         return findings;
     }
 }

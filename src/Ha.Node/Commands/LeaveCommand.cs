@@ -100,10 +100,11 @@ internal static class LeaveCommand
                 || IsRemoved(),
             s_removeTimeout, cancel))
         {
+            var failed = answers.First(answer => answer.State == HostAnswer.Failed);
             return call.Fail(
                 ExitCode.Refused,
-                $"The cluster did not remove {settings.Name}, because another node reported an error. {answers.First(answer => answer.State == HostAnswer.Failed).Problem()} "
-                    + "ha is stopped on this host, and its files are unchanged. To rejoin, run 'systemctl start ha'.");
+                $"{settings.Name} has not left the cluster, because {failed.Node} reported an error ({(failed.Text.Length > 0 ? failed.Text : failed.Problem()).TrimEnd('.')}). "
+                    + "ha is now stopped on this host, but no files were moved. To leave, fix the error and repeat the command. To stay in the cluster, run 'systemctl start ha'.");
         }
 
         var (directory, error) = ClusterState.MoveAside(settings, "left");

@@ -95,8 +95,8 @@ internal static class MembershipCommands
                     : session.Done($"Would remove the old host of node {name}, and add a new host as {SetupSteps.Describe([node])}. The new host has no quorum vote until it has joined.");
             }
 
-            session.Call.Note($"Removed the old host of node {name}. Resources can move to the new host as soon as it joins. "
-                + "Before the new host joins, point the node's fence device at it in cluster.conf and run 'ha apply', which also restores the node's attributes.");
+            session.Call.Note($"Removed the old host of node {name}, and with it the node's attributes. Resources can move to the new host as soon as it joins. "
+                + $"Before the new host joins, update the fence device of {name} in cluster.conf to control the new host, and run 'ha apply'. That also restores the node attributes that cluster.conf sets.");
             return await AddLearner(session, node, old.WantedVotes ?? old.Votes, wasWitness);
         }));
     }
@@ -185,7 +185,7 @@ internal static class MembershipCommands
     {
         var code = await session.Commit(() => session.Members.Find(name) is { } member
             ? MemberRequestRules.MakeWitness(session.Cib, session.Members, member, session.Reason)
-            : new MemberDecision(null, $"{name} has been removed from the cluster, so it cannot be changed."));
+            : new MemberDecision(null, $"Cannot make {name} a witness, because {name} is no longer a node of the cluster."));
         return code != ExitCode.Ok ? code
             : session.Done(session.IsDryRun ? $"Would make {name} a witness. A witness only votes, and runs no resources." : $"{name} is now a witness. It only votes, and runs no resources.");
     }
@@ -259,7 +259,7 @@ internal static class MembershipCommands
 
         var code = await session.Commit(() => session.Members.Find(name) is { IsLeaving: false } member
             ? MemberRequestRules.SetVotes(session.Cib, session.Members, member, votes, session.Present, session.Reason)
-            : new MemberDecision(null, $"{name} has been removed from the cluster, so it cannot be changed."));
+            : new MemberDecision(null, $"Cannot set the quorum votes of {name}, because {name} is no longer a node of the cluster."));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would set the votes of {name} to {votes}."
             : $"The quorum votes of {name} are being set to {votes}. If the node is offline, an increase takes effect once it is online.");
@@ -285,7 +285,7 @@ internal static class MembershipCommands
     private static Task<int> RevokeTokens(MemberSession session, string name, string description) =>
         session.Commit(() => session.Members.Find(name) is { } member
             ? MemberRequestRules.RevokeTokens(session.Cib, session.Members, member, description, session.Reason)
-            : new MemberDecision(null, $"{name} has been removed from the cluster, so it cannot be changed."));
+            : new MemberDecision(null, $"Cannot issue or revoke join tokens for {name}, because {name} is no longer a node of the cluster."));
 
     private static int Invite(MemberSession session, string name, bool isRepeat = false)
     {

@@ -33,7 +33,7 @@ internal static class NodeArgument
                 : (null, $"'{UserText.Printable(word)}' is neither an IP address nor a host name.");
             if (address is null)
             {
-                return (null, $"{error} Use NAME=ADDRESS, such as {name}=10.0.0.11, or {name}=10.0.0.11,10.1.0.11 with two networks.");
+                return (null, $"{error} Use NAME=ADDRESS to give the node's IP address. Write {name}=IP, or {name}=IP1,IP2 if the cluster uses two networks.");
             }
 
             addresses.Add(address);

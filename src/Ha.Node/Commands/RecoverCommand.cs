@@ -42,7 +42,7 @@ internal static class RecoverCommand
                 return call.Fail(ExitCode.Refused, refusal);
             }
 
-            var effect = $"This makes {settings.Name} the only node, which will start all resources without fencing. "
+            var effect = $"This permanently removes all other nodes from the cluster. {settings.Name} becomes the only node, and will start all resources without fencing. "
                 + "Configuration changes that have not reached this node will be lost. If another node still runs a resource, data can be corrupted.";
             if (parsed.GetValue(dryRun))
             {
@@ -63,8 +63,8 @@ internal static class RecoverCommand
         var others = list.Nodes.Where(node => node.Name != settings.Name).ToList();
         if (!others.Select(node => node.Name).ToHashSet(StringComparer.Ordinal).SetEquals(named))
         {
-            return "Recovery removes all other nodes, so the command must list all of them and no other name. "
-                + $"Run 'ha cluster recover {string.Join(' ', others.Select(node => node.Name))}'.";
+            return $"'ha cluster recover' permanently removes every node except {settings.Name} from the cluster, so you must name exactly those nodes. "
+                + $"If they are permanently lost, run 'ha cluster recover {string.Join(' ', others.Select(node => node.Name))}'.";
         }
 
         if (await SetupSteps.IsDaemonRunning(call, settings, cancel))
@@ -74,7 +74,7 @@ internal static class RecoverCommand
 
         var running = await SetupSteps.Listening(list, list.Nodes, cancel);
         return running.Count == 0 ? ""
-            : $"ha is still running on {string.Join(", ", running)}. Recovery could cause split brain. Stop ha there first.";
+            : $"ha is still running on {string.Join(", ", running)}. Continuing with this node alone could cause split brain. Stop ha there first.";
     }
 
     // The log is written before nodes.conf. After a crash in between, the node has no quorum and the command can be run

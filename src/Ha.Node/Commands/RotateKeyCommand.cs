@@ -16,7 +16,8 @@ internal static class RotateKeyCommand
             return answers is not [{ State: HostAnswer.Ok }]
                 ? session.Call.Fail(
                     ExitCode.Refused,
-                    answers[0].Text.Length > 0 ? answers[0].Text : $"{answers[0].Problem()} The key rotation did not report success, and every node must take part in it. Fix that node, and run the command again.")
+                    answers[0].Text.Length > 0 ? answers[0].Text
+                        : $"{answers[0].Problem()} Some or all nodes may still have the old cluster key. Fix {answers[0].Node} and repeat the command, which also completes an interrupted key rotation.")
                 : session.Done(session.IsDryRun
                     ? "Would replace the cluster key on all nodes. Every node is ready for the key rotation."
                     : "Replaced the cluster key on all nodes. Unused join tokens no longer work. "

@@ -33,17 +33,18 @@ internal static class SecretText
 
         if (!isLocal && Nodes(HostAnswer.KeptLocal) is { Length: > 0 } kept)
         {
-            yield return $"The secret is unchanged on {kept}, where a node-local value takes precedence. To change the secret there too, run '{command} --all-nodes'.";
+            yield return $"The secret is unchanged on {kept}, because a value that was set there with --local overrides the cluster-wide secret. "
+                + $"To {(request.Value is null ? "remove" : "replace")} that value too, run '{command} --all-nodes'.";
         }
 
         if (Nodes(HostAnswer.Unreachable) is { Length: > 0 } down)
         {
-            yield return $"The secret will be updated on {down} as soon as ha is running and reachable there. If the secret was set with --local on such a node, that node keeps its own value.";
+            yield return $"The secret will be updated on {down} as soon as ha is running and reachable there, unless the secret was set there with --local.";
         }
 
         if (Nodes(HostAnswer.Unsupported) is { Length: > 0 } old)
         {
-            yield return $"Repeat the command on {old}. Secrets are not copied to nodes that communicate through corosync or run an older version of ha.";
+            yield return $"The secret is unchanged on {old}, so repeat the command there. ha copies secrets only between nodes that run a current version and use its built-in cluster communication instead of corosync.";
         }
 
         foreach (var failed in answers.Where(answer => answer.State is HostAnswer.Failed or HostAnswer.NotMember))

@@ -184,21 +184,21 @@ internal static class StopCommands
     private static async Task<int> StopDaemons(MemberSession session, ValueList<string> nodes, bool isDissolving)
     {
         var (call, list, settings) = (session.Call, session.NodeList, session.Settings);
-        var ready = (await session.Ask(new HostRequest(HostRequestKind.Ping) { Nodes = [.. nodes] }))
-            .Where(answer => answer.State == HostAnswer.Ok).Select(answer => answer.Node).ToList();
+        var pings = await session.Ask(new HostRequest(HostRequestKind.Ping) { Nodes = [.. nodes] });
+        var ready = pings.Where(answer => answer.State == HostAnswer.Ok).Select(answer => answer.Node).ToList();
 
         // Unless all daemons can stop together, all stay up, so that the others keep quorum for their clean shutdown.
         if (ready.Count < nodes.Count)
         {
             return call.Fail(
                 ExitCode.NotAchieved,
-                $"All resources are stopped, but this node cannot stop ha on {string.Join(", ", nodes.Except(ready))}. Each node named uses corosync, runs an older version of ha, or did not respond. "
+                $"All resources are stopped, but this node cannot stop ha on {string.Join(", ", nodes.Except(ready))} remotely. {HostRequests.Problems(pings)} "
                     + $"The ha daemon was therefore not stopped on any node. Run 'systemctl stop ha' on {string.Join(", ", nodes)}. No resource moves or starts while you stop the daemons.");
         }
 
         var answers = await session.Ask(
             new HostRequest(isDissolving ? HostRequestKind.Dissolve : HostRequestKind.Stop) { Nodes = ready });
-        var advice = isDissolving ? "Run 'ha cluster leave' on each node where ha did not stop." : "Run 'systemctl stop ha' on each node where ha did not stop.";
+        var advice = isDissolving ? "To finish dissolving the cluster, run 'ha cluster leave' on each node where ha did not stop." : "Run 'systemctl stop ha' on each node where ha did not stop.";
         if (HostRequests.Problems(answers) is { Length: > 0 } problems)
         {
             return call.Fail(ExitCode.NotAchieved, $"All resources are stopped, but ha did not stop everywhere. {problems} {advice}");
@@ -218,7 +218,7 @@ internal static class StopCommands
         return !await SetupSteps.WaitUntil(HaveExited, s_exitTimeout, session.Cancel)
             ? call.Fail(ExitCode.TimedOut, $"All resources are stopped, but the shutdown has not finished on {string.Join(", ", running)}. Check 'journalctl -u ha' there.")
             : session.Done(isDissolving
-                ? $"The cluster is dissolved. Each host keeps the cluster's files in {settings.StateDirectory}/dissolved-TIME."
+                ? $"The cluster is dissolved (permanently stopped). Each host keeps its cluster key, node list and state in a backup directory, {settings.StateDirectory}/dissolved-* (named after the current time)."
                 : "The cluster is stopped. To start it again, run 'systemctl start ha' on each host, or reboot the hosts.");
     }
 }

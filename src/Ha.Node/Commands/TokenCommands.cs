@@ -38,7 +38,7 @@ internal static class TokenCommands
         };
         role.AcceptOnlyFromAmong("viewer", "operator", "admin");
         var length = Arguments.DurationOption("--for", "Set how long the token is valid, up to ten years (default 90d)", Arguments.MaxDays);
-        var same = new Option<bool>("--same") { Description = "Reuse a token that was created on another node, reading it from standard input" };
+        var same = new Option<bool>("--same") { Description = "Read an existing sign-in token from standard input instead of creating one, so that the same token works in the web UI of several nodes" };
         var dryRun = Arguments.DryRun();
         var command = new Command("add", "Create a sign-in token for the web UI and print it. It cannot be shown again") { name, role, length, same, state, dryRun };
         command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
@@ -55,23 +55,25 @@ internal static class TokenCommands
             if (file.All().FirstOrDefault(one => one.Name == whose) is { } existing)
             {
                 return token is not null && existing.Hash == WebTokenStore.HashOf(token) && existing.Role == wanted
-                    ? Unchanged(call, existing, $"{whose} already has this token.")
-                    : call.Fail(ExitCode.Refused, $"{whose} already has a token. To replace it, run 'ha token remove {whose}' first.");
+                    ? Unchanged(call, existing, $"{whose} already has the given web UI sign-in token on this node.")
+                    : call.Fail(ExitCode.Refused, $"{whose} already has a sign-in token. To replace it, run 'ha token remove {whose}' first.");
             }
 
             if (file.All().Count >= WebTokenStore.MaxTokens)
             {
-                return call.Fail(ExitCode.Refused, $"There are already {WebTokenStore.MaxTokens} tokens, which is the limit. Remove some with 'ha token remove'.");
+                return call.Fail(ExitCode.Refused, $"There are already {WebTokenStore.MaxTokens} sign-in tokens, which is the limit. Remove some with 'ha token remove'.");
             }
 
             if (token is null)
             {
-                return call.Fail(ExitCode.BadData, "Standard input contains no token. Run 'ha token add NAME --same < FILE', where FILE contains the token from the other node.");
+                return call.Fail(
+                    ExitCode.BadData,
+                    "--same needs a web UI sign-in token on standard input, but found none. Supply the token that 'ha token add' printed on another node, or omit --same to create a new one.");
             }
 
             var made = new WebToken(whose, wanted, WebTokenStore.HashOf(token), TimeProvider.System.GetUtcNow() + span);
             return parsed.GetValue(dryRun)
-                ? Unchanged(call, made, $"Would create a token for {whose}.")
+                ? Unchanged(call, made, $"Would create a web UI sign-in token for {whose}.")
                 : SaveToken(call, file, token, made);
         }));
         return command;
@@ -87,14 +89,15 @@ internal static class TokenCommands
     {
         if (file.Write(file.All().Append(made)) is { Length: > 0 } error)
         {
-            return call.Fail(ExitCode.Failed, $"Cannot save the token: {error}");
+            return call.Fail(ExitCode.Failed, $"Cannot save the sign-in token: {error}");
         }
 
         call.Print(ReplyOf(made) with { Token = token, Changed = true }, ReplyJson.Default.TokenReply, reply => reply.Token + "\n");
         if (!call.Json)
         {
-            call.Note($"{made.Name} has the role {AccessRoles.Name(made.Role)} in this node's web UI until {made.Until:yyyy-MM-dd}. The token is not shown again. "
-                + $"To use it on another node, run 'ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same' there, with the token on standard input.");
+            call.Note($"Saved a sign-in token for this node's web UI. The token is printed only this once, and expires on {made.Until:yyyy-MM-dd}. "
+                + $"With this token, {made.Name} has the role {AccessRoles.Name(made.Role)}. "
+                + $"To make the token valid on another node, run 'ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same' there, with the token on standard input.");
         }
 
         return ExitCode.Ok;
@@ -103,7 +106,7 @@ internal static class TokenCommands
     private static Command List()
     {
         var state = State();
-        var command = new Command("list", "List the tokens with their roles and expiry times") { state };
+        var command = new Command("list", "List the web UI's sign-in tokens with their roles and expiry times") { state };
         command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
             var now = TimeProvider.System.GetUtcNow();
@@ -121,23 +124,23 @@ internal static class TokenCommands
     {
         var (name, state) = (Name("The user's name"), State());
         var dryRun = Arguments.DryRun();
-        var command = new Command("remove", "Revoke a token and end the sessions that use it") { name, state, dryRun };
+        var command = new Command("remove", "Revoke a web UI sign-in token and end the sessions that use it") { name, state, dryRun };
         command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
         {
             var whose = parsed.GetRequiredValue(name);
             if (file.All().FirstOrDefault(token => token.Name == whose) is not { } found)
             {
-                return call.Fail(ExitCode.NoSuchObject, $"{whose} has no token on this node. Run 'ha token list' to see the tokens.");
+                return call.Fail(ExitCode.NoSuchObject, $"{whose} has no web UI sign-in token on this node. Run 'ha token list' to see the tokens.");
             }
 
             if (parsed.GetValue(dryRun))
             {
-                return Unchanged(call, found, $"Would revoke the token of {whose}.");
+                return Unchanged(call, found, $"Would revoke the web UI sign-in token of {whose}.");
             }
 
             if (file.Write(file.All().Where(token => token != found)) is { Length: > 0 } error)
             {
-                return call.Fail(ExitCode.Failed, $"Cannot remove the token: {error}");
+                return call.Fail(ExitCode.Failed, $"Cannot remove the sign-in token: {error}");
             }
 
             call.Print(ReplyOf(found) with { Changed = true }, ReplyJson.Default.TokenReply, _ => "");
@@ -180,7 +183,7 @@ internal static class TokenCommands
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return call.Fail(ExitCode.Failed, $"Cannot read this node's tokens: {e.Message}");
+            return call.Fail(ExitCode.Failed, $"Cannot read this node's sign-in tokens: {e.Message}");
         }
     }
 }

@@ -282,8 +282,8 @@ internal sealed class EventLog
 
     private static string Describe(CibChange.SetAttribute set) => (set.Name, set.Value) switch
     {
-        ("standby", null) => $"undrained {set.Node}",
-        ("standby", _) => $"drained {set.Node}",
+        ("standby", null) => $"undrained {set.Node} (took it out of standby)",
+        ("standby", _) when BooleanText.IsTrue(set.Value) => $"drained {set.Node} (put it in standby)",
         ("maintenance", null) => $"took {set.Node} out of maintenance mode",
         ("maintenance", _) => $"put {set.Node} into maintenance mode",
         (_, null) => $"removed the attribute {set.Name} of {set.Node}",
@@ -293,7 +293,7 @@ internal sealed class EventLog
     private static string? Shown(string name, string? value) =>
         value is null ? null : SecretChecks.Masked(name, value);
 
-    private static string ReasonSuffix(string reason) => reason.Length == 0 ? "" : $" \"{reason}\"";
+    private static string ReasonSuffix(string reason) => reason.Length == 0 ? "" : $"; reason: \"{reason}\"";
 
     private static EventReply New(string kind, string text) => new()
     {

@@ -60,7 +60,7 @@ internal static class HistoryProcess
         var limits = words.Skip(2).Select(word => word.Split('=')).ToList();
         if (words.Length < 3 || limits.Any(pair => pair.Length != 2 || !long.TryParse(pair[1], out _)))
         {
-            error.WriteLine($"ha: '{Verb}' is an internal command of the ha daemon. Its arguments are DATABASE FILE STREAM=LIMIT...");
+            error.WriteLine($"ha: '{Verb}' was given invalid arguments. The ha daemon uses this internal command to save the event history. Do not run it by hand.");
             return ExitCode.Usage;
         }
 

@@ -23,7 +23,9 @@ internal sealed class InheritedAttributes
 
     public InheritedAttributes(string directory, string incarnation, Action<string> warn)
     {
-        _file = new(Path.Combine(directory, "attributes.json"), LocalJson.Default.ListString, warn);
+        _file = new(
+            Path.Combine(directory, "attributes.json"), LocalJson.Default.ListString, warn,
+            "names of the transient node attributes to restore when this node rejoins");
         _incarnation = incarnation;
         _inherited = [.. _file.Load()];
         _names = [.. _inherited];

@@ -41,7 +41,9 @@ internal sealed class LocalEventLog : IDisposable
         Func<CibChange, Task<ChangeOutcome>> propose, TimeProvider time, Action<string> warn)
     {
         (_view, _receiver, _propose, _time, _warn) = (view, receiver, propose, time, warn);
-        _file = new(Path.Combine(directory, "local-events.json"), LocalJson.Default.ListPendingRecord, warn);
+        _file = new(
+            Path.Combine(directory, "local-events.json"), LocalJson.Default.ListPendingRecord, warn,
+            "events that were still waiting to be recorded for 'ha events' or sent as alerts");
         _pending = _file.Load();
         _hasInheritedOutage = _pending.Select(one => one.Details.GetValueOrDefault("desc"))
             .LastOrDefault(state => state is OutageEvents.QuorumLost or OutageEvents.QuorumRegained)

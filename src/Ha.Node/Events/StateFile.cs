@@ -5,7 +5,9 @@ namespace Ha.Node.Events;
 
 /// <summary>A small JSON file in the state directory. Errors are logged and not thrown, because the daemon must keep
 /// sending alerts when its disk is full.</summary>
-internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<string> warn) where T : class, new()
+/// <remarks><c>description</c> tells the reader of a warning what the file holds.</remarks>
+internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<string> warn, string description)
+    where T : class, new()
 {
     private readonly Lock _gate = new();
     private bool _isClosed;
@@ -29,7 +31,7 @@ internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<str
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            warn($"Ignoring {path}, which cannot be read: {e.Message.TrimEnd('.')}. The ha daemon continues without the records that it saved there before its restart.");
+            warn($"Ignoring {path}, which cannot be read: {e.Message.TrimEnd('.')}. The ha daemon continues without the saved {description}.");
             return new T();
         }
     }
@@ -57,7 +59,7 @@ internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<str
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                warn($"Cannot write {path}: {e.Message.TrimEnd('.')}. The ha daemon keeps running, but the latest records for this file are lost if it restarts.");
+                warn($"Cannot write {path}: {e.Message.TrimEnd('.')}. The ha daemon keeps running, but a restart of the daemon would lose the unsaved {description}.");
             }
         }
     }

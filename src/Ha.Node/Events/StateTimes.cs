@@ -17,7 +17,9 @@ internal sealed class StateTimes
 
     public StateTimes(string directory, Action<string> warn)
     {
-        _file = new(Path.Combine(directory, "state-times.json"), LocalJson.Default.DictionaryStringStateTime, warn);
+        _file = new(
+            Path.Combine(directory, "state-times.json"), LocalJson.Default.DictionaryStringStateTime, warn,
+            "times of resource state changes, which are used only for display in the status");
         _times = new(_file.Load());
     }
 

@@ -141,7 +141,7 @@ internal sealed class HostService : IDisposable
         var own = LocalAddresses.All();
         return addresses.FirstOrDefault(text => !IPAddress.TryParse(text, out var address)
             || !(own.Contains(address) || IPAddress.IsLoopback(address))) is { } missing
-            ? Failed($"The host does not have the address {missing}.") : Ok();
+            ? Failed($"No network interface of {_settings.Name} has the new address {missing}.") : Ok();
     }
 
     private async Task<HostAnswer> Remove(string name, CancellationToken cancel)
@@ -160,7 +160,7 @@ internal sealed class HostService : IDisposable
         var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, "'ha cluster leave' was run on the removed node");
         return decision.Change is not { } change ? Failed(decision.Refusal)
             : await _node.Propose(change, name, ApiLimits.ChangeDeadline, cancel) is ChangeOutcome.Ok ? Ok()
-            : Failed("The cluster did not confirm the removal of the node. Check 'ha status'.");
+            : Failed($"The cluster did not confirm the removal of {name}. Check 'ha status'.");
     }
 
     // A child process collects the report, so that a long journal does not stay in the daemon's memory.

@@ -47,7 +47,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
         else if ((isDissolving && !await OwnService.Disable(cancel)) || !await OwnService.Stop(cancel))
         {
             (_together, _isDissolving) = (null, false);
-            return new HostAnswer(settings.Name, HostAnswer.Failed, "systemctl could not stop ha.service. Check 'systemctl status ha' on that node.");
+            return new HostAnswer(settings.Name, HostAnswer.Failed, $"systemctl could not stop ha.service. Check 'systemctl status ha' on {settings.Name}.");
         }
 
         return new HostAnswer(settings.Name, HostAnswer.Ok) { Changed = true };
@@ -87,6 +87,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
             ? ClusterState.MoveAside(settings, "dissolved") : ("", "the ha daemon did not shut down cleanly");
         return error.Length == 0
             ? $"The cluster is dissolved (permanently stopped). This host's cluster key, node list and state are now in {directory}."
-            : $"'ha cluster dissolve' did not finish on this host. The cluster key, node list and state were not all moved to a backup directory ({error}). Run 'ha cluster leave' on this host.";
+            : $"'ha cluster dissolve' did not finish on this host. The cluster key, node list and state were not all moved to a backup directory in {settings.StateDirectory} ({error}). "
+                + "To finish, fix any file error and run 'ha cluster leave' on this host, which moves the remaining files.";
     }
 }

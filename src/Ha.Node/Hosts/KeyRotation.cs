@@ -80,7 +80,10 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
             using var valid = ClusterKey.Read(text, out _);
             if (next is null || valid is null)
             {
-                return new HostAnswer(settings.Name, HostAnswer.Failed, $"The cluster key in {settings.KeyFile} differs from the key on the node that runs the rotation. Correct the file on the node where it is wrong.");
+                return new HostAnswer(
+                    settings.Name, HostAnswer.Failed,
+                    $"The cluster key in {settings.KeyFile} on {settings.Name} differs from the key on the node where you ran 'ha cluster rotate-key'. "
+                        + "Compare that file on all nodes, and replace the copy that was modified with an unmodified one.");
             }
 
             var error = next.SequenceEqual(keys) ? "" : PrivateFile.Write(settings.KeyFile, ClusterKey.Heading + text);

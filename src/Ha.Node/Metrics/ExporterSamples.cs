@@ -13,7 +13,7 @@ internal static class ExporterSamples
     private static readonly Metric s_nodes = new(
         "ha_cluster_pacemaker_nodes", "1 if the node has the status named in the 'status' label, otherwise 0");
 
-    private static readonly Metric s_attributes = new("ha_cluster_pacemaker_node_attributes", "Node attributes, as labels (always 1)");
+    private static readonly Metric s_attributes = new("ha_cluster_pacemaker_node_attributes", "Node attributes, as labels; the metric's value is always 1");
 
     private static readonly Metric s_resources = new(
         "ha_cluster_pacemaker_resources", "1 if the resource has the status named in the 'status' label, otherwise 0");

@@ -24,12 +24,12 @@ internal static class ClusterMetrics
     public static readonly Metric Quorate = new("ha.quorate", "1 if this node has quorum");
     public static readonly Metric Votes = new("ha.votes", "Number of quorum votes, by the 'type' label: expected, present, or needed for quorum");
     public static readonly Metric MemberUp = new("ha.member.up", "1 if the node is currently a cluster member");
-    public static readonly Metric NodeInfo = new("ha.node.info", "State and ha version of a node, as labels (always 1)");
+    public static readonly Metric NodeInfo = new("ha.node.info", "State and ha version of a node, as labels; the metric's value is always 1");
     public static readonly Metric NodeDrained = new("ha.node.drained", "1 if the node is drained (in standby)");
     public static readonly Metric NodeUnclean = new("ha.node.unclean", "1 for a node that must be fenced");
 
     public static readonly Metric ResourceState = new(
-        "ha.resource.state", "Current state and node of a resource, as labels (always 1)");
+        "ha.resource.state", "Current state and node of a resource, as labels; the metric's value is always 1");
 
     public static readonly Metric ResourceWanted = new("ha.resource.wanted", "1 if the resource should be running");
 
@@ -39,7 +39,7 @@ internal static class ClusterMetrics
     public static readonly Metric FailCount = new("ha.resource.fail_count", "Fail count of a resource on a node");
     public static readonly Metric Failures = new("ha.resource.failures", "Number of failed resource operations", IsCounter: true);
 
-    public static readonly Metric DatabaseLag = new("ha.database.lag", "Replication lag of a replica", "s");
+    public static readonly Metric DatabaseLag = new("ha.database.lag", "Replication lag of a replica, in seconds", "s");
     public static readonly Metric DatabaseRestart = new("ha.database.restart_pending", "1 if the server of a database resource needs a restart, for example for changed settings to take effect");
     public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept on disk after a replica was rebuilt from the primary");
 
@@ -56,11 +56,11 @@ internal static class ClusterMetrics
         "ha.moves", "Number of times that a resource, or a clone's promoted role, moved to another node", IsCounter: true);
 
     public static readonly Metric Unavailable = new(
-        "ha.unavailable", "Total downtime of a resource that should have been running", "s", IsCounter: true);
+        "ha.unavailable", "Total downtime of a resource that should have been running, in seconds", "s", IsCounter: true);
 
     public static readonly Metric Transitions = new("ha.transitions", "Number of completed transitions", IsCounter: true);
     public static readonly Metric TransitionRunning = new("ha.transition.running", "1 while the cluster has actions left to run");
-    public static readonly Metric SchedulerDuration = new("ha.scheduler.duration", "Duration of the last scheduler run", "s");
+    public static readonly Metric SchedulerDuration = new("ha.scheduler.duration", "Duration of the last scheduler run, in seconds", "s");
     public static readonly Metric FencingEnabled = new("ha.fencing.enabled", "1 if fencing is enabled");
     public static readonly Metric Fencing = new("ha.fencing", "Number of completed fencing operations, by target and result", IsCounter: true);
 
@@ -68,7 +68,7 @@ internal static class ClusterMetrics
         "ha.fencing.failing", "1 if the last attempt to fence the node failed and the node has not rejoined the cluster");
 
     public static readonly Metric PeerProblem = new(
-        "ha.peer.problem", "One series per current problem between this node and another cluster node, such as a broken redundant network link (always 1)");
+        "ha.peer.problem", "One series per current problem between this node and another cluster node, such as a broken redundant network link; the metric's value is always 1");
 
     public static readonly Metric Revision = new("ha.config.revision", "Revision number of the cluster configuration, as listed by 'ha history'");
 
@@ -78,7 +78,7 @@ internal static class ClusterMetrics
     public static readonly Metric Paused = new("ha.paused", "1 if the cluster is in maintenance mode");
 
     public static readonly Metric RouterState = new(
-        "ha.vrrp.state", "Current role of a virtual router on this host, as a label (always 1)");
+        "ha.vrrp.state", "Current role of a virtual router on this host, in the 'state' label; the metric's value is always 1");
 
     public static readonly Metric RouterPriority = new("ha.vrrp.priority", "Effective VRRP priority, including health check weights");
     public static readonly Metric RouterTransitions = new("ha.vrrp.transitions", "Number of times that a virtual router entered or left the active (VRRP master) role", IsCounter: true);
@@ -89,17 +89,17 @@ internal static class ClusterMetrics
         "ha.vrrp.advert_errors", "VRRP advertisements rejected, by reason", IsCounter: true);
 
     public static readonly Metric Alerts = new(
-        "ha.alerts", "Number of alerts that this node delivered or gave up on", IsCounter: true);
+        "ha.alerts", "Number of alerts from this node, by the 'result' label: told (delivered) or lost (delivery was given up)", IsCounter: true);
 
     public static readonly Metric AlertsWaiting = new(
         "ha.alerts.waiting", "Number of alerts waiting for delivery");
 
-    public static readonly Metric Build = new("ha.build.info", "Version of ha on this node, as a label (always 1)");
-    public static readonly Metric Memory = new("ha.process.memory", "Resident memory of the ha daemon", "By");
-    public static readonly Metric Processor = new("ha.process.cpu", "CPU time of the ha daemon", "s", IsCounter: true);
+    public static readonly Metric Build = new("ha.build.info", "Version of ha on this node, in the 'version' label; the metric's value is always 1");
+    public static readonly Metric Memory = new("ha.process.memory", "Resident memory of the ha daemon, in bytes", "By");
+    public static readonly Metric Processor = new("ha.process.cpu", "CPU time of the ha daemon, in seconds", "s", IsCounter: true);
 
     public static readonly Metric Pauses = new(
-        "ha.process.pause", "Total time that garbage collection paused the ha daemon", "s", IsCounter: true);
+        "ha.process.pause", "Total time that garbage collection paused the ha daemon, in seconds", "s", IsCounter: true);
 
     /// <summary>The gauges and counters that are sampled on each scrape.</summary>
     public static IReadOnlyList<Metric> All { get; } =
@@ -115,12 +115,12 @@ internal static class ClusterMetrics
     /// <summary>Histogram of operation durations by operation and result, recorded as each operation
     /// completes.</summary>
     public static readonly Metric OperationDuration = new(
-        "ha.operation.duration", "Duration of resource operations", "s");
+        "ha.operation.duration", "Duration of resource operations, in seconds", "s");
 
     /// <summary>Histogram of transition durations, from the first operation to the last.</summary>
     public static readonly Metric TransitionDuration = new(
-        "ha.transition.duration", "Duration of transitions", "s");
+        "ha.transition.duration", "Duration of transitions, in seconds", "s");
 
     /// <summary>Histogram of fencing durations.</summary>
-    public static readonly Metric FencingDuration = new("ha.fencing.duration", "Duration of fencing operations", "s");
+    public static readonly Metric FencingDuration = new("ha.fencing.duration", "Duration of fencing operations, in seconds", "s");
 }

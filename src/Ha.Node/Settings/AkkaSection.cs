@@ -86,7 +86,7 @@ internal static partial class AkkaSection
         var isRight = s_switches.Contains(usual, StringComparer.Ordinal) ? isSwitch
             : Number().IsMatch(usual) ? Number().IsMatch(text) || (isSwitch && name == "log-dead-letters")
             : !IsDuration(usual) || IsDuration(text);
-        return isRight ? null : $"'{text}'; write a value such as {usual}";
+        return isRight ? null : $"'{text}', which is not valid; write a value such as {usual}";
     }
 
     private static bool IsDuration(string text) => text == "infinite" || Duration().IsMatch(text);

@@ -236,26 +236,27 @@ internal static class NodeFile
         Kind.Name when text.Length is 0 or > 255
             || text.Any(letter => char.IsControl(letter) || letter is ' ' or '/') => "is not a valid node name; write it as in nodes.conf or corosync.conf",
         Kind.Path when !text.StartsWith('/') || text.Any(char.IsControl) =>
-            $"is '{text}'; write an absolute path, such as /var/lib/ha",
+            $"is '{text}', which is not valid; write an absolute path, such as /var/lib/ha",
         Kind.Device when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
-            $"is '{text}'; write none, or a path such as /dev/watchdog",
+            $"is '{text}', which is not valid; write a path such as /dev/watchdog, or the value 'none' to use no watchdog",
         Kind.File when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
-            $"is '{text}'; write none, or a path such as /etc/ha/page.pem",
-        Kind.Boolean when HoconUnits.Boolean(text) is null => $"is '{text}'; write true or false",
+            $"is '{text}', which is not valid; write the absolute path of a PEM file for the web UI's TLS, such as /etc/ha/page.pem, or the value 'none'",
+        Kind.Boolean when HoconUnits.Boolean(text) is null => $"is '{text}', which is not valid; write true or false",
         Kind.Count when !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            || count > MaxCount => $"is '{text}'; write a whole number up to {MaxCount}",
-        Kind.Engine when text is not ("auto" or "embedded" or "corosync") => $"is '{text}'; write auto, embedded or corosync",
-        Kind.LogLevel when text is not ("info" or "debug") => $"is '{text}'; write info or debug",
+            || count > MaxCount => $"is '{text}', which is not valid; write a whole number up to {MaxCount}",
+        Kind.Engine when text is not ("auto" or "embedded" or "corosync") =>
+            $"is '{text}', which is not a cluster communication layer; write auto, embedded or corosync (embedded is built into ha, and auto selects corosync if corosync.conf exists)",
+        Kind.LogLevel when text is not ("info" or "debug") => $"is '{text}', which is not valid; write info or debug",
         Kind.Duration when HoconUnits.TryDuration(text, null, out var span).Length > 0 || span <= TimeSpan.Zero =>
-            $"is '{text}'; write a duration with its unit, such as 90s or 2m",
+            $"is '{text}', which is not valid; write a duration with its unit, such as 90s or 2m",
         Kind.Interval when HoconUnits.TryDuration(text, null, out var span).Length > 0
             || span < TimeSpan.FromSeconds(1) =>
-            $"is '{text}'; write a duration of 1s or more, with its unit",
+            $"is '{text}', which is not valid; write a duration of 1s or more, with its unit",
         Kind.Listener when text != "none" && !(IPEndPoint.TryParse(text, out var place) && place.Port > 0) =>
-            $"is '{text}'; write none, or an address of this host with a port, such as 127.0.0.1:9664",
+            $"is '{text}', which is not valid; write an address of this host with a port, such as 127.0.0.1:9664, or the value 'none' to open no port",
         Kind.Collector when text != "none" && !(Uri.TryCreate(text, UriKind.Absolute, out var place)
             && place.Scheme is "http" or "https" && place.UserInfo.Length == 0) =>
-            $"is '{text}'; write none, or a full URL, such as http://127.0.0.1:4318/v1/metrics",
+            $"is '{text}', which is not valid; write a full URL, such as http://127.0.0.1:4318/v1/metrics, or the value 'none' to push no metrics",
         Kind.Database when text != "none" && HistoryServer.Validate(text) is { } wrong => wrong,
         // Do not echo the value, which may be the password itself.
         Kind.Secret when text != "none" && !SecretChecks.IsReference(text) =>

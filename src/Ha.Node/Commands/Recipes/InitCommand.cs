@@ -28,8 +28,17 @@ internal sealed class InitCommand
     };
 
     private readonly Option<string?> _address = new("--address") { Description = "Use this virtual IP, such as 10.0.0.100 or 10.0.0.100/24", HelpName = "IP" };
-    private readonly Option<string?> _unit = new("--unit") { Description = "Run this systemd unit, such as nginx (only for the recipes service, haproxy, container, drbd and shared-disk)" };
-    private readonly Option<string[]> _parameters = new("--param") { Description = "Set a parameter of the recipe's database, virtual machine or storage, such as fstype=xfs (repeatable)", HelpName = "NAME=VALUE" };
+    private readonly Option<string?> _unit = new("--unit")
+    {
+        Description = "Add this systemd unit, such as nginx, to the generated configuration as a resource (only for 'ha init service', 'haproxy', 'container', 'drbd' and 'shared-disk')",
+    };
+
+    private readonly Option<string[]> _parameters = new("--param")
+    {
+        Description = "Set a parameter of the generated database, virtual machine or storage resource, such as fstype=xfs (repeatable)",
+        HelpName = "NAME=VALUE",
+    };
+
     private readonly Option<string?> _fence = new("--fence")
     {
         Description = $"Use this fence agent, or 'watchdog' for watchdog fencing, or 'none' to disable fencing in a test cluster (default: {RecipeFencing.DefaultAgent})",
@@ -154,7 +163,8 @@ internal sealed class InitCommand
             { Nodes.Count: 0 } => "The ha daemon does not know of any nodes that can run resources yet. Run 'ha status' to see why.",
             _ when texts.FirstOrDefault(text => RecipeParameter.Parse(text) is null) is { } text =>
                 $"'{UserText.Printable(text)}' is not in the form NAME=VALUE, which --param and --fence-param require.",
-            _ when request.Parameters.Any(one => one.Node is not null) => "--param cannot be limited to one node. Use the form NAME=VALUE.",
+            _ when request.Parameters.FirstOrDefault(one => one.Node is not null) is { } limited =>
+                $"--param applies to all nodes, so it does not take the node prefix '{UserText.Printable(limited.Node!)}:'. Use the form NAME=VALUE.",
             _ when request.FenceParameters.FirstOrDefault(one => one.Node is { } node && !request.Nodes.Contains(node))
                 is { } stray =>
                 $"--fence-param names the unknown node '{UserText.Printable(stray.Node!)}'. The nodes are {string.Join(", ", request.Nodes)}.",
@@ -163,13 +173,13 @@ internal sealed class InitCommand
             { Address: not null, Recipe.Name: "vm" } => "'ha init vm' does not take --address, because the guest keeps its own address when it moves.",
             { Unit: not null, Recipe: { HasUnit: false, Name: not ("drbd" or "shared-disk") } } =>
                 $"'ha init {request.Recipe.Name}' does not take --unit, because the cluster starts this resource without a systemd unit.",
-            { Parameters.Count: > 0, Recipe.HasUnit: true } => $"'ha init {request.Recipe.Name}' does not take --param, because this recipe runs a systemd unit, which has no parameters.",
+            { Parameters.Count: > 0, Recipe.HasUnit: true } => $"'ha init {request.Recipe.Name}' does not take --param, because its resource is a systemd unit, which has no parameters.",
             { Unit: { } unit } when unit.Length == 0 || !unit.All(one => char.IsAsciiLetterOrDigit(one) || "@_.-\\".Contains(one)) =>
                 $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
             { Fence: "watchdog" } when request.Nodes.Count + request.Witnesses < 3 =>
                 "Watchdog fencing needs at least three nodes. Add a witness (a node that only votes) with 'ha node add --witness', or choose a fence agent from 'ha agent list fence_'.",
             { Fence: SbdReport.Agent } when request.FenceParameters.Any(one => one is { Node: not null, Name: not "plug" }) =>
-                "All nodes use the same SBD disks. Only plug, the name of a node's slot, can be set for one node with --fence-param NODE:NAME=VALUE.",
+                "With SBD, all nodes use the same disks, so --fence-param accepts a NODE: prefix only for the parameter 'plug' (the name of the node's SBD slot). Remove the prefix from the other parameters.",
             { Fence: "none" or "watchdog", FenceParameters.Count: > 0 } => $"--fence {request.Fence} does not take --fence-param, because it uses no fence agent.",
             { Fence: { } agent and not ("none" or "watchdog") } when !agent.StartsWith("fence_", StringComparison.Ordinal) || NameChecks.Problem(agent) is not null =>
                 $"--fence '{UserText.Printable(agent)}' is not a fence agent. Use a name from 'ha agent list fence_', 'watchdog' or 'none'.",
@@ -198,7 +208,8 @@ internal sealed class InitCommand
             + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources with those in the file."));
         if (request.Recipe.IsStorage)
         {
-            draft.Steps.Add("Run 'ha check' on every node. It reports storage that the host would activate at boot. Only the cluster may activate this storage.");
+            draft.Steps.Add("Run 'ha check' on every node. It reports whether the host would mount or activate the cluster's storage at boot. "
+                + "Disable whatever it reports, because only the cluster may activate that storage.");
         }
 
         if (request.Fence is not ("none" or "watchdog"))

@@ -26,16 +26,17 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
             "postgresql", "PostgreSQL with synchronous standbys, and a virtual IP on the primary", "ADDRESS --user USER",
             [
                 "On every node, install PostgreSQL and run 'systemctl disable --now postgresql', so that only the cluster starts it.",
-                "On the node that is to be the first primary, create the role 'replicator' with the replication password (the one that you give to 'ha secret set'). "
+                "Choose the node whose PostgreSQL data the cluster starts with (the first primary). On that node, create the role 'replicator' with the replication password (the one that you give to 'ha secret set'). "
                     + $"Grant the role EXECUTE on the functions listed in {Manual}/postgresql.md.",
                 "On every node, set listen_addresses = '*' in postgresql.conf, and allow 'replicator' from all nodes in pg_hba.conf, for the databases 'all' and 'replication'.",
-                "On every node except the first primary, move everything out of the data directory. The cluster fills it with a copy of the primary's data.",
+                "On every node except the one that you chose as the first primary, move everything out of PostgreSQL's data directory (pgdata in the generated file). "
+                    + "The cluster fills that directory with a copy of the primary's data.",
             ]),
         new(
             "mariadb", "MariaDB with semi-synchronous replicas, and a virtual IP on the primary", "ADDRESS --kind mariadb --user USER",
             [
                 "On every node, install mariadb-server and mariadb-backup, and run 'systemctl disable --now mariadb.socket mariadb', so that only the cluster starts it.",
-                "On every node, set 'bind-address = *' in the server's configuration.",
+                "On every node, set 'bind-address = *' in MariaDB's configuration (/etc/mysql/mariadb.conf.d/50-server.cnf on Debian).",
             ]),
         new(
             "redis", "Redis with replicas, and a virtual IP on the primary", "ADDRESS --kind redis",
@@ -48,10 +49,10 @@ internal sealed record Recipe(string Name, string Summary, string Test, string[]
             "container", "A virtual IP and a Podman container that run together on one node", "ADDRESS --kind tcp --port PORT",
             [
                 $"On every node, install Podman 4.4 or later, and describe the container in /etc/containers/systemd/UNIT.container, without an [Install] section. {Manual}/containers-and-vms.md has an example.",
-                "On every node, run 'systemctl daemon-reload', and pull the image, so that a failover does not wait for a download.",
+                "On every node, run 'systemctl daemon-reload', and download the container's image with 'podman pull', so that a failover does not wait for the download.",
             ]),
         new(
-            "vm", "A libvirt guest that moves by live migration", "GUEST-ADDRESS --kind tcp --port PORT",
+            "vm", "A libvirt virtual machine that the cluster runs and moves by live migration", "GUEST-ADDRESS --kind tcp --port PORT",
             [
                 "On every node, install libvirt, QEMU, resource-agents and libxml2-utils, and run 'systemctl disable libvirt-guests', so that only the cluster starts and stops the guest.",
                 "Put the guest's disks on storage that all nodes share, and copy its XML file to every node. Run 'virsh autostart --disable GUEST' where the guest is defined.",

@@ -188,8 +188,8 @@ internal static class RecipeFile
             _ => [("replication_password", "secret://replicator", "Refers to the password that you store with 'ha secret set replicator'.")],
         };
         values.Add(request.Nodes.Count > 2
-            ? ("when_alone", "wait", $"While no replica is connected, {(request.Recipe.Name == "redis" ? "the primary refuses writes" : "commits on the primary wait for one")}.")
-            : ("when_alone", "go-on", "The primary keeps accepting writes while no replica is connected. Those writes exist on one node only."));
+            ? ("when_alone", "wait", $"With this setting, the primary {(request.Recipe.Name == "redis" ? "refuses writes" : "blocks commits")} whenever no replica is connected.")
+            : ("when_alone", "go-on", "With this setting, the primary accepts writes even when no replica is connected. Those writes exist on one node only."));
         return Parameters(values, "the data directory", request, draft);
     }
 

@@ -15,7 +15,7 @@ const acts = [
   { verb: 'start', of: 'resource', text: 'Start a resource' },
   { verb: 'cleanup', of: 'resource', text: 'Clear failures and probe again' },
   { verb: 'node drain', of: 'node', text: 'Drain a node (standby)' },
-  { verb: 'node undrain', of: 'node', text: 'Undrain a node' },
+  { verb: 'node undrain', of: 'node', text: 'Undrain a node (end standby)' },
   { verb: 'node maintenance', of: 'node', text: 'Put a node into maintenance mode' },
   { verb: 'node maintenance', of: 'node', flag: '--off', text: 'Take a node out of maintenance mode' },
   { verb: 'node fence', of: 'node', text: 'Fence a node' },
