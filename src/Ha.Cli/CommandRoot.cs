@@ -34,7 +34,7 @@ internal sealed class CommandRoot : RootCommand
     };
 
     private static readonly Option<string> s_timeout = Cli.Arguments.DurationOption(
-        "--timeout", "Wait this long for the ha daemon to respond (default: 10s, or 25s for changes)");
+        "--timeout", "Wait this long for the ha daemon to respond (default: 10s, or 25s for commands that change the cluster)");
 
     private static readonly Option<string> s_socket = new("--socket")
     {

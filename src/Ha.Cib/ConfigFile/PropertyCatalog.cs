@@ -172,7 +172,7 @@ public static class PropertyCatalog
         new("failure-timeout", ValueKind.Duration, "0", "Time after the last failure at which the fail count is reset; 0 for never"),
         new("flapping-window", ValueKind.Duration, "30s",
             "A resource that fails again within this time after a restart is flapping, and further restarts on that node are delayed by up to a minute. "
-            + "At the third failure in a row, it moves to another node, unless migration-threshold is set; 0 disables this"),
+            + "After three failures in such quick succession, the resource moves to another node, unless migration-threshold is set. With flapping-window = 0, a failed monitor never counts as flapping"),
         new("multiple-active", ValueKind.Word, "stop_start",
             "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected)",
             ["stop_start", "block", "stop_only", "stop_unexpected"]),

@@ -20,7 +20,7 @@ public static class SchemaCatalog
         new("", "The top-level sections of the file. Any other top-level key, such as a variable for ${...} substitutions, must start with an underscore (_)",
     [
         Object("cluster", "Name and options of the cluster"),
-        Object("nodes", "Attributes of the cluster's nodes, by name; optional"),
+        Object("nodes", "Attributes of the cluster's nodes, listed under each node's name; optional"),
         Object("quorum", "If the cluster uses corosync, copy the quorum settings of corosync.conf here for 'ha check' and the failure simulation 'ha rehearse'. This section does not configure corosync"),
         Object("totem", "If the cluster uses corosync, copy the totem settings of corosync.conf here for the failure simulation 'ha rehearse'. This section does not configure corosync"),
         Object("rsc-defaults", "Default meta attributes for all resources"),
@@ -55,7 +55,8 @@ public static class SchemaCatalog
     [
         Text("id", "The node's numeric ID (default: its ID in the member list /etc/ha/nodes.conf, or in corosync.conf if you use corosync)"),
         List("addresses", "The node's addresses for cluster communication, one for each network (default: those in the member list /etc/ha/nodes.conf)"),
-        new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. To change them in a running cluster, run 'ha node add NAME --votes N'"),
+        new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. Editing this key does not change the votes of an existing node. "
+            + "To do that, run 'ha node add NAME --votes N', which updates a node that already exists"),
         new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node added with 'ha node add --witness' is already a witness"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
         Object("attributes-sets", "Named sets of node attributes. Each set applies only while its rule matches"),
@@ -113,9 +114,10 @@ public static class SchemaCatalog
     public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID",
         "A named set of settings that apply only while a rule matches. PLACE-sets is a placeholder for any key that ends in -sets, such as params-sets, meta-sets or properties-sets",
     [
-        Object("rule", "The rule that must match for this set of settings to apply (default: the set always applies)"),
-        new("score", ValueKind.Score, "0", "The priority of this set of settings. If several sets define the same setting, the value from the set with the highest score is used"),
-        Object("values", "The settings that apply while the set's rule matches, as NAME = VALUE"),
+        Object("rule", "The rule that must match for this attribute set (an entry of params-sets, meta-sets or another -sets key) to apply (default: the set always applies)"),
+        new("score", ValueKind.Score, "0", "The priority of this attribute set (an entry of params-sets, meta-sets or another -sets key). "
+            + "If several sets define the same setting, the value from the set with the highest score is used"),
+        Object("values", "The settings that apply while the set's rule matches, as NAME = VALUE: agent parameters in params-sets, meta attributes in meta-sets, and so on"),
     ]);
 
     /// <summary>The schema of an alert.</summary>
@@ -159,5 +161,6 @@ public static class SchemaCatalog
     private static PropertyDefinition Object(string name, string meaning) => new(name, ValueKind.Object, "", meaning);
 
     private static PropertyDefinition[] BlocksOf(string name, string meaning) =>
-        [Object(name, meaning), Object($"{name}-sets", $"Conditional '{name}' settings, written as ID {{ rule {{ ... }}, values {{ ... }} }}. Each such set applies only while its rule matches")];
+        [Object(name, meaning), Object($"{name}-sets", $"Conditional '{name}' settings, in named sets: SET-NAME {{ rule {{ ... }}, values {{ ... }} }}, where you choose SET-NAME. "
+            + "Each set applies only while its rule matches")];
 }

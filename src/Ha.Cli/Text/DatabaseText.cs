@@ -21,6 +21,6 @@ internal static class DatabaseText
         server.Marks is { } marks ? $"marked {string.Join(", ", marks)}" : "",
         server.Request is { } request ? $"{request} requested" : "",
         server.RestartPending.Length > 0 ? $"restart pending ({server.RestartPending})" : "",
-        server.Kept.Count > 0 ? $"old data from before a rebuild is kept in {string.Join(", ", server.Kept)}" : "",
+        server.Kept.Count > 0 ? $"old data from before this server was rebuilt from the primary is kept in {string.Join(", ", server.Kept)}" : "",
     }.Where(note => note.Length > 0)));
 }

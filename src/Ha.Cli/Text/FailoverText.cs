@@ -51,16 +51,16 @@ internal static class FailoverText
         Line($"lost       {reply.Lost}{(reply.Lost > 0 ? " (acknowledged rows that are missing)" : "")}");
         Line($"duplicates {reply.Duplicates} (rows that exist more than once)");
         Line($"unexpected {reply.Foreign} (rows that no test client wrote)");
-        Line($"split brain: {reply.LateTimelines} writes acknowledged by an old primary after a failover");
+        Line($"split brain: {(reply.LateTimelines == 0 ? "none detected" : "DETECTED")}, {reply.LateTimelines} writes acknowledged by an old primary after a failover");
         Line($"reads      {reply.Reads}, of which {reply.BackwardReads} missed rows that an earlier read had returned");
         if (reply.EarlyReads > 0)
         {
-            Line($"           {reply.EarlyReads} reads missed rows that were briefly visible and then lost in a failover. The database had never acknowledged the writes of these rows.");
-            Line($"           This is not an error. It is expected with Redis, or if PostgreSQL's postmaster is killed.");
+            Line($"           {reply.EarlyReads} reads on a new primary did not find rows that an earlier read had seen on the old primary. The database had never acknowledged the writes of these rows.");
+            Line($"           Losing unacknowledged rows is not an error. It is expected with Redis, or if PostgreSQL's postmaster is killed.");
         }
 
         Line($"longest write outage: {reply.LongestGapMs:0} ms for the worst-affected client (starting {reply.GapBeganMs / 1000:0.000} s into the test), {reply.LongestSilenceMs:0} ms during which no client could write");
-        Line($"timelines  {string.Join(" → ", reply.Timelines)} (a new number means a new primary)");
+        Line($"timelines  {string.Join(" → ", reply.Timelines)} (oldest first; a timeline is a period with one primary, so each arrow is a change of primary)");
         foreach (var error in reply.Errors.Take(MaxNamed))
         {
             Line($"  {error.Count,6} × {error.Text}");

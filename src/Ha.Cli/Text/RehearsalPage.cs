@@ -57,6 +57,7 @@ internal static class RehearsalPage
 
         AppendAdvice(html, report.Advice);
         html.AppendLine("<h2>Outage by fault</h2>").Append(RehearsalCharts.Bars(report.ByFault));
+        html.AppendLine($"<p class=\"lead\">The simulated faults are: {Encode(RehearsalText.FaultLegend)}.</p>");
         Reasons(html, report.ByFault);
         html.AppendLine("<h2>Outage by resource</h2>");
         Table(html, report.ByResource);
@@ -154,7 +155,7 @@ internal static class RehearsalPage
             ? $"Down for {RehearsalText.FormatDuration(worst.Worst)}."
             : $"<span class=\"bad\">No recovery: {Encode(string.Join("; ", worst.Why))}.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
-            $"<p class=\"lead\">Seed {worst.Schedule.Seed}: {Encode(worst.Schedule.Describe())}. {end}</p>"));
+            $"<p class=\"lead\">Simulated scenario for random seed {worst.Schedule.Seed}: {Encode(worst.Schedule.Describe())}. {end}</p>"));
         html.Append(RehearsalCharts.Timeline(report.Subject, run.Spans, run.FaultAt));
         html.AppendLine($"<details><summary>Event timeline</summary><pre>{Encode(run.RenderTimeline(120))}</pre></details>");
     }

@@ -9,6 +9,11 @@ namespace Ha.Cli.Text;
 /// <summary>Formats a failure simulation report as text for the terminal.</summary>
 internal static class RehearsalText
 {
+    /// <summary>The names of the simulated faults, each with its meaning.</summary>
+    public const string FaultLegend = "lose-node (a node and its BMC lose power), lose-two (two nodes lose power), split (network partition), "
+        + "slow-fencing (a node crashes and fencing is slow), fencing-device-dead (a node crashes while its fence device is down), agent-hangs (a resource operation hangs), "
+        + "resource-dies (a resource crashes), rolling-restart (each node reboots in turn), node-crashes (a node crashes, but its BMC works), program-dies (the ha daemon crashes)";
+
     /// <summary>Formats the whole report.</summary>
     /// <param name="path">The configuration file.</param>
     /// <param name="report">The report.</param>
@@ -44,7 +49,7 @@ internal static class RehearsalText
     public static string Render(RehearsalRunReply reply, RehearsalOutcome outcome)
     {
         var text = new StringBuilder();
-        text.AppendLine(CultureInfo.InvariantCulture, $"seed {reply.Seed}: {reply.Fault}").AppendLine();
+        text.AppendLine(CultureInfo.InvariantCulture, $"Simulated scenario for random seed {reply.Seed}: {reply.Fault}").AppendLine();
         text.Append(reply.Story).AppendLine();
         foreach (var outage in outcome.Outages)
         {
@@ -103,7 +108,7 @@ internal static class RehearsalText
         {
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"  {pair.First} fails, then {pair.Second}: "
-                + $"{(pair.Down.IsEmpty ? $"all resources recover within {FormatDuration(pair.Worst)}" : $"{string.Join(", ", pair.Down)} did not recover; {pair.Why}")}  (--seed {pair.Seed})");
+                + $"{(pair.Down.IsEmpty ? $"all resources recover within {FormatDuration(pair.Worst)}" : $"{string.Join(", ", pair.Down)} did not recover; {pair.Why}")}  (replay with --seed {pair.Seed})");
         }
     }
 

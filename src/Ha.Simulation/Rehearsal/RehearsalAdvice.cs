@@ -67,7 +67,7 @@ public static class RehearsalAdvice
             {
                 yield return new Advice(
                     "fencing-on-target", host, $"The fence device {own[0].Id} connects to {host}'s own address (not to a BMC or PDU), so the device is unreachable when {host} fails",
-                    "Use a fence device that does not run on the node itself");
+                    $"Fence {host} through something that stays reachable when {host} fails, such as its BMC (IPMI), a switched PDU or its hypervisor");
             }
             else if (attempts[0].FirstOrDefault(device => attempts.All(attempt =>
                 attempt.Contains(device))) is { } single)

@@ -125,7 +125,7 @@ public sealed record RehearsalSchedule(
             + (Length > TimeSpan.Zero ? $" for {Length.TotalSeconds:0} s" : "")
             + (Action == "monitor" ? "" : " after the resource has failed"),
         RehearsalFault.ResourceDies => $"{Resource} crashes",
-        RehearsalFault.RollingRestart => "each node in turn is drained, rebooted and undrained",
+        RehearsalFault.RollingRestart => "each node in turn is put in standby, rebooted and taken out of standby",
         RehearsalFault.NodeCrashes => $"{Nodes[0]} crashes",
         _ => $"the ha daemon on {Nodes[0]} crashes and restarts",
     };

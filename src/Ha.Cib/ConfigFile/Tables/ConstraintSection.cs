@@ -91,7 +91,7 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
                 if (!known.Contains(name) && ++unknown <= Diagnostic.Limit)
                 {
                     diagnostics.Warning("HA4061", at,
-                        $"constraint '{constraint.Id}': there is no resource '{name}', so the constraint or that part of it has no effect",
+                        $"constraint '{constraint.Id}': there is no resource '{name}', so the constraint has no effect (if '{name}' is in a resource set, only that member is skipped)",
                         Suggestion.For(name, known));
                 }
             }

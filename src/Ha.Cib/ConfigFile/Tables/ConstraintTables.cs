@@ -75,7 +75,7 @@ internal static class ConstraintTables
         new ElementTable<ColocationConstraint>("constraints.colocation.ID", "Places a resource on the same node as another resource, or away from it")
             .Key("rsc", new TargetForm("set rsc to the dependent resource"), "The dependent resource, which is placed relative to with-rsc",
                 one => one.Resource, (one, name) => one with { Resource = name })
-            .Key("with-rsc", new TargetForm("set with-rsc to the resource that the dependent resource (rsc) is colocated with"), "The resource that rsc is colocated with. The cluster chooses this resource's node first",
+            .Key("with-rsc", new TargetForm("set with-rsc to the resource that the dependent resource (rsc) is colocated with"), "The resource that rsc is colocated with. The cluster places with-rsc first, and then rsc",
                 one => one.WithResource, (one, name) => one with { WithResource = name })
             .Key("rsc-role", s_role, "The role of rsc to which the constraint applies",
                 one => one.ResourceRole, (one, role) => one with { ResourceRole = role }, "Started")

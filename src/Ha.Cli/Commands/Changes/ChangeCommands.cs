@@ -98,7 +98,8 @@ internal static class ChangeCommands
                 return;
             }
 
-            call.Note($"Probing {change.ResourceId} again on {change.Node}, because an earlier probe on that node reported that its resource agent, or software that the agent needs, is not installed.");
+            call.Note($"Probing {change.ResourceId} again on {change.Node}, in case missing software has been installed since the last probe. "
+                + "That probe reported that the resource agent, or software that it needs, is not installed.");
         }
     }
 

@@ -157,7 +157,7 @@ internal static class ChangeRun
                     + $"Nothing was changed. Use --dry-run to see the effects. To proceed, add --allow {string.Join(' ', disturbed)}, or --yes.");
             case GuardVerdict.Unreachable unreachable:
                 return call.Fail(
-                    ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Add --yes to submit the change anyway.");
+                    ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Nothing was changed. To proceed anyway, repeat your original command with --yes.");
             default:
                 return null;
         }

@@ -90,6 +90,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
                 && after.Digest != UnfencingReport.Of(cib, node.Name).Digest)
             .Select(node => node.Name).ToList();
         return nodes.Count == 0 ? []
-            : [$"The unfencing settings change, so all resources on {string.Join(", ", nodes)} will be stopped and started again, except on nodes whose reservation key is already on every fencing disk."];
+            : [$"The unfencing settings change, because a fence device that controls storage or network access (such as fence_scsi) is new or changed. All resources on {string.Join(", ", nodes)} may therefore "
+                + "be stopped and started again. A node avoids this restart if its SCSI reservation key is already registered on all disks of those devices, which this preview cannot check."];
     }
 }

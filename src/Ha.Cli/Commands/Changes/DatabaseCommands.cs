@@ -81,7 +81,8 @@ internal static class DatabaseCommands
             var isPurge = request == DatabaseNames.PurgeRequest;
             if (isPurge && database.Published(node, DatabaseNames.Request) == DatabaseNames.RecloneRequest)
             {
-                call.Note($"This purges only data from earlier rebuilds. A pending 'ha db reclone' will keep a copy of the current data on {node}. To delete that copy, run 'ha db purge' again after the rebuild.");
+                call.Note($"A rebuild of the replica on {node} ('ha db reclone') is still pending, and will keep a copy of the replica's current data. "
+                    + "This command deletes only the old copies that earlier rebuilds kept. To delete the new copy too, run 'ha db purge' again after the rebuild.");
             }
 
             // A replica whose server does not start is banned from its node. The agent can re-clone it only after a

@@ -27,7 +27,7 @@ internal static class DisruptionPrompt
         {
             if (TimeProvider.System.GetElapsedTime(began).TotalSeconds >= PolicyEngine.DaemonGraceSeconds)
             {
-                return $"This command would get {node} fenced, because ha is not running there. Run 'systemctl start ha' on that host first, or add --yes to proceed anyway.";
+                return $"This command would get {node} fenced, because ha is not running there. Run 'systemctl start ha' on that host first, or repeat your original command with --yes to proceed anyway.";
             }
 
             await Task.Delay(s_pollInterval, TimeProvider.System, cancel);
@@ -49,7 +49,7 @@ internal static class DisruptionPrompt
         var warning = string.Concat(PreviewView.FencedOnResume(cib, change, now)
             .Select(node => $"{node} will be fenced, because {PreviewView.WhyFenced(cib, node)}. "));
         warning += PreviewView.StoppedByDrain(cib, change, now) is [_, ..] stopped
-            ? $"No other node can run {string.Join(", ", stopped)}, so draining the node causes an outage. " : "";
+            ? $"No other node can run {string.Join(", ", stopped)}, so draining the node (putting it in standby) causes an outage. " : "";
         warning += PreviewView.QuorumLoss(cib, change) is { } loss ? $"{loss} " : "";
         return warning + (change is not CibChange.SetAttribute { Name: "standby", Value: not null } drain ? ""
             : string.Concat(DatabaseView.BlockedWithout(cib, drain.Node).Select(database =>

@@ -11,10 +11,10 @@ internal static class NodeCommands
 {
     public static void AddTo(RootCommand root, params Command[] membership)
     {
-        var command = new Command("node", "Drain, fence, add and remove nodes")
+        var command = new Command("node", "Drain (put in standby), fence, add and remove nodes")
         {
             Attribute("drain", "Move all resources off a node (standby)", "standby", "on"),
-            Attribute("undrain", "Allow a drained node to run resources again", "standby", null),
+            Attribute("undrain", "Take a node out of standby, so that it can run resources again", "standby", null),
             Maintenance(),
             PatchCommand.Make(),
             Fence(),

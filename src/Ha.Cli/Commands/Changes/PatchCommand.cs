@@ -31,10 +31,10 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     public static Command Make()
     {
-        var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained. Put -- before it", Arity = ArgumentArity.ZeroOrMore };
-        var reboot = new Option<bool>("--reboot") { Description = "Reboot the host while it is drained, after the given command (if any) has succeeded" };
+        var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained (in standby). Put -- before it", Arity = ArgumentArity.ZeroOrMore };
+        var reboot = new Option<bool>("--reboot") { Description = "Reboot the host while it is drained (in standby), after the given command (if any) has succeeded" };
         var unlock = new Option<bool>("--unlock") { Description = "Release the cluster-wide lock that a failed or interrupted 'ha node patch' left behind, so that other nodes can be patched" };
-        var within = Arguments.DurationOption("--within", "Time limit from the start of the drain until the cluster is healthy again. If the limit is exceeded, 'ha node patch' counts as failed (default: 1h)");
+        var within = Arguments.DurationOption("--within", "Time limit from putting the node in standby until the cluster is healthy again. If the limit is exceeded, 'ha node patch' counts as failed (default: 1h)");
         var dryRun = Arguments.DryRun();
         var command = new Command("patch", "Drain this node (standby), run a command such as a package upgrade, and undrain the node. Only one node at a time can run 'ha node patch'")
         {
@@ -64,7 +64,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var obstacle = Held is { } held ? $"an earlier 'ha node patch' is still running or has failed on {held.Node}" : WhyNotReady(reboots);
         return Done(
             (obstacle is null ? "" : $"'ha node patch' cannot begin now, because {obstacle}. ")
-                + $"{(obstacle is null ? "Would" : "Once that is resolved, it would")} drain {Self}, run the given command{(reboots ? ", reboot" : "")} and undrain {Self}. Nothing was changed.",
+                + $"{(obstacle is null ? "Would" : "Once that is resolved, 'ha node patch' would")} drain {Self} (standby), "
+                + $"run the given command{(reboots ? ", reboot" : "")} and take {Self} out of standby. Nothing was changed.",
             isChanged: false);
     }
 
@@ -195,7 +196,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
         if (!IsRunningHere || _status.Transition != "settled")
         {
-            return "the drain did not finish, so resources may still be running on the node";
+            return "the drain (the move of all resources to other nodes) did not finish, so resources may still be running on the node";
         }
 
         if (_status.State != "DOWN" && _status.Nodes.Any(node => node.Name == Self && node.Tasks == 0))
@@ -204,7 +205,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         }
 
         await Commit(() => PatchRules.Drain(Self, isOn: false));
-        return "some of the node's resources cannot run on another node, so the drain was undone and nothing was patched";
+        return "some of the node's resources cannot run on another node, so nothing was patched and the node was taken out of standby again";
     }
 
     private async Task<string?> Execute(string[] program)
@@ -231,7 +232,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         {
             if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "ha node patch")))
             {
-                return $"the given command has run, but the cluster did not accept the request to re-probe {resource.Id} afterward";
+                return $"the given command has run, but the cluster did not accept the request to re-probe the resource {resource.Id}, which checks whether that command started or stopped the resource";
             }
         }
 
@@ -255,8 +256,15 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the command given to 'ha node patch' on {Self}") : null)
-            ? null : "only the last step, the reboot or undrain, was not done. The time limit (--within) was exceeded, someone ran 'ha node patch --unlock', or the cluster did not accept the request";
+            ? null : $"only the last step, {(reboots ? "the reboot" : "taking the node out of standby")}, was not done, because {WhyNotHandedOver()}";
     }
+
+    private string WhyNotHandedOver() => Held switch
+    {
+        { Phase: PatchPhase.Failed } held when held.Node == Self => "the time limit (--within) was exceeded",
+        { } held when held.Node == Self => "the cluster did not confirm the request to begin that step",
+        _ => "someone released this node's patch lock with 'ha node patch --unlock'",
+    };
 
     private async Task<int> WaitForRelease()
     {

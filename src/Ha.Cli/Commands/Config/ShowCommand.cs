@@ -44,12 +44,13 @@ internal static class ShowCommand
         var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
         if (cib.SourceText.Length == 0)
         {
-            call.Note("The configuration is shown without its original comments and layout, because the cluster has no copy of the applied file, or your user lacks the admin role. Only admins see secrets.");
+            call.Note("The configuration is shown without its original comments and layout, because the cluster has no copy of the file that was given to 'ha apply', or your user lacks the admin role. "
+                + "If you are not an admin, any secrets in this output are hidden.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {
-            call.Note("Warning: The output is only the applied file, not the whole configuration. Other settings were made in conf.d, included files or environment variables, or with cibadmin. "
-                + "Run 'ha config export --as conf' to see all settings.");
+            call.Note("Warning: The output is not the whole configuration, but only the text of the main file that was given to 'ha apply'. "
+                + "Other settings came from the conf.d directory next to that file, from included files or environment variables, or from cibadmin. Run 'ha config export --as conf' to see all settings.");
         }
 
         if (output is not null)
@@ -63,7 +64,7 @@ internal static class ShowCommand
             var dropIns = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(output))!, "conf.d");
             if (Directory.Exists(dropIns) && Directory.EnumerateFiles(dropIns, "*.conf", new EnumerationOptions()).Any())
             {
-                call.Note($"Warning: This command does not update the files in {dropIns}, which 'ha apply' reads together with {output}. Run 'ha diff' to check that those files agree with the cluster.");
+                call.Note($"Warning: --out wrote only {output}. 'ha apply' also reads the files in {dropIns}, which may be out of date. Run 'ha diff' to check that those files agree with the cluster.");
             }
             else
             {

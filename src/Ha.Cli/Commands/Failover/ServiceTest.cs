@@ -44,7 +44,9 @@ internal sealed record ServiceTest(ServiceProbe Probe, TimeSpan Length, TimeSpan
         call.Print(reply, AvailabilityJson.Default.AvailabilityReply, ServiceTally.Text);
         if (fault is not null && reply.RunExitCode is null)
         {
-            return call.Fail(ExitCode.Failed, "No failover was tested, because the test ended before the --run command had finished. The test was interrupted, or was shorter than the --run-after delay.");
+            return call.Fail(ExitCode.Failed, cancel.IsCancellationRequested
+                ? "No failover was tested, because the test was interrupted before the command given with --run had finished."
+                : "No failover was tested, because the test ended before the command given with --run was due to start. Lengthen the test (--for), or start that command earlier (--run-after).");
         }
 
         return reply.Good && reply.RunExitCode is null or 0 ? ExitCode.Ok : ExitCode.Failed;

@@ -40,8 +40,8 @@ internal sealed class TestCommand(CommandRoot root)
     private readonly Option<string> _attempt = Arguments.DurationOption("--attempt", "Count a request as failed after this long (default: 1s)");
     private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait at most this long for the service to recover (default: 60s)");
     private readonly Option<string> _run = new("--run") { Description = "Run this shell command during the test to cause the failover", HelpName = "COMMAND" };
-    private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Start the --run command after this long (default: a third of --for)");
-    private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test this long after the --run command exits, if that is sooner than --for");
+    private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Start the command given with --run this long after the test begins (default: a third of the test's duration, which --for sets)");
+    private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test early, this long after the command given with --run exits. This never extends the test's duration, which --for sets");
     private readonly Option<bool> _keep = new("--keep") { Description = "Keep the table that the test writes to (ha_test_failover), instead of dropping it at the end" };
 
     // This is a property, not a field, so that the agents are loaded only when this command runs and not on every start

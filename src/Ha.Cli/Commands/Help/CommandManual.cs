@@ -28,7 +28,7 @@ internal static class CommandManual
         ("10", "The configuration file differs from the cluster's active configuration ('ha diff', or 'ha apply --dry-run --exit-code')"),
         ("20", "All enabled resources run, but the cluster has a problem such as an offline node ('ha status --exit-code'), or the failure simulation found a risk in the configuration ('ha rehearse --exit-code')"),
         ("21", "A resource that should be running is down ('ha status --exit-code')"),
-        ("22", "The change was accepted, but a resource did not reach the requested state"),
+        ("22", "The cluster accepted a command such as 'ha start' or 'ha move', but a resource did not reach the requested state"),
         ("64", "The command line is invalid"),
         ("65", "An input file is unreadable or invalid"),
         ("69", "The ha daemon, or the service that 'ha test failover' tests, is not reachable"),
@@ -40,9 +40,9 @@ internal static class CommandManual
         ("106", "This node has no quorum"),
         ("107", "The command was refused, because it is unsafe or was not confirmed"),
         ("108", "The object to be created already exists in the CIB (only from the Pacemaker-compatible cibadmin)"),
-        ("113", "The scheduler predicts that the requested state cannot be reached, so the change was not submitted"),
+        ("113", "The scheduler predicts that the state that the command requests cannot be reached, so nothing was changed"),
         ("114", "The cluster has quorum, but no coordinator (DC) yet. Try again shortly"),
-        ("124", "The command timed out while waiting for the cluster. The change may still take effect"),
+        ("124", "The command timed out while waiting for the cluster. If the command requested a change, that change may still take effect"),
     ];
 
     private static readonly CommandEntry[] s_entries =
@@ -152,7 +152,7 @@ internal static class CommandManual
             resource-stickiness to prevent that.
             """,
             ("Move a resource to n2", "ha move web --to n2"),
-            ("Move the primary role of the database db-clone to another node, and allow the resource vip to move with it", "ha move db-clone --allow vip")),
+            ("Move the primary role of the database db-clone to another node. --allow confirms that the colocated resource vip also moves; without it, the command refuses", "ha move db-clone --allow vip")),
         new("cleanup", Resources, """
             Resets fail counts, deletes the operation history and probes the resource again. Run it after you have fixed
             the cause of a failure, so that the resource may run on that node again.
@@ -195,7 +195,7 @@ internal static class CommandManual
             servers, and 'ha why' explains why one gets no connections. Without a cluster, use 'ha vrrp drain'.
             """,
             ("Send no new connections to the backend server 'a' of the load balancer www", "ha balancer drain www a"),
-            ("Send new connections to that backend server again", "ha balancer undrain www a")),
+            ("Send new connections to the backend server 'a' of the load balancer www again", "ha balancer undrain www a")),
         new("check", Configure, """
             Reports the errors and warnings of a configuration file, each with its line and a code that 'ha help CODE'
             explains. It also checks the agents, secrets and services of this host, so run it on every node if their
@@ -221,7 +221,7 @@ internal static class CommandManual
             """,
             ("Preview the effects of applying /etc/ha/cluster.conf", "ha apply --dry-run"),
             ("Apply /etc/ha/cluster.conf", "ha apply"),
-            ("Apply a file from a script, only if the cluster's configuration is still at revision 7", "ha apply cluster.conf --expect-rev 7 --wait --json")),
+            ("In a script, apply cluster.conf only if the cluster's configuration is still at revision 7", "ha apply cluster.conf --expect-rev 7 --wait --json")),
         new("config", Configure, """
             The cluster stores the text of the applied file, so 'ha config show' returns it on any node. Drop-ins and
             included files are not stored as text, but 'ha config export --as conf' includes their settings.

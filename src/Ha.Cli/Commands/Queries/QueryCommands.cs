@@ -142,7 +142,8 @@ internal static class QueryCommands
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
         var kind = new Option<string>("--kind")
         {
-            Description = "Show only events of this kind: config, plan (scheduled operations), op (operation results), fence, member (membership), history (problems with storing this event log)",
+            Description = "Show only events of this kind: config, plan (actions that a transition requested), op (operation results), fence, member (membership), "
+                + "history (problems with the history store, which keeps past events and revisions)",
         };
         var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };
         var cause = new Option<bool>("--cause") { Description = "Also show what caused each event, and the scheduler transition that it belongs to" };

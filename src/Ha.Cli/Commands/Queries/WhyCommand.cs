@@ -29,7 +29,7 @@ internal static class WhyCommand
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
-        Description = "Allow the --cib file to read this environment variable, written in the file as ${VARIABLE}",
+        Description = "If --cib names a HaCluster configuration file (not XML), allow that file to read this environment variable as ${VARIABLE}",
     };
 
     public static Command Create()

@@ -42,12 +42,13 @@ internal static class RehearseCommand
         "--operation-time", "Assume that starting or stopping a resource normally takes at most this long (default: 2s)");
 
     private static readonly Option<string> s_detection = Arguments.DurationOption(
-        "--detection-time", "Assume that a failed node is detected after this long (default: as in the running cluster if FILE describes it, otherwise the sum of corosync's token and consensus timeouts)");
+        "--detection-time", "Assume that a failed node is detected after this long "
+            + "(default: the running cluster's detection time if all simulated nodes belong to that cluster, otherwise token plus consensus from the totem section of the simulated configuration)");
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Replay one simulation run and show its timeline. Use a seed number that 'ha rehearse' printed, and name the same FILE, even if it is the default. "
-            + "Without FILE, a built-in test cluster is simulated instead of yours, which is useful only to HaCluster developers",
+        Description = "Replay one simulation run and show its timeline. Use a seed number that 'ha rehearse' printed, and always name the configuration file, as in 'ha rehearse /etc/ha/cluster.conf --seed 15'. "
+            + "If you use --seed without a file, a built-in test cluster for HaCluster developers is simulated instead of yours",
     };
 
     private static readonly Option<int> s_lines = new("--lines")
@@ -99,9 +100,7 @@ internal static class RehearseCommand
         var names = Enum.GetValues<RehearsalFault>().Select(RehearsalSchedule.NameOf).ToArray();
         var option = new Option<string[]>("--fault", "-f")
         {
-            Description = "Simulate only this kind of failure (repeatable): lose-node (a node and its BMC lose power), lose-two (two nodes lose power), split (network partition), "
-                + "slow-fencing (a node crashes and fencing is slow), fencing-device-dead (a node crashes while its fence device is down), agent-hangs (a resource operation hangs), "
-                + "resource-dies (a resource crashes), rolling-restart (each node reboots in turn), node-crashes (a node crashes, but its BMC works), program-dies (the ha daemon crashes)",
+            Description = $"Simulate only this kind of failure (repeatable): {RehearsalText.FaultLegend}",
         };
         option.AcceptOnlyFromAmong(names);
         return option;

@@ -38,7 +38,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
             {
                 if (!file.CanSeek)
                 {
-                    error = $"{path} is not a regular file. Only XML can be read from a pipe, so save the configuration to a file first.";
+                    error = $"{path} is not a regular file. Only a Pacemaker CIB in XML can be read from a pipe, and this input is not XML. Save it to a file first.";
                     return null;
                 }
 

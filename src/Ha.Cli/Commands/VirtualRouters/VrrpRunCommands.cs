@@ -65,7 +65,7 @@ internal static class VrrpRunCommands
     // The daemon starts this command for each virtual router that the cluster manages.
     private static Command Member()
     {
-        var (file, control) = (new Argument<string>("file") { Description = "Parameter file written by the ha daemon" }, Control());
+        var (file, control) = (new Argument<string>("file") { Description = "The file with the virtual router's settings. The ha daemon writes it and passes it to this internal command" }, Control());
         var command = new ServiceCommand("member", "Run a virtual router that is configured as a cluster resource. Only the ha daemon uses this command")
         {
             file, control,
@@ -194,7 +194,7 @@ internal static class VrrpRunCommands
     {
         var control = Control();
         var router = new Argument<string?>("router") { Description = "Router to show (default: all)", Arity = ArgumentArity.ZeroOrOne };
-        var command = new Command("show", "Show the state, counters and checks of the virtual routers on this host") { router, control };
+        var command = new Command("show", "Show the state, counters and health check results of the virtual routers on this host") { router, control };
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
