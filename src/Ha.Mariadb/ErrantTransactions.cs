@@ -8,7 +8,7 @@ namespace Ha.Mariadb;
 internal sealed class ErrantTransactions(MariadbServer server)
 {
     /// <summary>The name of the drift for errant transactions that changed no data.</summary>
-    public const string DriftName = "binlog";
+    public const string DriftName = "the replica's binlog";
 
     // Statements that change no data are short, so only the end of the binlog is examined.
     private const int TailBytes = 64 * 1024;

@@ -16,6 +16,7 @@ namespace Ha.Mariadb;
 internal sealed class ExternalFiles(MariadbServer server)
 {
     private const string Absent = "-";
+    private const string EngineFiles = "storage engine files (InnoDB or Aria logs or tablespaces)";
 
     // A snapshot that was taken less than this long before the host failed is not recognized as older.
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
@@ -125,7 +126,8 @@ internal sealed class ExternalFiles(MariadbServer server)
 
         if (server.Account.Impersonate(() => Stale(layout.EngineStamps.Where(File.Exists))) is { } stamp)
         {
-            return SafeText.Of($"{Describe(stamp, "storage engine files")}. Restore the data directory and the storage engine files from the same backup, and delete ha's marker file {stamp}");
+            return SafeText.Of($"{Describe(stamp, EngineFiles)}. Restore both directories from the same backup. "
+                + $"Then delete {stamp}, which holds no data and only lets ha detect such a mismatch");
         }
 
         // Crash recovery needs the binlog of a copy that was taken while its server ran.
@@ -180,7 +182,7 @@ internal sealed class ExternalFiles(MariadbServer server)
         lock (_gate)
         {
             return SafeText.Of(server.Account.Impersonate(() =>
-                Stale(layout.EngineStamps) is { } engine ? Describe(engine, "storage engine files")
+                Stale(layout.EngineStamps) is { } engine ? Describe(engine, EngineFiles)
                 : !layout.LacksBinlog ? (Stale(layout.LogStamps) is { } log ? Describe(log, "binary log") : "")
 
                 // After a clean shutdown, the marker has the position at which a new binlog continues.

@@ -8,7 +8,7 @@ namespace Ha.Mariadb;
 internal sealed class MariadbAdapter : IDatabaseAdapter
 {
     private const string ForeignServerError =
-        "the running server was not started by the cluster and must be restarted. To keep systemd from starting it, run 'systemctl disable "
+        "the running server was not started by the cluster, so the cluster restarts it (except in maintenance mode). If systemd started it, disable the units with 'systemctl disable "
         + "--now mariadb.socket mariadb' (for MySQL, 'systemctl disable --now mysql')";
 
     private const string AccessDenied = "28000";

@@ -31,7 +31,8 @@ internal static class MariadbFileChecks
             else if (alone.Value == "go-on")
             {
                 DatabaseFileChecks.Warn(
-                    "HA2132", alone.Origin, $"'{primitive.Id}': while no replica is connected, commits exist only on the primary, and a failover can lose them", "", diagnostics);
+                    "HA2132", alone.Origin, $"'{primitive.Id}': the parameter when_alone = go-on lets commits continue whenever no replica is connected. Such commits exist only on the primary, "
+                    + "and a failover can lose them", "set when_alone = wait to block commits until a replica is connected, or accept that risk", diagnostics);
             }
 
             DatabaseFileChecks.CheckParameters(primitive, values => MariadbSettings.Read(values).Error, diagnostics);

@@ -168,7 +168,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         var error = await server.StopApplying(cancel);
         if (error.Length > 0 || await server.QueryStatus(cancel) is not { } status || !Errant.IsHarmless(status))
         {
-            return error.Length > 0 ? error : "the cluster left the errant transactions in the replica's binlog, because it could no longer confirm that they change no data. It will check them again";
+            return error.Length > 0 ? error : "the replica did not respond, or its binlog has changed since the cluster found those statements harmless. The cluster will check the binlog again";
         }
 
         // The next errant transaction can get the same GTID, so the result of the examination must not outlive these.

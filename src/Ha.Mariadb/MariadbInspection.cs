@@ -254,7 +254,7 @@ public static class MariadbInspection
             [
                 new HostFinding(
                     NoLogin, $"the database server rejects the resource agent's login ({SafeText.Of(e.Message)})",
-                    $"if the database user {settings.User}@localhost exists, make it use socket authentication. If it is missing, the resource agent creates it"),
+                    $"if the database user {settings.User}@localhost exists, make it use socket authentication. If that user does not exist, no action is needed: the cluster creates the user when it starts the server"),
             ];
         }
         catch (Exception e) when (MariadbServer.IsExpected(e))

@@ -96,8 +96,9 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         [
             await SetWaiting(view, status, cancel),
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
-            lineageError.Length > 0 ? $"replicas wait to connect until they can compare their GTIDs with the primary's, which could not be sent to their nodes. The cluster will retry. Cause: {lineageError}" : "",
-            wasHolding ? "the primary refuses writes until a replica has a copy of its data. Wait for the running copy to finish"
+            lineageError.Length > 0 ? "the primary's GTID set could not be recorded in the CIB. The cluster needs it to check replicas for errant transactions, so it connects no replica "
+                + $"until a retry succeeds. Cause: {lineageError}" : "",
+            wasHolding ? "the primary refuses writes while its data is being copied to a new replica, because no other replica can acknowledge commits. Writes resume when the copying ends"
                 : status.IsReadOnly ? "the primary was made read-only, but not by the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
@@ -118,7 +119,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         if (view.Record.Needed == 0)
         {
             server.Log(mustWait ? "semi-synchronous replication is on again, so commits wait for a replica"
-                : "commits no longer wait for a replica, because none is connected (when_alone = go-on). A failover could lose them");
+                : "commits no longer wait for a replica, because no replica is connected and the resource parameter when_alone is go-on. A failover could lose the commits made from now on");
             return "";
         }
 

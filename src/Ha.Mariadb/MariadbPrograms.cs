@@ -114,7 +114,7 @@ internal sealed class MariadbPrograms(
         var options = end.Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
             .Where(word => word.StartsWith("--", StringComparison.Ordinal)).ToList();
         return (options, end is { ExitCode: 0, TimedOut: false } ? "" : SafeText.Of(
-            $"the server's configuration cannot be read: {(end.TimedOut ? "the server binary did not respond" : end.Errors.Trim().Split('\n')[0])}"));
+            $"the server's configuration cannot be read: {(end.TimedOut ? $"the command '{ServerPath} --print-defaults' timed out" : end.Errors.Trim().Split('\n')[0])}"));
     }
 
     /// <summary>Returns the last value of the named option, or null if it is not set. Underscores and hyphens in option

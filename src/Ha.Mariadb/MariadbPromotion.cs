@@ -124,7 +124,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
             await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
-        return $"{after.Node} has newer data (up to transaction number {after.Position.Lsn}), but did not send it to this node within {s_fetchTimeout.TotalSeconds:0} s";
+        return $"{after.Node} has newer data (up to GTID sequence number {after.Position.Lsn}), but did not send it to this node within {s_fetchTimeout.TotalSeconds:0} s";
     }
 
     // Creates the replication user. This must happen before commits start to wait for a replica, because no replica can

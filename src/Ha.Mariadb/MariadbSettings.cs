@@ -16,7 +16,7 @@ public sealed record MariadbSettings
         Parameters =
         [
             new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data directory" },
-            new AgentParameter { Name = "binary", ShortDescription = "The path of mariadbd or mysqld, if it is not where the distribution's package installs it" },
+            new AgentParameter { Name = "binary", ShortDescription = "The path of mariadbd or mysqld. Defaults to the path in the distribution's package" },
             new AgentParameter { Name = "config", ShortDescription = "The path of a configuration file that the server reads instead of its default configuration files" },
             new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "The system account that runs the server. The resource agent logs in as the database user of the same name" },
             new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "The server's port" },
@@ -43,7 +43,11 @@ public sealed record MariadbSettings
                 Name = "when_alone", IsReloadable = true, Type = "select", Default = "wait", Words = ["wait", "go-on"],
                 ShortDescription = "Whether commits block (wait) or continue (go-on) when no replica is connected",
             },
-            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The replication lag above which a replica fails the HTTP health check /replica, used by load balancers" },
+            new AgentParameter
+            {
+                Name = "max_lag", IsReloadable = true, Type = "second",
+                ShortDescription = "The replication lag, as a duration such as 10s, above which a replica fails the load balancers' HTTP health check /replica. By default there is no limit",
+            },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
         ],
         Actions =

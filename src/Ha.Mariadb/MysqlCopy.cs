@@ -60,7 +60,8 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             $"{Threads} state like 'Waiting for semi-sync ACK%' and time >= 2 and not exists ({Threads} command like 'Binlog Dump%')",
             cancel) is { Count: > 0 })
         {
-            server.Log("disconnecting the clients whose commits wait for a replica. These commits block the copy of the data that a new replica needs");
+            server.Log("disconnecting the clients whose commits wait for a replica, because those commits prevent copying the data to a new replica. "
+                + "The clients get no confirmation, but their commits may still take effect");
             _heldFor = copy;
             await ReleaseWaitingCommits(cancel);
         }
@@ -170,7 +171,8 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log($"killing the database server, because ha could not end the sessions whose commits wait for a replica ({error}). Clients might otherwise see an unreplicated commit succeed");
+            server.Log("killing the database server, so that no client sees an unreplicated commit succeed. To copy the data to a new replica, the cluster had to end the commits "
+                + $"that wait for a replica, and that attempt failed with this error: {error}");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 

@@ -50,7 +50,8 @@ internal sealed class WaitingCommits(MariadbServer server)
     // Takes no cancellation token: stopping halfway could let a client see a commit succeed that no replica has.
     private async Task<bool> DisconnectAll()
     {
-        server.Log("disconnecting the clients whose commits wait for a replica. These commits block the copy of the data that a new replica needs");
+        server.Log("disconnecting the clients whose commits wait for a replica, because those commits prevent copying the data to a new replica. "
+            + "The clients get no confirmation, but their commits may still take effect");
         var spared = $"({Waits} or (user = {MariadbSession.Quoted(server.Settings.User)} and not state <=> 'Commit'))";
         var areGone = false;
         for (var began = server.Time.GetTimestamp(); server.Time.GetElapsedTime(began) < s_timeout;)

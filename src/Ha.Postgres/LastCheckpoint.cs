@@ -30,7 +30,10 @@ internal sealed class LastCheckpoint(PostgresServer server)
 
     /// <summary>Set if the comparison has failed. That lasts until the data is replaced or adopted.</summary>
     public Divergence? Divergence => Saved != Differs ? null
-        : new Divergence("this node's data directory is an older copy (such as a snapshot) of a former primary's data, so its WAL may differ from the WAL on the other nodes") { HasOwnWrites = true };
+        : new Divergence($"the data directory on {server.Facts.Cluster.Self} is an older copy (such as a snapshot) of a former primary's data, so its WAL may differ from the WAL on the other nodes")
+        {
+            HasOwnWrites = true,
+        };
 
     private string Saved => _saved ??= server.DataDirectory.ReadText(FileName).TrimEnd();
 

@@ -332,7 +332,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         var (state, control) = (files.State(), files.Control().Control);
         var (wait, divergence) = record is null || record.Primary == server.Facts.Cluster.Self ? ("", null)
             : state == DataState.PrimaryAtRest && files.WasRecoveredForRewind
-                ? ("", new Divergence("crash recovery has added WAL that the primary lacks, and pg_rewind has not removed it"))
+                ? ("", new Divergence($"crash recovery on {server.Facts.Cluster.Self} has added WAL that the primary lacks, and the pg_rewind run that should have removed that WAL did not succeed"))
             : RejoinRules.Of(state, control?.Checkpoint ?? 0, server.Facts.PrimaryAt(record.Primary));
         return new ServerView(ServerPhase.Down)
         {
@@ -365,7 +365,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         if (role == ServerRole.Primary && isSynchronous && overrides.Length > 0)
         {
             yield return new SettingDrift(
-                SynchronousCommit, $"commits do not wait for a standby for {overrides}, so a failover can lose them. Reset synchronous_commit with ALTER ROLE or ALTER DATABASE", CanRestore: false);
+                SynchronousCommit, $"synchronous_commit is overridden for the PostgreSQL {overrides}, so those commits do not wait for a standby, and a failover can lose them. "
+                + "Reset synchronous_commit with ALTER ROLE or ALTER DATABASE", CanRestore: false);
         }
 
         foreach (var twins in status.Standbys.Where(one => role == ServerRole.Primary && one.State == "streaming")

@@ -18,14 +18,15 @@ internal static class PostgresFileChecks
             {
                 DatabaseFileChecks.Warn(
                     "HA2131", off.Origin, $"'{primitive.Id}': commits do not wait for a standby and the parameter max_loss (how much WAL a failover may lose) is not set, so "
-                    + "no standby is promoted when the primary fails", "set max_loss to the bytes of WAL that a failover may lose, or set synchronous = quorum", diagnostics);
+                    + "no standby is promoted when the primary fails", "set max_loss to the bytes of WAL that a failover may lose, "
+                    + "or make commits wait for a standby with synchronous = quorum (PostgreSQL's quorum commit)", diagnostics);
             }
 
             if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
             {
                 DatabaseFileChecks.Warn(
                     "HA2132", alone.Origin, $"'{primitive.Id}': the parameter when_alone = go-on lets commits continue while no standby is connected, and such commits exist only on the primary",
-                    "", diagnostics);
+                    "set when_alone = wait to block commits until a standby is connected, or accept that a failover can lose them", diagnostics);
             }
 
             DatabaseFileChecks.CheckParameters(primitive, values => PostgresSettings.Read(values).Error, diagnostics);

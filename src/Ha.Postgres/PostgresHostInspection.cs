@@ -102,7 +102,7 @@ public static class PostgresHostInspection
                 settings.Data,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"a {(files.State() == DataState.Standby ? "standby" : "primary")} with the system identifier {control.SystemId}"));
+                    $"the data of a {(files.State() == DataState.Standby ? "standby" : "primary")} (system identifier {control.SystemId})"));
     }
 
     /// <summary>Converts the result of a replication probe into findings.</summary>
@@ -118,7 +118,8 @@ public static class PostgresHostInspection
                 OtherDatabase,
                 string.Create(CultureInfo.InvariantCulture,
                     $"the data in {settings.Data} belongs to a different database than the data on {node} (system identifiers {id} and {welcome.SystemId})"),
-                "the cluster leaves this data untouched. To move it to a backup directory and replace it with a copy of the primary's data, run 'ha db reclone'")],
+                "run 'ha db reclone RESOURCE NODE' for the node whose database you do not want. That moves its data to a backup directory and copies the primary's data. "
+                + "Until then, the cluster does not replace either node's data")],
         _ => [],
     };
 

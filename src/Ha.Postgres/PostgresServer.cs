@@ -329,7 +329,8 @@ internal sealed class PostgresServer : DatabaseServer
     {
         if (DataDirectory.Control().Control is { State: DataState.PrimaryAtRest } && Process.HasChild("archiver"))
         {
-            const string text = "the shutdown waited for archive_command, which is slow or hangs. The WAL archive may have a gap. Repair archiving, and take a new base backup";
+            const string text = "the shutdown waited for archive_command, which is slow or hangs, so ha killed the server before all WAL was archived. "
+                + "The WAL archive may have a gap. Repair archiving, and take a new base backup";
             Log(text);
             _ = Facts.PublishEvent(text, CancellationToken.None);
         }

@@ -56,7 +56,11 @@ public sealed record PostgresSettings
                 Name = "drain_timeout", IsReloadable = true, Type = "second", Default = "1s",
                 ShortDescription = "How long a primary that is shutting down waits for a stalled standby to receive the remaining WAL",
             },
-            new AgentParameter { Name = "max_lag", IsReloadable = true, Type = "second", ShortDescription = "The replication lag above which a standby fails the HTTP health check /replica, which load balancers use" },
+            new AgentParameter
+            {
+                Name = "max_lag", IsReloadable = true, Type = "second",
+                ShortDescription = "The replication lag, as a duration such as 10s, above which a standby fails the load balancers' HTTP health check /replica. By default there is no limit",
+            },
             new AgentParameter
             {
                 Name = "clone_command", IsReloadable = true,

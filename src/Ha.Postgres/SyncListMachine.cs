@@ -157,7 +157,8 @@ public static class SyncListMachine
     // An excluded standby stays in the list, and acknowledges commits, until another one can replace it.
     private static string Shortage(SyncView view, SyncList list, int connected) =>
         list.Standbys.Where(view.Excluded.Contains).ToList() is var kept && connected + kept.Count >= list.Needed
-            ? $"commits still wait for {string.Join(", ", kept)}, because too few other standbys are available. The no-sync exclusion set with 'ha db mark' takes effect when there are enough"
+            ? $"commits still wait for {string.Join(", ", kept)}, although 'ha db mark NODE no-sync' was run to remove {string.Join(", ", kept)} from the synchronous standbys. "
+                + $"The removal takes effect when at least {list.Needed} of the other standbys can acknowledge commits"
             : $"commits are blocked: they need {list.Needed} of the standbys {string.Join(", ", list.Standbys)} to acknowledge them, and {connected + kept.Count} are connected. Start or reconnect the missing standbys";
 
     /// <summary>Returns the initial list for a newly promoted server. It names all other nodes, so that no transaction

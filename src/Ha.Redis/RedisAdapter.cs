@@ -180,7 +180,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
                 ? "the primary was restarted outside the cluster's control, and may have lost writes"
                 : HasDiskFailed(role, status, disk) ? "the primary cannot write its append-only file, although its disk has space" : "",
             Divergence = role == ServerRole.Standby ? FindDivergence(status) : null,
-            Problem = isCutOff ? "the replica no longer receives anything from the primary. Check the network between them"
+            Problem = isCutOff ? $"the replica on {server.Facts.Cluster.Self} no longer receives anything from the primary on {server.Facts.Record?.Primary}. Check the network between the two nodes"
                 : role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
             Drifts = await FindDrifts(role, status, config, cancel),
@@ -257,7 +257,9 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
 
         if (await _demotion.Stop(s_stopTimeout) is StopOutcome.TimedOut or StopOutcome.Stuck)
         {
-            return new RepairResult("the data was not replaced with a new copy from the primary, because the Redis server did not finish saving its data and shutting down in time");
+            return new RepairResult(
+                $"the replica on {server.Facts.Cluster.Self} needs a new copy of the primary's data, for which its Redis server must stop. "
+                + "That server did not finish saving its data and shutting down in time, so no copy was made");
         }
 
         server.Files.MoveAside(server.Config, keptName);

@@ -118,8 +118,8 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     /// <summary>Returns a warning if the ACL file has the users with which replicas connect, otherwise empty.</summary>
     public string SavedReplicaUsers(RedisConfig config) => config.Value("aclfile") is { Length: > 0 } file
         && Read(file).Split('\n').Any(line => line.StartsWith($"user {RedisServer.UserOf("")}", StringComparison.Ordinal))
-            ? SafeText.Of($"ACL SAVE has saved the cluster's replication users in the ACL file. If this server is started by hand, "
-            + "replicas could log in to it and replace their data with this server's outdated copy. "
+            ? SafeText.Of($"ACL SAVE has saved the cluster's replication users in the ACL file, but they must exist only in the running primary's memory. If this server is "
+            + "later restarted outside the cluster's control, it can come up with older data, and those users would let the replicas log in and copy that older data over their own. "
             + $"In {file}, remove the lines that begin with 'user ha-'")
             : "";
 

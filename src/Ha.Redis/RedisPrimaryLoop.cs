@@ -70,7 +70,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             ? found is null || !((string[])["on", server.PasswordHash, "+psync"]).All(found.Contains)
             : found is not null && found.Contains("on")).ToList();
         return wrong.Count == 0 ? [] :
-            [new SettingDrift(AclDrift, $"the primary's ACL users for the replicas on {PromotionChecks.Names(wrong)} were missing or changed", CanRestore: true)];
+            [new SettingDrift(AclDrift, $"the ACL users that the cluster created on the primary, for replication to {PromotionChecks.Names(wrong)}, were missing or changed", CanRestore: true)];
     }
 
     /// <summary>Rebuilds the replicas' ACL users from the record. Returns an error message, or empty on
@@ -98,7 +98,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 var error = await server.Facts.CommitRecord(record, commit.Record, cancel);
                 if (error.Length > 0)
                 {
-                    return $"the cluster's list of replicas that may be promoted in a failover could not be recorded in the CIB, so the previous list applies until an automatic retry succeeds: {error}";
+                    return $"the new list of synchronous replicas could not be recorded in the CIB, so a failover may not be possible for now. The cluster will retry. Cause: {error}";
                 }
 
                 var listed = commit.Record.SyncStandbys.Where(node => node != self).ToList();

@@ -20,17 +20,17 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "What the primary does when no replica is connected: 'wait' refuses writes, and 'go-on' accepts them",
+                ShortDescription = "What the primary does when no replica is connected: with 'wait', writes fail at once with a NOREPLICAS error, and with 'go-on' they are accepted",
             },
             new AgentParameter
             {
                 Name = "accept_loss", IsReloadable = true, Type = "boolean", Default = "false",
                 ShortDescription = "Suppress the warning that a failover can lose writes that were not confirmed with the Redis command WAIT",
             },
-            new AgentParameter { Name = "program", ShortDescription = "The path of the server binary, if it is not where the distribution's package installs it" },
+            new AgentParameter { Name = "program", ShortDescription = "The path of the server binary. Defaults to the path in the distribution's package" },
             new AgentParameter { Name = "config", ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
             new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "The data directory, if it is not /var/lib/redis or /var/lib/valkey" },
-            new AgentParameter { Name = "user", ShortDescription = "The system account that runs the server, if it is not redis or valkey" },
+            new AgentParameter { Name = "user", ShortDescription = "The system account that runs the server. Defaults to the account named redis or valkey" },
             new AgentParameter { Name = "silence_timeout", IsReloadable = true, Type = "second", Default = "5s", ShortDescription = "The time after which an unresponsive server counts as failed" },
             new AgentParameter { Name = "acl_user", Default = "default", ShortDescription = "The ACL user that the agent logs in as" },
             new AgentParameter
@@ -41,8 +41,8 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "If set, a replica that is disconnected from the primary fails the HTTP health check /replica, which load balancers use. "
-                    + "The agent does not measure the lag of Redis replicas, so every duration has the same effect",
+                ShortDescription = "Set this to any duration, such as 10s, to make a replica fail the load balancers' HTTP health check /replica while it is disconnected from the primary. "
+                    + "By default, such a replica still passes the check. The length of the duration is ignored, because the agent does not measure the lag of Redis replicas",
             },
         ],
         Actions =

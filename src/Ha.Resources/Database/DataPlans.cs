@@ -10,8 +10,9 @@ internal static class DataPlans
     /// <summary>Describes a directory with data of its own.</summary>
     /// <param name="contents">What the directory has, such as "the databases shop, blog".</param>
     public static string Filled(string directory, string contents) =>
-        $"{directory} has {contents}. No action is needed if the other nodes have no data or have replicas of the same database: the cluster promotes the node with the newest "
-        + $"data. In any other case, this node's data stays untouched until you run 'ha db adopt' to make this node the primary, or 'ha db reclone' to replace the data with a copy of the primary's";
+        $"{directory} has {contents}. This existing data could conflict with another node's. No action is needed if the other nodes have no data or have replicas of the same "
+        + "database: the cluster promotes the node with the newest data. If another node has a different database, this node's data stays untouched until you run 'ha db adopt' "
+        + "to make this node the primary, or 'ha db reclone' to make it a replica of that other database";
 
     /// <summary>Describes a directory with the data of a replica.</summary>
     public static string Replica(string directory, string source) =>

@@ -340,7 +340,9 @@ internal sealed partial class DatabaseInstance
             if (problems != _restored)
             {
                 await Announce(
-                    error.Length == 0 ? $"reverted a changed setting, which had caused this problem: {drift.Problem}" : $"cannot revert the change to the database setting {drift.Name}: {error}", cancel);
+                    error.Length == 0 ? $"the cluster has restored {drift.Name} to the required state, which resolves the earlier warning \"{drift.Problem}\""
+                        : $"the cluster could not restore {drift.Name} to the required state, so the warning \"{drift.Problem}\" still applies. Cause: {error}",
+                    cancel);
             }
         }
 

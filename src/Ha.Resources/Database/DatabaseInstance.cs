@@ -86,10 +86,11 @@ internal sealed partial class DatabaseInstance : IDisposable
         var began = Now;
         using var locked = await _serverLock.Interrupt();
         _stopTimeout = limit > _stopTimeout ? limit : _stopTimeout;
-        if (_server.Process.Find() && await Adapter.Probe(cancel) is not (ServerRole.Standby or null, ""))
+        if (_server.Process.Find() && await Adapter.Probe(cancel) is var found
+            && found is not (ServerRole.Standby or null, ""))
         {
-            _server.Log("stopping the database server that is already running, because the resource must start as a replica. "
-                + "That server either is a primary, has another database's data, or was started outside the cluster's control");
+            _server.Log("stopping the database server that is already running, because "
+                + (found.Failure.Length > 0 ? found.Failure : "that server is a primary, and the resource must start as a replica"));
             if (await Adapter.Stop(limit / 2) == StopOutcome.Stuck)
             {
                 return (Failed, "a database server is already running on this node, and even SIGKILL did not stop it");

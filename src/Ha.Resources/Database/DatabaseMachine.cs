@@ -87,7 +87,7 @@ public static class DatabaseMachine
         server.OwnLog.Length == 0 || cluster.Record is null || cluster.IsLastPrimary
             || cluster.Accepted?.Node == cluster.Self ? server : server with
             {
-                Divergence = new Divergence("this node's server has run as a primary outside the cluster's control, so its data may have transactions that no other node has")
+                Divergence = new Divergence($"the server on {cluster.Self} has run as a primary outside the cluster's control, so its data may have transactions that no other node has")
                 {
                     HasOwnWrites = true,
                 },
@@ -121,7 +121,7 @@ public static class DatabaseMachine
 
         if (cluster.Record is { } record && !cluster.IsLastPrimary)
         {
-            return new DatabaseDecision(DatabaseAction.Kill, $"{record.Primary} has been promoted, so the former primary on this node is being killed");
+            return new DatabaseDecision(DatabaseAction.Kill, $"{record.Primary} has been promoted, so the former primary on {cluster.Self} is being killed");
         }
 
         if (server.Phase == ServerPhase.Silent || !server.IsWritable)
@@ -137,9 +137,13 @@ public static class DatabaseMachine
             {
                 PromotionAnswer.Yes => new DatabaseDecision(DatabaseAction.Adopt),
                 PromotionAnswer.No no => new DatabaseDecision(DatabaseAction.Wait) { Notes = [no.Text] },
-                _ => new DatabaseDecision(DatabaseAction.Wait)
+                var other => new DatabaseDecision(DatabaseAction.Wait)
                 {
-                    Notes = [$"another node has newer data than this primary. To choose which node's data to use, run '{cluster.AdoptCommand}'"],
+                    Notes =
+                    [
+                        $"the primary on {cluster.Self} is still running, but {(other is PromotionAnswer.AfterCatchUp ahead ? ahead.Node : "another node")} has newer data. "
+                        + PromotionChecks.HowToChoose(cluster),
+                    ],
                 },
             };
     }
@@ -192,7 +196,7 @@ public static class DatabaseMachine
         if (IsForeign(record, server))
         {
             return Hold(
-                server.IsUnmarked ? "this node's data directory was not set up by the cluster, and may hold a restored backup or a different database"
+                server.IsUnmarked ? $"the data directory on {cluster.Self} was not set up by the cluster, and may hold a restored backup or a different database"
                     : "the data belongs to a different database than the one that the cluster manages",
                 cluster);
         }
@@ -222,7 +226,7 @@ public static class DatabaseMachine
         }
 
         return !isKnown && server.Divergence is null ? null : Hold(
-            "this node's data may contain committed transactions that the new primary lacks, because the two nodes' data was not compared before the promotion",
+            $"the data on {cluster.Self} may contain committed transactions that the new primary lacks, because the two nodes' data was not compared before the promotion",
             cluster);
     }
 
@@ -231,7 +235,7 @@ public static class DatabaseMachine
 
     /// <summary>Returns the decision to leave the data to the administrator.</summary>
     internal static DatabaseDecision Hold(string reason, ClusterView cluster) => new(
-        DatabaseAction.Hold, $"{reason}. To move this node's data aside and copy the primary's data, run '{cluster.RecloneCommand}'");
+        DatabaseAction.Hold, $"{reason}. {cluster.Self} is not used as a replica. To move its data aside and copy the primary's data, run '{cluster.RecloneCommand}'");
 
     /// <summary>True if the node has data of another database than the record's.</summary>
     internal static bool IsForeign(SyncRecord record, ServerView server) =>

@@ -35,7 +35,7 @@ internal sealed class FailoverTimings(
 
     private async Task PublishAfterFirstCommit(long promoted)
     {
-        var text = $"promoted: comparing the nodes' data took {Ms(_began, _chosen)}, the CIB update took {Ms(_chosen, _committed)}, the server promotion took {Ms(_committed, promoted)}";
+        var text = $"promoted: comparing the nodes' replication positions took {Ms(_began, _chosen)}, the CIB update took {Ms(_chosen, _committed)}, the server promotion took {Ms(_committed, promoted)}";
         var before = await completed();
         var now = before;
         while (now is not null && now == before && time.GetElapsedTime(promoted) < s_commitTimeout)
@@ -50,7 +50,7 @@ internal sealed class FailoverTimings(
             return;
         }
 
-        var end = now > before ? $"and clients made their first commit {Ms(promoted, time.GetTimestamp())} later" : "no client has committed a write yet";
+        var end = now > before ? $"and clients made their first commit {Ms(promoted, time.GetTimestamp())} after the promotion" : "no client has committed a write yet";
         await facts.PublishEvent($"{text}, {end}", CancellationToken.None);
     }
 

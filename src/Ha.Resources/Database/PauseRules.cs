@@ -12,14 +12,19 @@ public static class PauseRules
     /// <summary>Returns a decision that changes only the cluster state, and that reports what was postponed.</summary>
     public static DatabaseDecision Restrain(ClusterView cluster, ServerView server, DatabaseDecision decision)
     {
+        var cause = decision.Cause?.Reason
+            ?? (server.NeedsFirstCopy ? $"{cluster.Self} has no copy of the data yet" : "'ha db reclone' was run");
+        var primary = cluster is { Record: { } record, IsLastPrimary: false }
+            ? $"the cluster's primary database server on {record.Primary}" : "any other primary database server";
         var postponed = decision.Action switch
         {
-            DatabaseAction.Launch or DatabaseAction.Restart => $"the server will be started {Later}",
-            DatabaseAction.Rewind => $"this node's data has diverged from the primary's, and will be rewound {Later}",
-            DatabaseAction.Clone => $"this node's data will be replaced with a copy of the primary's data {Later}",
+            DatabaseAction.Launch => $"the database server is not running, and will be started {Later}",
+            DatabaseAction.Restart => $"the requested restart of the database server will take place {Later}",
+            DatabaseAction.Rewind => $"the data on {cluster.Self} has diverged from the primary's, and will be rewound {Later}",
+            DatabaseAction.Clone => $"the data on {cluster.Self} will be replaced with a copy of the primary's data {Later}. Any old data is moved to a backup directory. Cause: {cause}",
             DatabaseAction.Seal or DatabaseAction.Kill =>
                 $"the server accepts writes although the cluster did not promote it, and will be made a replica {Later}. "
-                + $"To keep this server's data and make it the primary instead, first stop the old primary and run 'ha db adopt {cluster.Resource} {cluster.Self}'",
+                + $"To make {cluster.Self} the primary with its current data instead, stay in maintenance mode, shut down {primary} by hand, and run 'ha db adopt {cluster.Resource} {cluster.Self}'",
             _ => "",
         };
 

@@ -84,7 +84,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{view.MissingData} on {cluster.Self}",
-                $"Start a node that has a complete copy of the database. To continue without the missing data, run '{cluster.AdoptCommand}'");
+                $"Bring a node that has a complete copy of the data online. To promote {cluster.Self} without the missing files instead, run 'ha db adopt {cluster.Resource} {cluster.Self}'");
         }
 
         if (cluster.Record is not { } record)
@@ -94,9 +94,11 @@ public static class PromotionChecks
 
         if (view.Own.SystemId != record.SystemId)
         {
+            var holders = record.SyncStandbys.Append(record.Primary).Distinct(StringComparer.Ordinal)
+                .Where(node => node != cluster.Self);
             return new PromotionAnswer.No(
-                $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database, not a copy of the cluster's")}",
-                $"Start a node that has the database that the cluster served before. To serve a node's current data instead, run '{cluster.AdoptCommand}'");
+                $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database installation, not a replica of the one that the cluster manages")}",
+                $"Bring a node that has the cluster's data online (other nodes last known to have it: {Names(holders)}). To promote a node with the data that it has now instead, run '{cluster.AdoptCommand}'");
         }
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
@@ -113,7 +115,7 @@ public static class PromotionChecks
         var own = view.Own;
         if (MoreAdvanced(view, record) is { } ahead)
         {
-            return $"{ahead.Node} has newer data (replication position {ahead.Position}) than the last primary {own.Node} (position {own.Position})";
+            return $"{ahead.Node} has newer data (replication position {ahead.Position.Describe()}) than the last primary {own.Node} (position {own.Position.Describe()})";
         }
 
         // A volatile server that has restarted knows only roughly how far its data reaches.
@@ -121,7 +123,7 @@ public static class PromotionChecks
             ? own.Position.Timeline < record.Reached.Timeline - 1 || view.Cluster.Final is not null
             : own.Position < view.Cluster.Final
                 || (own.Position.Timeline <= record.Reached.Timeline && own.Position.Lsn < record.Reached.Lsn);
-        return isBehind ? $"the data of {own.Node} (replication position {own.Position}) is older than the data that {own.Node} had while it was the primary" : "";
+        return isBehind ? $"{own.Node} was the last primary, but its data has since gone back to an older state (replication position {own.Position.Describe()})" : "";
     }
 
     /// <summary>Returns the sorted names, separated by commas.</summary>
@@ -141,7 +143,7 @@ public static class PromotionChecks
         return absent.Count > 0
             ? new PromotionAnswer.No(
                 $"{Names(absent)} may have accepted writes as a primary without replicas while {cluster.Self} was down",
-                $"Start {Names(absent)}, so that the nodes' data can be compared. To promote without that and accept the possible data loss, run '{cluster.AcceptLossCommand}'")
+                $"Bring {Names(absent)} back online, so that the nodes' data can be compared. {OrAccept(cluster)}")
             : Best(peers) is { } best && best.Position > view.Own.Position
             ? new PromotionAnswer.No(
                 $"{best.Node} has newer data than {cluster.Self}",
@@ -167,7 +169,7 @@ public static class PromotionChecks
     private static PromotionAnswer DecideLastPrimary(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var (cluster, own, policy) = (view.Cluster, view.Own, view.Policy);
-        var orAccept = $"To accept possible data loss and promote the available node with the newest data, run '{cluster.AcceptLossCommand}'";
+        var orAccept = OrAccept(cluster);
         if (own.Trust == DataTrust.Restarted && !policy.IsVolatile && MoreAdvanced(view, record) is { } ahead
             && ahead.Position.Timeline == own.Position.Timeline && !ahead.HasOwnLog)
         {
@@ -202,7 +204,8 @@ public static class PromotionChecks
         return awaited.Count > 0
             ? new PromotionAnswer.No($"{Names(awaited)} may have newer data than {own.Node}", $"Start the resource on {Names(awaited)}. {orAccept}")
             : new PromotionAnswer.Yes(own.Trust == DataTrust.Partial
-                ? "all database servers have restarted and lost the data in memory, so the last primary, this node, continues with the data on its disk. Writes from the last second before the restart may be lost"
+                ? "all Redis servers of this resource have restarted and lost the data in memory. This node was the last primary, so it uses the data on its disk. "
+                    + "Writes from the last second before the restart may be lost"
                 : "this node was the last primary, and no standby that reported its replication position has newer data")
             {
                 Unchecked = Others(cluster).Where(node => !HasReported(cluster, node)).ToValueList(),
@@ -221,7 +224,7 @@ public static class PromotionChecks
     private static PromotionAnswer DecideStandby(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var (cluster, own) = (view.Cluster, view.Own);
-        var orAccept = $"To promote a node anyway and accept the possible data loss, run '{cluster.AcceptLossCommand}'";
+        var orAccept = OrAccept(cluster);
         if (own.Trust != DataTrust.Complete)
         {
             return new PromotionAnswer.No(
@@ -235,7 +238,7 @@ public static class PromotionChecks
         {
             return new PromotionAnswer.No(
                 $"{own.Node} is not one of the synchronous standbys ({Names(record.SyncStandbys)}), so it may lack committed transactions",
-                $"{HowToRecoverPrimary(view, record)}, or start a synchronous standby. {orAccept}");
+                $"{HowToRecoverPrimary(view, record)}. Otherwise, only one of the synchronous standbys can be promoted safely. {orAccept}");
         }
 
         var complete = peers.Where(report => report is { Trust: DataTrust.Complete, IsAtRest: true }).ToList();
@@ -254,7 +257,7 @@ public static class PromotionChecks
                 .Where(node => !voters.Exists(report => report.Node == node)).ToList();
             var advice = missing.TrueForAll(cluster.Members.Contains)
                 ? $"On at least one of the nodes {Names(missing)}, make sure that the database server runs and still has its data, and that the resource is not in maintenance mode"
-                : $"Start {string.Join(" or ", missing)}";
+                : $"Bring node {string.Join(" or ", missing)} back online";
             return new PromotionAnswer.No(
                 $"an acknowledged transaction may exist only on {Names(missing)}", $"{advice}. {orAccept}");
         }
@@ -263,7 +266,9 @@ public static class PromotionChecks
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
             : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the primary's data yet", $"{HowToRecoverPrimary(view, record)}. {orAccept}")
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
-            : new PromotionAnswer.Yes($"this node is the most up-to-date of the {voters.Count} synchronous standbys that responded")
+            : new PromotionAnswer.Yes(
+                $"this node is the most up-to-date of the {voters.Count} synchronous standbys (out of {record.SyncStandbys.Count}) that reported their replication position. "
+                + "Every synchronously replicated commit reached at least one of those standbys")
             {
                 MayLackUnreplicatedWrites = view.Policy.MayWriteAlone,
             };
@@ -275,7 +280,7 @@ public static class PromotionChecks
         if (view.Policy.MaxLoss is not { } bound)
         {
             return new PromotionAnswer.No(
-                $"commits did not wait for a standby, so only {record.Primary} is known to have every committed transaction",
+                $"commits did not wait for a replica while {record.Primary} was the primary, so only {record.Primary} is known to have every committed transaction",
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
         }
 
@@ -284,7 +289,7 @@ public static class PromotionChecks
         return behind <= bound
             ? new PromotionAnswer.Yes(
                 $"commits did not wait for a standby, but the possible loss is within the resource parameter max_loss. The changes that the last primary {record.Primary} wrote after replication position "
-                + $"{(own > record.Reached ? own : record.Reached)} may be lost, about {bound} bytes at most")
+                + $"{(own > record.Reached ? own : record.Reached).Describe()} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
                 $"{view.Own.Node} lacks at least {behind} bytes of the changes that the last primary {record.Primary} wrote, more than the resource parameter max_loss allows a failover to lose ({bound} bytes)",
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
@@ -293,7 +298,15 @@ public static class PromotionChecks
     // The last primary's node can be online with an empty data directory, and then publishes no position.
     private static string HowToRecoverPrimary(PromotionView view, SyncRecord record) =>
         view.Cluster.Members.Contains(record.Primary)
-            ? $"Make sure that the server on {record.Primary} runs and still has its data" : $"Start {record.Primary}";
+            ? $"Make sure that the database server on {record.Primary}, the last primary, runs and still has its data"
+            : $"Bring node {record.Primary}, the last primary, back online";
+
+    private static string OrAccept(ClusterView cluster) =>
+        $"To accept possible data loss and promote the available node with the newest data, run '{cluster.AcceptLossCommand}'";
+
+    /// <summary>Returns the advice for nodes whose data the cluster cannot choose between.</summary>
+    internal static string HowToChoose(ClusterView cluster) =>
+        $"To choose the node that becomes the primary, run '{cluster.AdoptCommand}'. A node with newer or different data keeps that data until you run 'ha db reclone' for it";
 
     // Even after a loss was accepted, the candidate takes what the other members have, to lose as little as possible.
     private static PromotionAnswer DecideAccepted(PromotionView view, List<DataReport> peers)
@@ -319,8 +332,8 @@ public static class PromotionChecks
     }
 
     private static PromotionAnswer.No PromotedOutside(DataReport report, ClusterView cluster) => new(
-        $"{report.Node} has run as a primary outside the cluster, and has newer data (replication position {report.Position})",
-        $"To choose the data that the cluster will serve, run '{cluster.AdoptCommand}'");
+        $"{report.Node} has run as a primary outside the cluster's control, and has newer data (replication position {report.Position.Describe()})",
+        HowToChoose(cluster));
 
     private static PromotionAnswer DecideFirst(PromotionView view)
     {
@@ -333,18 +346,18 @@ public static class PromotionChecks
                 ? new PromotionAnswer.No($"{own.Node} has no data, but {Names(foreign)} has data", "Wait for a node that has data to be promoted")
                 : new PromotionAnswer.No(
                     $"{own.Node} and {Names(foreign)} have different databases, not copies of the same one",
-                    $"To choose the database that the cluster will serve, run '{cluster.AdoptCommand}'");
+                    HowToChoose(cluster));
         }
 
         var missing = cluster.Nodes.Where(node => !HasReported(cluster, node)).ToList();
         if (missing.Count > 0)
         {
             return new PromotionAnswer.No(
-                $"no server has been promoted yet, and {Names(missing)} has not reported whether it has data",
-                $"Start the resource on all nodes, or choose the node that has the data with '{cluster.AdoptCommand}'");
+                $"this is the first promotion of this database in the cluster, and {Names(missing)} has not reported whether it has existing data that must be kept",
+                $"Start the resource on all nodes. To promote a node with its current data without waiting, run '{cluster.AdoptCommand}'");
         }
 
-        var choose = $"To choose the data that the cluster will serve, run '{cluster.AdoptCommand}'";
+        var choose = HowToChoose(cluster);
         var former = filled.Append(own).Where(report => report.HasOwnLog).ToList();
         if (former.Exists(report => report.OwnLog != own.OwnLog))
         {
@@ -352,13 +365,14 @@ public static class PromotionChecks
             return former.Exists(report => report.OwnLog != former[0].OwnLog)
                 ? new PromotionAnswer.No($"{names} have each run as a primary, so their data may differ", choose)
                 : new PromotionAnswer.No(
-                    $"the server on {names} has run as a primary outside the cluster, so the cluster promotes that server and not {own.Node}",
-                    $"Wait until the server on {names} is promoted. To use another node's data instead, run '{cluster.AdoptCommand}'");
+                    $"the server on {names} has run as a primary before the cluster managed it, and may have data that {own.Node} lacks",
+                    $"Wait until the server on {names} is promoted. To promote a node other than {names} instead, run '{cluster.AdoptCommand}'");
         }
 
         return Best(filled.Where(report => !report.HasOwnLog)) is not { } best || best.Position <= own.Position
             ? new PromotionAnswer.Yes("this is the first promotion of this database in the cluster, and no other node has newer data")
-            : own.HasOwnLog ? new PromotionAnswer.No($"{best.Node} has newer data than the former primary {own.Node}", choose)
+            : own.HasOwnLog ? new PromotionAnswer.No(
+                $"{own.Node} was the primary before the cluster managed this database, but the replica on {best.Node} has newer data, so the cluster cannot tell which data is correct", choose)
             : new PromotionAnswer.AfterCatchUp(best.Node, best.Position);
     }
 

@@ -64,8 +64,12 @@ public static class ReadinessRules
             && (server.NeedsFirstCopy || server.Divergence is not null || state.IsRecloning
                 || decision.Action == DatabaseAction.Hold || DatabaseMachine.IsForeign(cluster.Record, server)))
         {
-            obstacle = $"{cluster.Self} cannot be promoted, because its data is missing, is being replaced, or may differ from the last primary's. If no node can be promoted, "
-                + $"choose the node with the most complete data, or restore a backup. Then run '{cluster.AdoptCommand}' to make that node the primary";
+            var cause = server.NeedsFirstCopy ? "it has no copy of the data"
+                : state.IsRecloning ? "'ha db reclone' was run to replace its data"
+                : DatabaseMachine.IsForeign(cluster.Record, server) ? "its data is not known to be a replica of the cluster's database"
+                : "its data may differ from the last primary's";
+            obstacle = $"{cluster.Self} cannot be promoted, because {cause}. If no node can be promoted, run '{cluster.AdoptCommand}' to promote "
+                + "the node that has the most complete data, or a node on which you have restored a backup";
         }
 
         var problem = decision.Problem.Length > 0 ? decision.Problem : ReplicaProblem(policy, cluster, server, backlog);
@@ -134,7 +138,8 @@ public static class ReadinessRules
                 ? score - PromotionScoreRules.StalledPenalty : score;
         var isBlocked = score is not > 0 && !cluster.IsPrimaryUp
             && !cluster.Scores.Any(other => other.Node != cluster.Self && other.Score > 0);
-        return (score, isBlocked && PromotionChecks.Decide(view) is PromotionAnswer.No no ? no.Text : "");
+        return (score, isBlocked && PromotionChecks.Decide(view) is PromotionAnswer.No no
+            ? $"{cluster.Self} cannot be promoted, because {no.Text}" : "");
     }
 
     // A node with data need not wait for the reports of other members, because the promotion asks for them. It waits if
@@ -185,8 +190,8 @@ public static class ReadinessRules
     {
         if (server.MissingData.Length > 0)
         {
-            return $"{server.MissingData}, so this node is not promoted. If the data's file system is not mounted, drain the node (put it in standby), then mount the file system. "
-                + $"Otherwise copy the primary's data to this node with '{cluster.RecloneCommand}'";
+            return $"{server.MissingData}, so {cluster.Self} is not promoted. If the data's file system is not mounted, drain the node (put it in standby), then mount the file system. "
+                + $"Otherwise copy the primary's data to {cluster.Self} with '{cluster.RecloneCommand}'";
         }
 
         if (server.Problem.Length > 0 || cluster is not { Record: { } record, IsPrimaryUp: true, IsLastPrimary: false })

@@ -55,12 +55,12 @@ public static class RepairRules
         var rewinds = cause.CanRewind && !history.HasRewound;
         if (policy.Rejoin == RejoinPolicy.None || (policy.Rejoin == RejoinPolicy.Rewind && !rewinds))
         {
-            return DatabaseMachine.Hold($"{reason}. The agent does not replace this node's data with the primary's automatically, because the resource parameter 'rejoin' is not set to 'clone' (full copy)", cluster);
+            return DatabaseMachine.Hold($"{reason}. The agent does not replace the data automatically, because the resource parameter 'rejoin' is not set to 'clone' (full copy)", cluster);
         }
 
         if (rewinds)
         {
-            return Attempt(state, cluster, new DatabaseDecision(DatabaseAction.Rewind, $"rewinding this node's data with pg_rewind, because {reason}"), now)
+            return Attempt(state, cluster, new DatabaseDecision(DatabaseAction.Rewind, $"rewinding the data on {cluster.Self} with pg_rewind, because {reason}"), now)
                 with { Cause = cause };
         }
 
@@ -85,11 +85,11 @@ public static class RepairRules
         {
             return new DatabaseDecision(
                 DatabaseAction.Hold,
-                $"this node needs the primary's data, but the disk is full or too small to keep the old data beside a new copy. Free some space, or delete the "
-                + $"old data that was moved aside earlier with 'ha db purge {cluster.Resource} {cluster.Self}'");
+                $"{cluster.Self} needs a new copy of the primary's data, but the disk is full or too small to hold that copy beside the current data. Free some space. "
+                + $"If earlier re-clones left backup directories, you can delete those with 'ha db purge {cluster.Resource} {cluster.Self}'");
         }
 
-        var clone = new DatabaseDecision(DatabaseAction.Clone, $"copying the data of {cluster.Record!.Primary} to this node")
+        var clone = new DatabaseDecision(DatabaseAction.Clone, $"copying the data of {cluster.Record!.Primary} to {cluster.Self}")
         {
             PinsOldData = state.IsRecloning || server.Divergence is { HasOwnWrites: true }
                 || cluster.PredatesLoss(server.Position),

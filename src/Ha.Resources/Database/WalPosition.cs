@@ -19,6 +19,9 @@ public readonly record struct WalPosition(int Timeline, ulong Lsn) : IComparable
     /// <summary>Formats the position as the timeline and a PostgreSQL-style LSN, such as 3:0/5000148.</summary>
     public override string ToString() => $"{Timeline}:{TextOf(Lsn)}";
 
+    /// <summary>Formats the position for a message, such as "0/5000148 on timeline 3".</summary>
+    public string Describe() => $"{TextOf(Lsn)} on timeline {Timeline}";
+
     /// <summary>Formats an LSN as PostgreSQL does, such as 0/5000148.</summary>
     public static string TextOf(ulong lsn) =>
         string.Create(CultureInfo.InvariantCulture, $"{lsn >> 32:X}/{(uint)lsn:X}");

@@ -40,7 +40,11 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
                 Name = "announce", Type = "select", Default = "arp", Words = ["arp", "bgp"],
                 ShortDescription = "How the IP address is announced: 'arp' sends gratuitous ARP or IPv6 neighbor advertisements, 'bgp' has the host's FRR or BIRD advertise a route",
             },
-            new AgentParameter { Name = "lease", Default = "120s", ShortDescription = "How long (5s to 120s) the IP address stays on the interface if the ha daemon hangs or is down. The kernel then removes it" },
+            new AgentParameter
+            {
+                Name = "lease", Default = "120s",
+                ShortDescription = "The lifetime (5s to 120s) of the IP address, which the ha daemon keeps renewing. If the daemon hangs or is down, the kernel removes the address when this time is up",
+            },
         ],
         Actions =
         [
