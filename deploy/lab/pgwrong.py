@@ -46,7 +46,7 @@ def wrong(stack):
 
     # Which of two databases is meant, only a person knows: nobody is promoted, and the reason says what to do.
     stack.apply(text)
-    for name, word in ("two databases", "have different databases, not copies of the same one. To choose the database that the cluster will serve"), (
+    for name, word in ("two databases", "have different databases, not copies of the same one. To choose the node that becomes the primary"), (
             "another version", "the data in /var/lib/postgresql/data is from PostgreSQL 14, so install that version or set the parameter bindir"):
         wait(f"ha why db to tell of {name}", lambda: word in stack.ha.ha("n1", "why", "db", "--no-color", check=False), every=1)
         print(f"ok  ha why db, {name}: ... {word}", flush=True)

@@ -14,6 +14,8 @@ internal static class EventWording
         (@"fencing done by (.*) \(\S+\)$", "fencing succeeded using $1"),
         (@"fencing failed: (.*) \(\S+\)$", "fencing failed: $1"),
         (@"fencing of (?:\S+|a node \(request \S+\)) (succeeded using|failed:) ", "fencing $1 "),
+        (@" \((?:put it in|took it out of) standby\)", ""),
+        ("; reason: ", " "),
         (@" moves (\S+) to ", " requested a move of $1 to "),
         (@"earlier failures of (\S+) on (\S+) count no more$", "the fail count of $1 on $2 was cleared"),
     ];

@@ -143,7 +143,7 @@ public sealed class DoorTests : IAsyncLifetime
         Assert.Equal(role == "admin", (await client.GetStringAsync("/v1/configuration")).Contains("hidden", StringComparison.Ordinal));
         if (drain == 200)
         {
-            Assert.Contains(_cluster.EventsAfter(0), item => item.Text == "token ana drained beta");
+            Assert.Contains(_cluster.EventsAfter(0), item => item.Text == "token ana drained beta (put it in standby)");
         }
 
         // Whoever loses his token is out at once.
@@ -179,7 +179,7 @@ public sealed class DoorTests : IAsyncLifetime
         var (_, list, _) = await _cluster.Run("token", "list", "--state", _cluster.Folder);
         Assert.StartsWith("ana                     operator  until ", list, StringComparison.Ordinal);
         var (code, _, error) = await _cluster.Run("token", "add", "ana", "--state", _cluster.Folder);
-        Assert.Equal((ExitCode.Refused, "ha: ana already has a token. To replace it, run 'ha token remove ana' first.\n"), (code, error));
+        Assert.Equal((ExitCode.Refused, "ha: ana already has a sign-in token. To replace it, run 'ha token remove ana' first.\n"), (code, error));
         var tokens = WebTokenStore.Of(_cluster.Folder);
         var now = TimeProvider.System.GetUtcNow();
         Assert.NotNull(tokens.Find(token, now.AddDays(89)));

@@ -136,7 +136,7 @@ public sealed class AvailabilityTests
         cluster.KillDaemon(kept);
         Run(cluster, 120);
         Assert.Equal(boots, cluster[kept].Truth.Boots);
-        Assert.Contains("missing node are unmanaged", ((EpochState.Inactive)cluster[other].View!.Epoch).Reason, StringComparison.Ordinal);
+        Assert.Contains("which are all unmanaged", ((EpochState.Inactive)cluster[other].View!.Epoch).Reason, StringComparison.Ordinal);
     }
 
     [Theory]

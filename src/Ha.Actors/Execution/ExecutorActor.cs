@@ -393,7 +393,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         else
         {
             _log.Info(
-                $"{ResultRules.Describe(intent)}: exit code {result.ExitCode}"
+                $"{ResultRules.Describe(intent)}: {ResultRules.ExitText(result.ExitCode)}"
                 + $"{(result.ExitReason.Length > 0 ? $" ({result.ExitReason})" : "")} after {result.Took.TotalMilliseconds:0} ms");
             SubmitResult(intent, change);
             _recurring.TwinsOfStopped(intent).ForEach(MonitorNow);
@@ -480,7 +480,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             change = change with { Entry = ResultRules.Distinguished(change.Entry, recurring.Last) };
             recurring.Last = change.Entry;
             _log.Info(
-                $"{intent.Entry.Operation} of {intent.ResourceId}: exit code {change.Entry.ExitCode}"
+                $"{intent.Entry.Operation} of {intent.ResourceId}: {ResultRules.ExitText(change.Entry.ExitCode)}"
                 + (change.Entry.ExitReason.Length > 0 ? $" ({change.Entry.ExitReason})" : ""));
             SubmitResult(intent, change);
         }

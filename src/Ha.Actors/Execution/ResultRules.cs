@@ -65,6 +65,14 @@ public static class ResultRules
         + (intent.Entry.Operation != OperationName.Notify ? ""
             : $" ({intent.Meta.GetValueOrDefault("notify_type")}-{intent.Meta.GetValueOrDefault("notify_operation")})");
 
+    /// <summary>Describes an exit code for the log. The two for a degraded service are little known.</summary>
+    public static string ExitText(int code) => $"exit code {code}" + code switch
+    {
+        OcfExit.Degraded => ", running but degraded",
+        OcfExit.DegradedPromoted => ", promoted but degraded",
+        _ => "",
+    };
+
     /// <summary>Returns the CIB sequence number at which a pending operation's intent was committed, or 0 if the CIB
     /// has no such pending entry.</summary>
     /// <param name="cib">The committed state; null if there is none yet.</param>

@@ -27,7 +27,7 @@ public sealed class PostgresExistingDataTests
         // The list of standbys is restored, and a setting that needs a restart is shown until the restart.
         await farm.Ask("n1", "alter system set synchronous_standby_names = ''");
         await farm.Ask("n1", "select pg_reload_conf()");
-        await farm.Until("the list", () => Task.FromResult(farm.Log.Contains("reverted a changed setting", StringComparison.Ordinal)));
+        await farm.Until("the list", () => Task.FromResult(farm.Log.Contains("the cluster has restored", StringComparison.Ordinal)));
         await farm.Until("the list", async () => await farm.Ask("n1", "show synchronous_standby_names") == "ANY 1 (\"n2\")");
         await farm.Until("a pending restart", () => Task.FromResult(farm.Cluster.Attribute("n2", "postgresql-restart-db") is not null));
         farm.Cluster.SetAttribute("n2", "postgresql-request-db", "restart");
@@ -69,7 +69,7 @@ public sealed class PostgresExistingDataTests
         Directory.Delete(farm.DataOf("n1"), recursive: true);
         Directory.Move(farm.DataOf("backup"), farm.DataOf("n1"));
         await farm.Done("n1", "start");
-        await farm.Reports("n1", "had while it was the primary");
+        await farm.Reports("n1", "has since gone back to an older state");
 
         farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n1");
         await farm.Done("n1", "promote");
@@ -362,7 +362,7 @@ public sealed class PostgresExistingDataTests
         await StartAll(farm);
         await farm.Healthy("n1", "n2");
         farm.Cluster.Mark("n2", DatabaseNames.NoSync);
-        await farm.Reports("n1", "commits still wait for n2, because too few other standbys are available");
+        await farm.Reports("n1", "commits still wait for n2, although 'ha db mark NODE no-sync' was run");
         Assert.Equal("1", await farm.Ask("n1", "create table t (i int); select 1"));
     }
 
@@ -387,7 +387,7 @@ public sealed class PostgresExistingDataTests
         await farm.Reports("n1", "ha db reclone db n1");
         farm.Begin("n1");
         await farm.Done("n1", "start");
-        await farm.Reports("n1", "crash recovery has added WAL that the primary lacks");
+        await farm.Reports("n1", "crash recovery on n1 has added WAL that the primary lacks");
 
         farm.Cluster.SetAttribute("n1", "postgresql-request-db", "reclone");
         await farm.Follows("n1", "n2");

@@ -110,6 +110,6 @@ public sealed class RunningServerTests
         // What is set for a role alone is its owner's choice, and is told.
         await farm.Ask("n1", "create role careless; alter role careless set synchronous_commit = off; select 1");
         await farm.Until("the note", () => Task.FromResult(farm.Cluster.Attribute("n1", "postgresql-note-db")?.Contains(
-            "commits do not wait for a standby for role careless (synchronous_commit=off)", StringComparison.Ordinal) == true));
+            "synchronous_commit is overridden for the PostgreSQL role careless (synchronous_commit=off)", StringComparison.Ordinal) == true));
     }
 }

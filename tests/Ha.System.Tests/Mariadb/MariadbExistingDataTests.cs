@@ -102,7 +102,7 @@ public sealed class MariadbExistingDataTests
         await farm.Until("the row on n1", async () => await farm.Ask("n1", "select i from d.t") == "1");
         foreach (var node in (string[])["n1", "n2"])
         {
-            Assert.Contains("must be restarted", (await farm.Order(node, "monitor")).Reason, StringComparison.Ordinal);
+            Assert.Contains("so the cluster restarts it", (await farm.Order(node, "monitor")).Reason, StringComparison.Ordinal);
             await farm.Done(node, "stop");
             await farm.Done(node, "start");
         }
@@ -172,7 +172,7 @@ public sealed class MariadbExistingDataTests
         farm.Signal("n2", "KILL");
         await farm.Done("n2", "stop");
         await farm.Done("n2", "start");
-        await farm.Reports("n2", "Start n1. To promote a node anyway and accept the possible data loss, run 'ha db accept-loss db'");
+        await farm.Reports("n2", "Bring node n1, the last primary, back online. To accept possible data loss and promote the available node with the newest data, run 'ha db accept-loss db'");
 
         farm.Cluster.SetOption("mariadb-accept-loss", $"{farm.Record!.Serial}");
         await farm.Done("n2", "promote");

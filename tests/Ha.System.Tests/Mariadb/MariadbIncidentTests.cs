@@ -39,7 +39,7 @@ public sealed class MariadbIncidentTests
             farm.Log.Contains("run 'ha db adopt db n1'", StringComparison.Ordinal) && farm.Record!.Needed == 0));
 
         farm.Cluster.Pause(isOn: false);
-        await farm.Reports("n1", "must be restarted");
+        await farm.Reports("n1", "so the cluster restarts it");
         await farm.Done("n1", "demote");
         await farm.Done("n1", "stop");
         await farm.Done("n1", "start");

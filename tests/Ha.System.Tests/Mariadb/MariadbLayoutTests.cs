@@ -128,9 +128,9 @@ public sealed class MariadbLayoutTests
         await farm.Done("n1", "stop");
         await farm.Shell("rm -r n1; mv snapshot n1");
         await farm.Done("n1", "start");
-        await farm.Reports("n1", $"does not match the storage engine files in {farm.DataOf("redo")}");
+        await farm.Reports("n1", $"does not match the storage engine files (InnoDB or Aria logs or tablespaces) in {farm.DataOf("redo")}");
         farm.Cluster.SetOption("mariadb-accept-loss-db", $"{farm.Record!.Serial} n1");
-        await farm.Reports("n1", "Restore the data directory and the storage engine files from the same backup");
+        await farm.Reports("n1", "Restore both directories from the same backup");
     }
 
     private static async Task<MariadbFarm> WithExternalLogs()

@@ -74,7 +74,7 @@ public sealed class RehearseCommandTests : IDisposable
     {
         var (code, text, _) = await CommandLine.Run(null, "rehearse", Example("three-nodes.conf"), "--seed", "8");
         Assert.Equal(0, code);
-        Assert.StartsWith("seed 8: ", text, StringComparison.Ordinal);
+        Assert.StartsWith("Simulated scenario for random seed 8: ", text, StringComparison.Ordinal);
         Assert.Contains("loses power", text, StringComparison.Ordinal);
         Assert.Contains("database: no downtime", text, StringComparison.Ordinal);
         (code, text, _) = await CommandLine.Run(null, "rehearse", "--seed", "3", "--json");

@@ -56,7 +56,7 @@ public sealed class RedisExistingDataTests
         Assert.Equal("OK", await farm.Ask("n2", "set mine 1"));
         farm.Cluster.Leave("n2");
         await farm.Done("n1", "start");
-        await farm.Reports("n1", "n2 has not reported whether it has data");
+        await farm.Reports("n1", "n2 has not reported whether it has existing data");
         Assert.Null(farm.Cluster.Attribute("n1", "master-db"));
 
         farm.Cluster.SetOption("redis-accept-loss-db", "0 n1");

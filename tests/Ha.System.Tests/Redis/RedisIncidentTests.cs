@@ -219,7 +219,7 @@ public sealed class RedisIncidentTests
         Assert.Equal("OK OK", await farm.Ask("n2", "acl setuser default -replicaof", "config set replica-ignore-maxmemory no"));
         await farm.Reports("n2", "lacks a permission that a failover needs");
         await farm.Until("the setting", () => Task.FromResult(
-            farm.Log.Contains("reverted a changed setting, which had caused this problem: replica-ignore-maxmemory", StringComparison.Ordinal)));
+            farm.Log.Contains("the cluster has restored replica-ignore-maxmemory", StringComparison.Ordinal)));
 
         Assert.Equal("OK", await farm.Ask("n2", "acl setuser default +@all"));
         await farm.Healthy("n1", "n2");

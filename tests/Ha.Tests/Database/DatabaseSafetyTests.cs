@@ -19,9 +19,9 @@ public sealed class DatabaseSafetyTests
 
     [Theory]
     [InlineData(DatabaseAction.Follow, "")]
-    [InlineData(DatabaseAction.Launch, "the server will be started when maintenance mode ends")]
-    [InlineData(DatabaseAction.Clone, "this node's data will be replaced with a copy of the primary's data when maintenance mode ends")]
-    [InlineData(DatabaseAction.Rewind, "this node's data has diverged from the primary's, and will be rewound when maintenance mode ends")]
+    [InlineData(DatabaseAction.Launch, "the database server is not running, and will be started when maintenance mode ends")]
+    [InlineData(DatabaseAction.Clone, "the data on n2 will be replaced with a copy of the primary's data when maintenance mode ends")]
+    [InlineData(DatabaseAction.Rewind, "the data on n2 has diverged from the primary's, and will be rewound when maintenance mode ends")]
     [InlineData(DatabaseAction.Seal, "run 'ha db adopt db n2'")]
     [InlineData(DatabaseAction.Hold, "run 'ha db reclone db n2'")]
     public void Maintenance_mode_postpones_every_change_and_reports_it(DatabaseAction managed, string message)

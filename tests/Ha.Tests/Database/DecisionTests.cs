@@ -33,7 +33,7 @@ public sealed class DecisionTests
     [InlineData("n2 1:0/F0", "7 9 n1 0 2:0/100 n2", "", "no n2 lacks", 16)]
     // The first promotion.
     [InlineData("n1 1:0/100", "", "n2 1:0/90;n3 0:0/0 0", "yes this is the first promotion")]
-    [InlineData("n1 1:0/100", "", "n2 1:0/90", "no no server has been promoted yet, and n3")]
+    [InlineData("n1 1:0/100", "", "n2 1:0/90", "no this is the first promotion of this database in the cluster, and n3")]
     [InlineData("n1 1:0/100", "", "n2 1:0/190;n3 0:0/0 0", "after n2")]
     [InlineData("n1 1:0/100", "", "n2 1:0/90 8;n3 0:0/0 0", "no n1 and n2 have different databases")]
     [InlineData("n3 0:0/0 0", "", "n1 1:0/90;n2 1:0/90", "no n3 has no data")]

@@ -8,8 +8,8 @@ namespace Ha.Tests.Database;
 public sealed class PromotionAdviceTests
 {
     [Theory]
-    [InlineData(false, "Start n1. ")]
-    [InlineData(true, "Make sure that the server on n1 runs and still has its data. ")]
+    [InlineData(false, "Bring node n1, the last primary, back online. ")]
+    [InlineData(true, "Make sure that the database server on n1, the last primary, runs and still has its data. ")]
     public void The_advice_is_to_start_the_last_primary_only_if_its_node_is_offline(bool isOnline, string advice)
     {
         Assert.True(SyncRecord.TryParse("7 9 n1 1 1:0/100 n2,n3", out var record));

@@ -53,7 +53,7 @@ public sealed class ClusterCommandTests : IDisposable
     [InlineData("a=127.0.0.012", "Use NAME=ADDRESS")]
     [InlineData("a=[::1]:5491", "Use NAME=ADDRESS")]
     [InlineData("a=127.0.0.1 b=10.0.0.12", "loopback address")]
-    [InlineData("a=127.0.0.1 b=fd00::12", "either IPv4 or IPv6")]
+    [InlineData("a=127.0.0.1 b=fd00::12", "their IP versions differ")]
     [InlineData("a=203.0.113.9", "Run the command on one of those nodes")]
     public async Task A_mistake_writes_nothing(string node, string message)
     {

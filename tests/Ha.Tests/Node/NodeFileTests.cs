@@ -49,7 +49,7 @@ public sealed class NodeFileTests
     [Theory]
     [InlineData("stat-folder = /x", "node.conf:1:1", "unknown key 'stat-folder'", "did you mean state-folder?")]
     [InlineData("\nresources { a { agent = x } }", "node.conf:2:1", "'resources' is a cluster-wide setting", "ha apply")]
-    [InlineData("watchdog = yes", "node.conf:1:12", "'watchdog' is 'yes'", "write none, or a path such as /dev/watchdog")]
+    [InlineData("watchdog = yes", "node.conf:1:12", "'watchdog' is 'yes'", "write a path such as /dev/watchdog, or the value 'none'")]
     [InlineData("leave-timeout = 90", "node.conf:1:17", "'leave-timeout' is '90'", "such as 90s or 2m")]
     [InlineData("leave-timeout = 0s", "node.conf:1:17", "'leave-timeout' is '0s'", "such as 90s or 2m")]
     [InlineData("state-folder = ha", "node.conf:1:16", "'state-folder' is 'ha'", "an absolute path")]

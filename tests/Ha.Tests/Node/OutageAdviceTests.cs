@@ -44,7 +44,7 @@ public sealed class OutageAdviceTests
     {
         var failed = new FencingRecord { Id = "f", Target = "n2", Action = "reboot", State = FencingState.Failed };
         var view = Alone() with { UnloggedFencing = [failed] };
-        Assert.StartsWith("ha status     run on n2 and n3;", Assert.Single(Why(view, name).Next), StringComparison.Ordinal);
+        Assert.StartsWith("ha status     run this on n2 and n3,", Assert.Single(Why(view, name).Next), StringComparison.Ordinal);
         Assert.DoesNotContain("confirm-off", StatusText.Of(Status(view)), StringComparison.Ordinal);
     }
 
@@ -295,7 +295,7 @@ public sealed class OutageAdviceTests
         var view = Alone() with { Hosts = ["n1", "n2"] };
         var node = Status(view).Nodes.Single(one => one.Name == "n2");
         Assert.Equal(NodeExplanations.DaemonDown, node.Note);
-        Assert.Equal($"n2 is {node.State} because {node.Note}.", Why(view, "n2").Answer);
+        Assert.Equal($"n2 is {node.State} (state unknown) because {node.Note}.", Why(view, "n2").Answer);
     }
 
     [Fact]

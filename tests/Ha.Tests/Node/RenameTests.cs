@@ -65,7 +65,7 @@ public sealed class RenameTests
     {
         _world.Apply(new CibChange.SetMeta("shop", "maintenance", "true", ""));
         Assert.Equal(
-            ["Maintenance mode ends for back, because the maintenance setting belongs to shop, which will no longer contain back."],
+            ["Maintenance mode ends for back, because that mode was set on group shop, and in the new configuration shop no longer contains back."],
             Renames.Warnings(_world.Cib, Edit("[front, back]", "[front]")));
     }
 

@@ -416,7 +416,7 @@ public sealed class RunningClusterTests
         FailOnN1();
         var undrain = new CibChange.SetAttribute("n1", "standby", null, IsPermanent: true, "");
         Assert.EndsWith(
-            "Run 'ha cleanup app --node n1'", FeasibilityView.WhyUnachievable(_world.Cib, undrain, _world.Now), StringComparison.Ordinal);
+            "run 'ha cleanup app --node n1'", FeasibilityView.WhyUnachievable(_world.Cib, undrain, _world.Now), StringComparison.Ordinal);
     }
 
     [Fact]

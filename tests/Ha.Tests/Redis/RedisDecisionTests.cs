@@ -34,7 +34,7 @@ public sealed class RedisDecisionTests
     // After all servers have restarted, only the last primary continues from its disk, and only with its own data.
     [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:100 7", "", "no the server on n1 has restarted, and n2")]
     [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?", "", "no n3 may have newer data")]
-    [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?", "n3", "yes all database servers have restarted")]
+    [InlineData("n1 2:100 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?", "n3", "yes all Redis servers of this resource have restarted")]
     [InlineData("n1 0:0 0", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n1 has no data")]
     [InlineData("n1 2:0 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n2 has newer data")]
     [InlineData("n1 1:500 7?", "5 7 n1 1 2:0/0 n2,n3", "n2 2:90 7?;n3 2:90 7?", "", "no n2 has newer data")]
@@ -43,7 +43,7 @@ public sealed class RedisDecisionTests
     // The first promotion.
     [InlineData("n1 0:0 0", "", "n2 0:0 0;n3 0:0 0", "", "yes this is the first")]
     [InlineData("n1 0:1 8", "", "n2 0:0 0;n3 0:0 0", "", "yes this is the first")]
-    [InlineData("n1 0:0 0", "", "n2 0:0 0", "n3", "no no server has been promoted yet, and n3")]
+    [InlineData("n1 0:0 0", "", "n2 0:0 0", "n3", "no this is the first promotion of this database in the cluster, and n3")]
     [InlineData("n1 0:0 0", "", "n2 0:1 8;n3 0:0 0", "", "no n1 has no data, but n2 has data")]
     [InlineData("n1 0:1 8", "", "n2 0:1 9;n3 0:0 0", "", "no n1 and n2 have different databases")]
     public void Only_a_server_with_every_confirmed_write_is_promoted(

@@ -171,7 +171,7 @@ public sealed class BalancerTrafficTests : IDisposable
         await Lan.Shows(director, "w}#*", "{a}=failing b=failing");
         var shown = (await Lan.Vrrp(director, "balancers")).Out;
         Assert.All(
-            (string[])["IP forwarding is off", "the script exited with status 1", "it is behind a router", "no route to it"],
+            (string[])["IP forwarding is off", "the script exited with status 1", "is behind a router", "no route to this backend server"],
             text => Assert.Contains(text, shown, StringComparison.Ordinal));
         await director.Run("echo 1 > /proc/sys/net/ipv4/ip_forward");
         await Lan.Shows(director, "w}#*", "{a}=in b=failing");

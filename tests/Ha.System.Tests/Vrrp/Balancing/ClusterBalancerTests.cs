@@ -47,7 +47,7 @@ public sealed class ClusterBalancerTests
         var load = Load(cluster.Lan, end.Token);
         await cluster.Ha("node drain n3 --wait 2m");
         await cluster.Shows("n1=in n2=in n3=stopped");
-        Assert.Contains("Server n3 is out of service: site is not running on the server's node.", await cluster.Ha("why web"), StringComparison.Ordinal);
+        Assert.Contains("Backend server n3 is out of service: the load balancer's backend resource site is not running on n3.", await cluster.Ha("why web"), StringComparison.Ordinal);
         Assert.Equal("", await cluster.Hosts[2].Run("nft list ruleset"));
         await cluster.Ha("node undrain n3 --wait 2m");
         await cluster.Shows("n1=in n2=in n3=in");

@@ -61,9 +61,9 @@ public sealed class ClusterServerTests : IResourceAgents
         Do("settle");
         Assert.Equal("In In Stopped", States());
         Do("attribute n3 standby off", "begin");
-        Assert.Equal(("In In Stopped", "site is starting on the server's node"), (States(), _servers[2].Reason));
+        Assert.Equal(("In In Stopped", "the load balancer's backend resource site is still starting on n3"), (States(), _servers[2].Reason));
         Do("settle", "answer monitor site on n2 rc 7", "monitor site on n2");
-        Assert.Equal(("In Stopped In", "site has failed on the server's node"), (States(), _servers[1].Reason));
+        Assert.Equal(("In Stopped In", "the load balancer's backend resource site has failed on n2"), (States(), _servers[1].Reason));
         Do("lose n3");
         Assert.Equal("In Stopped Offline", States());
     }
@@ -131,7 +131,7 @@ public sealed class ClusterServerTests : IResourceAgents
     [Theory]
     [InlineData("in", "in", "HEALTHY", "")]
     [InlineData("in", "drained", "HEALTHY", "")]
-    [InlineData("in", "failing", "DEGRADED", "Server n3 is out of service in balancer web on n1: it is failing.")]
+    [InlineData("in", "failing", "DEGRADED", "Backend server n3 is out of service in balancer web on n1: it is failing.")]
     [InlineData("drained", "stopped", "DOWN", "Balancer web has no backend server in service, and refuses new connections to 10.0.0.100:80/tcp.")]
     public void Status_shows_the_director_s_servers(string first, string second, string state, string attention)
     {
@@ -164,7 +164,7 @@ public sealed class ClusterServerTests : IResourceAgents
         Publish("n1", "in", "drained");
         var why = BalancerView.AppendTo(WhyView.Of(View(), PolicyEngine.Plan(_world.Cib, _world.Now), "web", null, [])!, _world.Cib, "web", null);
         Assert.EndsWith(
-            "n1 has the balancer's IP address (10.0.0.100:80/tcp), and new connections go to n2. Server n3 is out of service: it is drained.", why.Answer,
+            "10.0.0.100:80/tcp. n1 has that IP address, and new connections go to backend server n2. Backend server n3 is out of service: it is drained.", why.Answer,
             StringComparison.Ordinal);
         Assert.Equal("ha balancer undrain web n3", why.Next[0]);
         Assert.Equal(AccessRole.Operator, AccessRoles.RequiredFor(drain));

@@ -26,7 +26,7 @@ public sealed class CarriedFileTests
     }
 
     [Theory]
-    [InlineData("virtual_ipaddress {\n192.0.2.100/24\n192.0.2.100\n}", "6: 192.0.2.100 was skipped, because the router already has this address")]
+    [InlineData("virtual_ipaddress {\n192.0.2.100/24\n192.0.2.100\n}", "6: the virtual IP 192.0.2.100 was skipped, because the router already has this address")]
     [InlineData("}\nvrrp_script c {\ninterval 2", "5: vrrp_script c was skipped, because it specifies no script, process or file")]
     [InlineData("lvs_flush", "4: lvs_flush was skipped; it does not affect which host holds a virtual IP")]
     public void Each_thing_that_is_left_out_is_said(string lines, string notes) =>

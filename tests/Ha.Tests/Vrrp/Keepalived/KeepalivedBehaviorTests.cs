@@ -170,13 +170,13 @@ public sealed class KeepalivedBehaviorTests
         Assert.Equal(expected, Router($"virtual_routes {{\n{route}\n}}").Source.Routes[0].Text);
 
     [Theory]
-    [InlineData("virtual_ipaddress {\n10.0.0.9/24 brd +\n}", "5: 10.0.0.9/24 was imported without brd +, which is not supported")]
-    [InlineData("virtual_ipaddress {\n10.0.0.9/24 label eth0:1 home\n}", "5: 10.0.0.9/24 was imported without home, which is not supported")]
-    [InlineData("virtual_routes {\n10.2.0.0/16 dev eth0 proto bird\n}", "5: 10.2.0.0/16 was imported without proto bird, which is not supported")]
-    [InlineData("unicast_peer {\n10.0.0.2 max_ttl 254\n}", "5: 10.0.0.2 was imported without max_ttl, which is not supported")]
-    [InlineData("unicast_peer {\n10.0.0.2 min_ttl 254\n10.0.0.3 min_ttl 255\n}", "6: 10.0.0.3 was imported with min_ttl 254, because ha applies the lowest min_ttl to all peers of a router")]
+    [InlineData("virtual_ipaddress {\n10.0.0.9/24 brd +\n}", "5: the option 'brd +' of the virtual IP 10.0.0.9/24 is not supported")]
+    [InlineData("virtual_ipaddress {\n10.0.0.9/24 label eth0:1 home\n}", "5: the option 'home' of the virtual IP 10.0.0.9/24 is not supported")]
+    [InlineData("virtual_routes {\n10.2.0.0/16 dev eth0 proto bird\n}", "5: the option 'proto bird' of the route '10.2.0.0/16 dev eth0 proto bird' is not supported")]
+    [InlineData("unicast_peer {\n10.0.0.2 max_ttl 254\n}", "5: the option 'max_ttl' of unicast_peer 10.0.0.2 is not supported")]
+    [InlineData("unicast_peer {\n10.0.0.2 min_ttl 254\n10.0.0.3 min_ttl 255\n}", "6: min_ttl of unicast_peer 10.0.0.3 was lowered from 255 to 254, because ha applies the lowest min_ttl to all peers of a router")]
     [InlineData("down_timer_adverts 1", "4: down_timer_adverts was changed to 2")]
-    [InlineData("virtual_ipaddress {\nfe80::9/64\n}\nunicast_peer {\nfe80::2\n}", "5: fe80::9/64 was imported as a deprecated IPv6 address (preferred_lft 0)")]
+    [InlineData("virtual_ipaddress {\nfe80::9/64\n}\nunicast_peer {\nfe80::2\n}", "5: the virtual IP fe80::9/64 was imported as a deprecated IPv6 address (preferred_lft 0)")]
     public void A_change_of_behavior_is_a_problem(string lines, string expected) =>
         Assert.StartsWith(expected, Assert.Single(Import(Instance(lines)).Problems), StringComparison.Ordinal);
 

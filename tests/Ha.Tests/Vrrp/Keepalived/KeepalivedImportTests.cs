@@ -132,7 +132,7 @@ public sealed class KeepalivedImportTests
         var result = KeepalivedImport.Of(Tutorial, "lb1");
         Assert.Equal(Carried, result.Text);
         Assert.Equal(
-            ["9: vrrp_strict", "17: script", "58: virtual_routes", "62: virtual_server"],
+            ["9: vrrp_strict", "17: the", "58: virtual_routes", "62: virtual_server"],
             result.Problems.Select(problem => string.Join(' ', problem.Split(' ')[..2])));
         var (section, diagnostics) = VrrpReader.ReadFile("f", Encoding.UTF8.GetBytes(result.Text));
         Assert.True(section is not null, string.Join('\n', diagnostics));
@@ -146,10 +146,10 @@ public sealed class KeepalivedImportTests
     [InlineData("12: script was converted to a built-in check for the process haproxy")]
     [InlineData("34: vrrp_unicast_bind is an obsolete keyword from a patched keepalived, and was imported as unicast_src_ip")]
     [InlineData("36: vrrp_unicast_peer is an obsolete keyword from a patched keepalived, and was imported as unicast_peer")]
-    [InlineData("41: chk_haproxy was skipped, because weighted checks do not apply to a router in a sync group")]
-    [InlineData("44: eth1 was imported without its weight, because the router is in a sync group")]
+    [InlineData("41: track_script chk_haproxy was skipped, because weighted checks do not apply to a router in a sync group")]
+    [InlineData("44: the weight of track_interface eth1 was skipped, because vrrp_instance VI_1 is in a sync group")]
     [InlineData("56: auth_pass was truncated to 8 characters, as keepalived does")]
-    [InlineData("59: 10.3.0.1/16 was imported without no_track, so ha adds this route or rule again if another program deletes it")]
+    [InlineData("59: the option 'no_track' was skipped, so ha restores the route '10.3.0.1/16 via 10.9.0.254 no_track' if another program deletes it")]
     public void What_is_not_carried_is_said(string expected) => Assert.Contains(
         KeepalivedImport.Of(Tutorial, "lb1").Notes, note => note.StartsWith(expected, StringComparison.Ordinal));
 
@@ -160,7 +160,7 @@ public sealed class KeepalivedImportTests
     [InlineData("vrrp_instance A { advert_int soon }", "1: advert_int is 'soon'; use a number of seconds")]
     [InlineData("vrrp_instance A {\n interface e\n}", "1: vrrp_instance A has no virtual_router_id")]
     [InlineData("vrrp_instance A {", "1: the block vrrp_instance A has no closing }")]
-    [InlineData("include other.conf", "1: the included file other.conf was not read; import it separately")]
+    [InlineData("include other.conf", "1: the import stopped, because the included file other.conf was not read; this import cannot read other files, so replace the include line with the file's content")]
     public void What_must_be_mended_is_said(string text, string expected) =>
         Assert.Contains(expected, KeepalivedImport.Of(text, "n").Problems);
 
