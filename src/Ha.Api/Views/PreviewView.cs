@@ -32,15 +32,14 @@ internal static class PreviewView
         cib = PolicyEngine.BaseOfPreview(cib, change);
         var applied = MemberRoles.Apply(cib, change);
         var before = PolicyEngine.Plan(cib, now, withReasons: false);
-        var plan = PolicyEngine.Plan(
-            change is CibChange.Cleanup ? WithProbeResults(cib, applied.Cib)
-                : EndsMaintenance(change) ? RenamedResources.WithoutProbesOfNewNames(applied.Cib) : applied.Cib,
-            now);
+        var isRestart = change is CibChange.SetMeta { Name: RestartRequests.Attribute, Value: not null };
+        var after = change is CibChange.Cleanup ? WithProbeResults(cib, applied.Cib)
+            : EndsMaintenance(change) ? RenamedResources.WithoutProbesOfNewNames(applied.Cib) : applied.Cib;
+        var plan = isRestart ? PolicyEngine.Plan(after, now) : PingPreview.Plan(after, now);
         var members = TopLevelParents(cib.Configuration);
         var fenced = FencedOnResume(cib, change, now);
         var actions = fenced.Select(node => $"fence {node}     {WhyFenced(cib, node)}").ToList();
         var (touched, restarts) = (new List<string>(), new List<string>());
-        var isRestart = change is CibChange.SetMeta { Name: RestartRequests.Attribute, Value: not null };
         foreach (var action in InOrder(plan.Graph).Where(action =>
             action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
             && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
