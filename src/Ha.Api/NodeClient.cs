@@ -125,7 +125,7 @@ internal sealed class NodeClient : IDisposable
             ? new ErrorReply
             {
                 Code = ExitCode.ConnectionLost,
-                Text = $"The ha daemon at {_socket} closed the connection. Run 'ha status' to check that it is running.",
+                Text = $"The ha daemon at {_socket} closed the connection. Run 'systemctl status ha' to check that it is running.",
             }
             : new ErrorReply
             {

@@ -26,7 +26,7 @@ internal static class PatchRules
         PreviewView.StoppedByDrain(cib, Drain(node, isOn: true), now) is [_, ..] stopped
             ? $"no other node can run {string.Join(", ", stopped)}"
         : DatabaseView.BlockedWithout(cib, node) is [var database, ..]
-            ? $"writes to {database} would be blocked, as too few replicas would remain and the resource is set to wait for a replica (when_alone = wait)"
+            ? $"writes to {database} would be blocked while {node} is drained, as too few replicas would remain and the resource is set to wait for a replica (when_alone = wait)"
         : reboots && cib.Configuration.Nodes.Count > 1 && PreviewView.LosesQuorumWithout(cib, node)
             ? "the other nodes would lose quorum during the reboot" : null;
 

@@ -65,14 +65,14 @@ internal static class Renames
             if (resumed.Count > 0)
             {
                 yield return $"Maintenance mode ends for {string.Join(", ", resumed)}, because that mode was set on {NameLookup.KindOf(paused)} {paused.Id}, "
-                    + $"and in the new configuration {paused.Id} no longer contains {string.Join(", ", resumed)}.";
+                    + $"and in the new configuration, {paused.Id} no longer contains {string.Join(", ", resumed)}.";
             }
         }
 
         foreach (var id in Running(cib).Except(kept).Order(StringComparer.Ordinal).Where(id =>
             MaintenanceRules.IsUnmanaged(cib, id, "") && !MaintenanceRules.IsUnmanaged(after, id, "")))
         {
-            yield return $"{id} is unmanaged or in maintenance mode, but the cluster will still stop it immediately when it is removed from the configuration.";
+            yield return $"{id} is unmanaged or in maintenance mode, but the cluster will still stop it immediately, because this change removes it from the configuration.";
         }
 
         foreach (var (old, added) in ChangedPairs(cib, after))

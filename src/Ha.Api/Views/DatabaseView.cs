@@ -63,7 +63,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
                 ? $"{node} rejects replication connections from {Primary}, so writes could be blocked after a switchover"
             : score > 0 ? ServerOn(node).LagSeconds is >= MaxSwitchoverLagSeconds and var lag
                 ? $"the replica on {node} is {lag} s behind, and writes would be blocked until it has caught up" : null
-            : score == PromotionScoreRules.Excluded ? $"{node} is marked no-promote or no-sync, which excludes it from promotion"
+            : score == PromotionScoreRules.Excluded ? $"{node} is marked {ExcludingMarks(node)} (set with 'ha db mark'), which excludes it from promotion"
             : $"the database server on {node} is not ready to be promoted";
     }
 
@@ -132,6 +132,11 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
 
     private bool RejectsPrimary(string node) =>
         Primary is { } primary && Published(primary, DatabaseNames.RejectedBy)?.Split(' ').Contains(node) == true;
+
+    // The agent's score can outlast a mark for a moment.
+    private string ExcludingMarks(string node) =>
+        ServerOn(node).Marks?.Where(mark => mark is "no-promote" or "no-sync").ToList() is [_, ..] marks
+            ? string.Join(" and ", marks) : "no-promote or no-sync";
 
     private bool IsMarked(string node, string mark) => BooleanText.IsTrue(
         Cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node)?.Attributes.EffectiveValue(mark));

@@ -124,7 +124,7 @@ internal static class FeasibilityView
         string Loss(string id) => before.Resources.Any(one => one.Id == id && one.NeedsPromotion) ? $"{id} without a promoted instance" : $"{id} stopped";
 
         return Served(before).Except(Served(after)).ToList() is [var first, ..] lost
-            ? $"Moving {move.ResourceId} would leave {string.Join(", ", lost.Select(Loss))}. For details, run 'ha why {first}'"
+            ? $"Moving {move.ResourceId} would leave {CauseText.Join(lost.Select(Loss))}. For details, run 'ha why {first}'"
             : null;
     }
 

@@ -22,7 +22,7 @@ internal static class FenceReadinessView
                 yield return new AttentionReply(
                     report.State == UnfencingState.CutOff
                         ? $"{state.Name} cannot write to the shared storage, because {report.Problem}. It will be unfenced (given access again) once its resources have stopped."
-                        : $"{state.Name} is not unfenced (has not been given access to the shared storage) and starts no resources, because {report.Problem}.",
+                        : $"{state.Name} is not unfenced (has not been given access to the shared storage) and starts no resources. Unfencing has not succeeded on {state.Name}, because {report.Problem}.",
                     $"ha fence test  (run on {state.Name} to check its access to the storage; the test fences no node)");
             }
         }
@@ -31,7 +31,7 @@ internal static class FenceReadinessView
             .Where(reset => cib.Status.Find(reset.Target) is { IsMember: true }))
         {
             yield return new AttentionReply(
-                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset it. No resource starts on {target} until that risk has passed.",
+                $"{target} has rejoined, but a fence agent that {executor} started earlier may still reset {target}. No resource starts on {target} until that risk has passed.",
                 "ha fence history");
         }
     }

@@ -38,7 +38,7 @@ internal static class HostNotes
         node is { State: "online", Note: "" }
         && cib.Status.Fencing.LastOrDefault(one => one.Target == node.Name && one.State == FencingState.Succeeded)
             is { } last && now - last.CompletedAt is >= 0 and < RecentSeconds
-            ? node with { Note = $"{(last.Device == "a person" ? "confirmed off" : "fenced")} {Age(now - last.CompletedAt)} ago; see 'ha fence history'" } : node;
+            ? node with { Note = $"back online after it was {(last.Device == "a person" ? "manually confirmed off" : "fenced")} {Age(now - last.CompletedAt)} ago; see 'ha fence history'" } : node;
 
     private static string Age(long seconds) => seconds < 60 ? $"{seconds} s" : $"{seconds / 60} min";
 }

@@ -27,5 +27,7 @@ internal static class InterruptionView
     private static string Describe(HistoryEntry entry) =>
         $"{(entry.Operation == OperationName.ReloadAgent ? "reload" : "live migration")} "
         + $"{(entry.Status == OperationStatus.Timeout ? "timed out" : "failed")} on {entry.OnNode}"
-        + (entry.ExitReason.Length > 0 ? $" ({entry.ExitReason})" : "");
+        + (entry.Status == OperationStatus.Timeout && entry.ExitReason.StartsWith("timed out after ", StringComparison.Ordinal)
+            ? entry.ExitReason["timed out".Length..]
+            : entry.ExitReason.Length > 0 ? $" ({entry.ExitReason})" : "");
 }

@@ -38,7 +38,7 @@ internal static class MemberStatusView
             {
                 attention.Add(new AttentionReply(
                     $"{member.Name} has not joined the cluster yet. Run its join command on {member.Name}, or remove the node with 'ha node remove {member.Name}'.",
-                    $"ha node add {member.Name}  (repeat this here to print the join command for {member.Name})"));
+                    $"ha node add {member.Name}  (run this on a cluster member to print the join command for {member.Name})"));
             }
         }
 
@@ -123,9 +123,9 @@ internal static class MemberStatusView
         return view.IsActive || view.EngineNodes.IsEmpty || unknown.Count == 0 ? [] :
         [
             new AttentionReply(
-                $"The cluster configuration lists {string.Join(", ", unknown)} as voting nodes, but the actual node list (nodes.conf or corosync.conf) has only "
+                $"The cluster configuration counts on the quorum vote of {string.Join(" and of ", unknown)}, but the node list for cluster communication (nodes.conf or corosync.conf) has only "
                 + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If the missing nodes still exist, add them to that list. "
-                + "If they are permanently lost, run 'ha cluster recover' on one node, which makes it the cluster's only node.",
+                + "If they are permanently lost, run 'ha cluster recover' on one node, which makes it the cluster's only node, and then add the other surviving nodes again.",
                 "ha cluster recover --help"),
         ];
     }

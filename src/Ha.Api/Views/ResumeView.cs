@@ -56,5 +56,6 @@ internal static class ResumeView
             ? $"{named} would stay unmanaged, because the configuration file sets '{pair.Name}'{(pair.Origin.File is { Length: > 0 } ? $" at {pair.Origin}" : "")}. Remove that setting and run 'ha apply'"
             : pair.Name == "maintenance"
             ? $"{named} would stay unmanaged, because its {relation} {owner} is in maintenance mode. Run 'ha resume {owner}'"
-            : $"{named} would stay unmanaged, because the meta attribute '{pair.Name}' was set for {owner} by a command. Run '/run/ha/tools/crm_resource --resource {owner} --meta --delete-parameter {pair.Name}'";
+            : $"{named} would stay unmanaged, because {owner} has the meta attribute {pair.Name} = {pair.Value}, which was set at runtime and which 'ha resume' does not remove. "
+                    + $"To remove it, run '/run/ha/tools/crm_resource --resource {owner} --meta --delete-parameter {pair.Name}'. Then repeat 'ha resume {named}'";
 }

@@ -107,7 +107,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var tests = RuleAttributes(cib, reason.Subject)
             .Select(name => $"node attribute {name}, which is {PlainText.Line(ValueOn(cib, reason.Node, name))} on {reason.Node}")
             .ToList();
-        return tests.Count == 0 ? "" : $" through a rule that depends on {CauseText.Join(tests)}";
+        return tests.Count == 0 ? "" : $" through a rule that depends on {string.Join(", and on ", tests)}";
     }
 
     /// <summary>Returns the node attributes that a location constraint's rules test, without the built-in
@@ -181,6 +181,11 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             "demote" => (Cause.NoQuorumDemote, "it demotes its promoted resources and stops the others"),
             _ => (Cause.NoQuorumStop, "it stops its resources"),
         };
+        if (!resource.ActiveOn.IsEmpty && !resource.ActiveOn.Contains(view.Self))
+        {
+            then = $"it cannot tell whether {resource.Id} still runs there. Check on a node that has quorum, if there is one";
+        }
+
         return With(
             state,
             new CauseReply(
@@ -211,7 +216,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var constraint = view.Cib.Configuration.Constraints.OfType<LocationConstraint>()
             .FirstOrDefault(one => one.Id == resource.Subject);
         var tests = constraint?.Rules.SelectMany(rule => TestsOf(view.Cib, rule)).Distinct().ToList() ?? [];
-        return tests.Count == 0 ? "" : $" through a rule that depends on {CauseText.Join(tests)}";
+        return tests.Count == 0 ? "" : $" through a rule that depends on {string.Join(", and on ", tests)}";
     }
 
     private static IEnumerable<string> TestsOf(Cib cib, RuleExpression expression) => expression switch

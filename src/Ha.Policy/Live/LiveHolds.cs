@@ -242,7 +242,7 @@ internal sealed class LiveHolds
                 is [var first, ..] earlier)
         {
             var other = first.Node!.Name;
-            var text = $"{other} is probed first, in case a migration of {resource.Id} was running there when the ha daemon on {other} last started";
+            var text = $"{resource.Id} must be probed on {other} first. The ha daemon there started more recently, and a live migration from before that start could still move {resource.Id} to {node.Name}";
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, text), earlier));
         }
     }

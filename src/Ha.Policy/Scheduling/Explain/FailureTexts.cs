@@ -31,12 +31,12 @@ internal static class FailureTexts
     /// <summary>Describes why a resource counts as failed although none of its operations failed on its node.</summary>
     public static string DescribeIndirect(PolicyResource resource) =>
         resource.Launched.Find(one => one.HasFailed) is { } inner
-            ? $"{inner.Id}, which it hosts, has failed, so the cluster recovers {resource.Id} too"
+            ? $"{inner.Id}, which runs inside {resource.Id}, has failed, so the cluster recovers {resource.Id} too"
         : resource.Launched.Find(one => one.RemoteNode is { NeedsRemoteReset: true }) is { RemoteNode: { } guest }
-            ? $"it hosts guest node {guest.Name}, which the cluster must fence by stopping {resource.Id}"
+            ? $"guest node {guest.Name} must be fenced, and the cluster does that by stopping {resource.Id}, which hosts the guest node"
         : resource.CurrentNode is { IsGuest: true, IsOnline: false } lost
             ? $"guest node {lost.Name} went offline while {resource.Id} was active there"
-        : "the cluster cannot be sure of its state, as after an incomplete migration or a lost remote connection, and therefore recovers it";
+        : $"the state of {resource.Id} is uncertain, so the cluster stops it and then starts it again if it can. Typical causes are an incomplete live migration and a lost remote connection";
 
     /// <summary>Returns the cause code and message for a hard failure, one that would recur on this node or, for exit
     /// code 6, on every node.</summary>

@@ -100,10 +100,10 @@ internal static class NodeCauses
         PacemakerReasons.PeerUnseen => "it has not been seen since the cluster started",
         PacemakerReasons.PeerProcessGone or PacemakerReasons.PeerDown => GoneText(run, node),
         PacemakerReasons.NoQuorum => "its partition lost quorum",
-        PacemakerReasons.FencingRequested => "fencing was requested for it",
+        PacemakerReasons.FencingRequested => "its node attribute 'terminate' is set, or an earlier request to fence it is pending (see 'ha fence history')",
         PacemakerReasons.PeerRejected => "the coordinator (DC) rejected its request to join the cluster",
         PacemakerReasons.JoinTimeout => "it did not join within node-pending-timeout",
-        PacemakerReasons.PeerUnknown => "it is up, but its join state in the CIB is missing or not recognized",
+        PacemakerReasons.PeerUnknown => "its join state in the CIB is missing or not recognized, although it is up",
         PacemakerReasons.StopUnrunnable => "a resource on the node cannot be stopped",
         PacemakerReasons.TicketLost => "a ticket with loss-policy=fence was revoked",
         PacemakerReasons.ConnectionLost or PacemakerReasons.ConnectionFailed =>

@@ -58,7 +58,8 @@ internal static class PromotionCauses
                 Cause.NoPromotionScore, $"the agent has set no promotion score on {node?.Name ?? "any node"}, and an instance without a score is not promoted"),
             < 0 => new Why(
                 Cause.PromotionScoreNegative, $"its promotion score on {node!.Name} is {Scores.Text(score.Value)}, and a negative score prevents promotion"),
-            _ => new Why(Cause.PromotedMax, $"it has a promotion score on {node!.Name} but cannot be promoted there; check the state of {node.Name}, promoted-node-max, and the constraints on the promoted role"),
+            _ => new Why(
+                Cause.PromotedMax, $"{node!.Name} is not eligible, although its promotion score is {Scores.Text(score.Value)}. Check the state of {node.Name}, promoted-node-max and the promoted role's constraints"),
         };
     }
 

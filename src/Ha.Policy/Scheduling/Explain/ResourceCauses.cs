@@ -64,7 +64,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             Tasks.Monitor when action.IntervalMs == 0 => new Why(
                 Cause.WaitsForProbe, "the resource has not been probed on the node yet"),
-            Tasks.Cancel => new Why(Cause.None, "this recurring monitor is no longer needed on the node"),
+            Tasks.Cancel => new Why(Cause.None, "only a recurring monitor is cancelled, because it is no longer needed on the node"),
             Tasks.ClearFailCount => ClearWhy(action),
             Tasks.Delete or Tasks.LrmDelete => resource.IsRemoved
                 ? new Why(Cause.Removed, "the resource was removed from the configuration")
@@ -77,9 +77,9 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         };
 
     private string DeletionText(PolicyResource resource, PolicyAction action) =>
-        action.Is(Tasks.LrmDelete) ? $"the shutdown-lock of {resource.Id} has expired"
-        : run.Options.IsRemovingAfterStop ? "remove-after-stop is true, so the history is deleted after each stop"
-        : $"the configuration now names a different agent for {resource.Id}";
+        action.Is(Tasks.LrmDelete) ? $"the operation history of {resource.Id} is deleted, because its shutdown-lock has expired"
+        : run.Options.IsRemovingAfterStop ? $"the operation history of {resource.Id} is deleted after each stop, because remove-after-stop is true"
+        : $"the operation history of {resource.Id} is deleted, because the configuration now names a different agent for it";
 
     private Why OfOther(PolicyAction action) =>
         action.Is(Tasks.Fence) && action.Node is { } node

@@ -103,8 +103,8 @@ internal static class ScoreParts
         if (NodeAttributes.IsBundled(resource) || resource.Launcher is not null)
         {
             var text = resource.Launcher is { } host && !NodeAttributes.IsBundled(resource)
-                ? $"the resource is hosted by {host.Id} (a container or virtual machine), so it cannot be placed on that node independently"
-                : $"the resource is part of bundle {resource.Top(includeBundle: true).Id}, which does not place this part on that node";
+                ? $"the resource can run only where {host.Id} (the container or virtual machine that hosts it) is placed"
+                : $"the resource belongs to a replica of bundle {resource.Top(includeBundle: true).Id}, and can run only where the bundle places it for that replica";
             Add(Cause.InContainer, score, text, resource.Source.Origin);
         }
         else if (node.RemoteResource is not null)

@@ -63,7 +63,8 @@ internal static class ColocationTexts
         var where = (isNowhere, score) switch
         {
             (true, _) => isPromoted ? ", but no instance is promoted" : NowhereSuffix(primary),
-            (_, null) => isPromoted ? ", which is not promoted on that node" : ", which does not run on that node",
+            (_, null) => $", and {colocation.Primary.Id} {(isPromoted ? "is not promoted" : "does not run")} there",
+            (_, <= Scores.MinusInfinity) => $", and {colocation.Primary.Id} {(isPromoted ? "is promoted" : "runs")} there",
             _ => isPromoted ? ", which is promoted on that node" : ", which runs on that node",
         };
         run.Explain(
@@ -100,7 +101,7 @@ internal static class ColocationTexts
             var effect = $"so {colocation.Primary.Id} scores {(change > 0 ? "higher" : "lower")} on that node";
             var preference = change <= Scores.MinusInfinity && isWith ? $"and cannot run on that node, so {colocation.Primary.Id} avoids that node too"
                 : (change > 0) == isWith ? $"and prefers that node, {effect}"
-                : $"and prefers to run elsewhere, {effect}";
+                : $"and prefers to avoid that node, {effect}";
             run.Explain(
                 primary, node, Cause.DependentWishes, change, $"{relation} {preference}",
                 OriginOf(colocation.Dependent, colocation));
@@ -113,11 +114,11 @@ internal static class ColocationTexts
         run.ExplainPromotion(
             instance, Roles.NodeOf(instance, isCurrent: false),
             colocation.Score < 0 ? Cause.AntiColocation : Cause.ColocationWith, score,
-            run.PromotionReasons is null ? "" : $"{Describe(instance, colocation.Primary, colocation)} when "
-                + (colocation.DependentRole == Role.Unpromoted ? "unpromoted" : "promoted")
+            run.PromotionReasons is null ? "" : $"in the {(colocation.DependentRole == Role.Unpromoted ? "unpromoted" : "promoted")} role, "
+                + Describe(instance, colocation.Primary, colocation)
                 + (score > Scores.MinusInfinity ? ""
-                    : colocation.DependentRole == Role.Unpromoted ? ", so this instance must stay unpromoted"
-                    : ", and the node of this instance does not meet that condition"),
+                    : colocation.DependentRole == Role.Unpromoted ? $", and {colocation.Primary.Id} is placed with this instance, so the instance must stay unpromoted"
+                    : $", and {colocation.Primary.Id} is {(colocation.Score < 0 ? "" : "not ")}placed with this instance"),
             colocation.Origin);
 
     private static string NowhereSuffix(PolicyResource primary) => ResourceSettings.TargetRole(primary) == Role.Stopped

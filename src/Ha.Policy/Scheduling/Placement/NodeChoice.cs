@@ -74,12 +74,12 @@ internal static class NodeChoice
 
     // Names the criterion of Compare that puts the chosen node before the second best.
     private static string TieBreakText(PolicyRun run, PolicyNode chosen, PolicyNode second, PolicyNode? current) =>
-        run.Options.Placement == "minimal" ? "it is first by name (placement-strategy is minimal)"
+        run.Options.Placement == "minimal" ? "it is first by name (placement-strategy = minimal)"
         : run.Options.Placement == "balanced" && Capacities.Compare(chosen, second) != 0
-            ? "it has the most free capacity (placement-strategy is balanced)"
+            ? "it has the most free capacity (placement-strategy = balanced)"
         : chosen.AssignedCount != second.AssignedCount ? "the fewest resources had been assigned to it"
         : chosen == current ? "the resource already runs there"
-        : $"it comes before {second.Name} by name, and both had been assigned the same number of resources";
+        : "it is first by name among the tied nodes with the fewest resources";
 
     /// <summary>Returns the most preferred node; null if the table is empty.</summary>
     public static PolicyNode? Best(PolicyRun run, NodeTable table, PolicyNode? current)

@@ -48,7 +48,7 @@ internal static class UnfenceableNodes
         foreach (var node in run.Nodes.Where(node => reports.Count > 0 && node.IsOnline))
         {
             var report = reports.GetValueOrDefault(node);
-            var text = report is null ? "a fence_scsi or fence_mpath device runs only on nodes that are registered with shared disks, and only the targets of a storage fence device are registered"
+            var text = report is null ? "no fence device for shared storage has that node as a target, and a fence_scsi or fence_mpath device can run only on such a target"
                 : $"the node is not unfenced and cannot use the shared storage because {report.Problem}";
             foreach (var resource in run.All().Where(resource => resource.IsPrimitive && report?.State switch
             {

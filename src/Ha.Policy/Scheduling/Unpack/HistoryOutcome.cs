@@ -153,7 +153,7 @@ internal static class HistoryOutcome
     private static string BanText(PolicyRun run, PolicyResource resource, PolicyNode node) =>
         run.Failures.Exists(failure => failure.Node == node && failure.ResourceId == resource.HistoryId
             && failure.Entry.Status == OperationStatus.NotInstalled)
-            ? "its agent, or something that the agent needs, is not installed on that node"
+            ? "its agent, or something that the agent needs, is not installed there"
             : "one of its operations failed on that node, and that operation's setting on-fail = migrate bans the resource there until the failure is cleared";
 
     private static void RestartContainer(
