@@ -24,7 +24,7 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
     /// level.</summary>
     public void LogChange(string principal, CibChange change, ChangeOutcome outcome, bool isAgent) => log(
         isAgent ? LogLevel.DebugLevel : LogLevel.InfoLevel,
-        PlainText.Line($"{EventLog.Describe(principal, change)}: " + outcome switch
+        PlainText.Line($"{EventLog.Describe(principal, change)}; result: " + outcome switch
         {
             ChangeOutcome.Ok => "committed",
             ChangeOutcome.Fail fail => $"refused: {fail.Reason}",
@@ -58,6 +58,6 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
         }
 
         log(
-            LogLevel.WarningLevel, PlainText.Line(text) + (more == 0 ? "" : $" ({more} more denied requests from this user were not logged)"));
+            LogLevel.WarningLevel, PlainText.Line(text) + (more == 0 ? "" : $" ({more} more denied requests from the same user or source were not logged)"));
     }
 }

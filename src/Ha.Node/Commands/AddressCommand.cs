@@ -59,7 +59,7 @@ internal static class AddressCommand
         {
             return ClusterCommands.Unchanged(
                 call, session.NodeList,
-                string.Join(" ", changed.Select(node => $"{node.Name} already has the address {string.Join(", ", node.Addresses)}.")));
+                string.Join(" ", changed.Select(node => $"{node.Name} already has the {(node.Addresses.Count == 1 ? "address" : "addresses")} {string.Join(", ", node.Addresses)}.")));
         }
 
         if (NodeListChecks.FirstErrorOfNew(With(session.NodeList, changed)) is { Length: > 0 } error)
@@ -84,8 +84,8 @@ internal static class AddressCommand
             if (HostRequests.Problems(await session.Ask(check)) is { Length: > 0 } problem)
             {
                 return call.Fail(
-                    ExitCode.Refused, $"{problem} Add the new address to a network interface of {node.Name} first, and keep the old one for now. "
-                        + "Alternatively, stop ha on that host, change the host's address, and run this command there.");
+                    ExitCode.Refused, $"{problem} Add the new address to a network interface of {node.Name} first, and repeat the command. Keep the old address until the change is complete. "
+                        + $"Alternatively, do all of this on {node.Name}: run 'systemctl stop ha', change the host's address, run this command, and run 'systemctl start ha'.");
             }
         }
 
@@ -126,7 +126,7 @@ internal static class AddressCommand
                 !IPAddress.IsLoopback(address) && !LocalAddresses.All().Contains(address)) is { } missing
             ? $"This host does not have the address {missing}. Configure it on a network interface first."
             : !isAlone && With(newest, changed.FindAll(node => node != own)) != newest
-            ? "Other nodes are running, but ha on this host is stopped or has no quorum, so only this host's address can be changed here. To change another node's address, run the command on a node with quorum."
+            ? "Nothing was changed. While ha is running on any other node, changing another node's address needs quorum, but ha on this host is stopped or has no quorum. Run the command on a node with quorum."
             : "";
         if (refusal.Length > 0)
         {

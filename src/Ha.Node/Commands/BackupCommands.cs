@@ -111,7 +111,7 @@ internal static class BackupCommands
             call.Print(
                 new BackupReply { File = Path.GetFullPath(path), Revision = cib.Revision },
                 ReplyJson.Default.BackupReply,
-                reply => $"Saved configuration revision {reply.Revision} and the files and secrets of {state.Node} to {path}.\n");
+                reply => $"Saved configuration revision {reply.Revision} and the local ha files (such as node.conf) and secrets of {state.Node} to {path}.\n");
             return ExitCode.Ok;
         });
         return command;
@@ -143,7 +143,7 @@ internal static class BackupCommands
         var file = new Argument<string>("file") { Description = "An archive that 'ha backup' created" };
         var host = new Option<bool>("--host")
         {
-            Description = "Restore only this node's files and secrets; works while ha is stopped",
+            Description = "Restore this node's local files (such as node.conf, nodes.conf and the cluster key) and secrets instead of the cluster configuration; works while ha is stopped",
         };
         var (flags, config) = (new ChangeFlags(), ClusterCommands.Config());
         var command = new Command("restore", "Restore the configuration of a running cluster from a backup") { file, host, config };
@@ -229,7 +229,7 @@ internal static class BackupCommands
         {
             return call.Fail(
                 ExitCode.Refused, $"The backup was made on {node}, but this host is {settings.Name}. "
-                    + $"Two hosts must never have the same node name. If this host replaces {node}, add --yes.");
+                    + $"The restored files belong to node {node}, and two hosts must never have the same node name. If this host replaces {node}, add --yes.");
         }
 
         var places = backup.Files.Select(file => (File: file, Path: PathOf(settings, config, file)))

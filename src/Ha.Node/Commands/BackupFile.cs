@@ -88,7 +88,7 @@ internal static class BackupFile
             {
                 if (count == MaxEntries)
                 {
-                    return (null, $"has more than {MaxEntries} files");
+                    return (null, $"has more than {MaxEntries} files, which is the limit for an ha backup");
                 }
 
                 var content = entry.DataStream is { Length: <= MaxBytes } stream ? Bytes(stream) : [];

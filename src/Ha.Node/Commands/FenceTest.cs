@@ -62,7 +62,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
             from node in nodes
             let problem = SbdReport.ProblemOf(Status.Find(node))
             where node != self && problem is not null
-            select $"{node} reports that {problem}. Run 'ha fence test' on {node}.");
+            select $"{node} reports that {problem}. Only {node} can inspect its own sbd setup, so run 'ha fence test' on {node} to see how to correct this.");
         return new FenceTestReply
         {
             From = self,
@@ -78,7 +78,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         if (FencingDevices.IsWatchdog(device))
         {
             return [.. nodes.Select(node => Reply(
-                device, node, "unasked", TimeSpan.Zero, "not tested; the node resets itself through its watchdog"))];
+                device, node, "unasked", TimeSpan.Zero, "watchdog fencing has no device to query, because a failed node resets itself"))];
         }
 
         var probes = new List<FenceProbeReply> { await RunAction(configuration, device, "monitor", "", cancel) };
@@ -159,7 +159,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
                 ? $"{probe.Node} is running, but is not registered with {probe.Device}, so it cannot write to the shared storage. Run 'ha status' to see why it is not unfenced."
                 : $"{probe.Device} reports that {probe.Node} is off, but the node is running. "
                     + $"The device is therefore checking another machine, and would fence that machine instead of {probe.Node}. "
-                    + $"In cluster.conf, correct the device's address, or the plug (outlet or virtual machine name) that it uses for {probe.Node}, which is now '{probe.Plug}'."));
+                    + $"In cluster.conf, correct the device's address, or the plug (outlet or virtual machine name) that it uses for {probe.Node}. The plug is now '{probe.Plug}'."));
         return findings;
     }
 }

@@ -103,8 +103,8 @@ internal static class LeaveCommand
             var failed = answers.First(answer => answer.State == HostAnswer.Failed);
             return call.Fail(
                 ExitCode.Refused,
-                $"{settings.Name} has not left the cluster, because {failed.Node} reported an error ({(failed.Text.Length > 0 ? failed.Text : failed.Problem()).TrimEnd('.')}). "
-                    + "ha is now stopped on this host, but no files were moved. To leave, fix the error and repeat the command. To stay in the cluster, run 'systemctl start ha'.");
+                $"{settings.Name} has not finished leaving the cluster, because {failed.Node} reported an error ({(failed.Text.Length > 0 ? failed.Text : failed.Problem()).TrimEnd('.')}). "
+                    + "ha is now stopped on this host, which keeps its cluster key and data. To leave, fix the error and repeat the command. To stay, if the other nodes still list this node, run 'systemctl start ha'.");
         }
 
         var (directory, error) = ClusterState.MoveAside(settings, "left");
@@ -135,10 +135,10 @@ internal static class LeaveCommand
         var problem = error?.Text ?? HostRequests.Problems(answers!);
 
         // The daemon closes its socket before it closes the log, so wait for the process.
-        return problem.Length > 0 ? $"{problem} Run 'systemctl stop ha', then repeat the command."
+        return problem.Length > 0 ? $"{problem} This host has not left the cluster. Once the error is fixed, run 'systemctl stop ha', then repeat the command."
             : await SetupSteps.WaitUntil(() => Task.FromResult(HasExited(process)), s_stopTimeout, cancel)
                 && !await SetupSteps.IsDaemonRunning(call, settings, cancel) ? ""
-            : "ha is still running on this host, so the host has not left the cluster. Check 'ha status', then repeat the command.";
+            : "The ha daemon on this host was asked to stop but is still running, so the host has not left the cluster. Check 'ha status' for resources that are still stopping, then repeat the command.";
     }
 
     private static async Task<int?> DaemonProcess(Invocation call, CancellationToken cancel)

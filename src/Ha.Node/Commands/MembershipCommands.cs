@@ -56,7 +56,7 @@ internal static class MembershipCommands
     public static Command Replace()
     {
         var text = new Argument<string>("node") { Description = "The NAME of the node, or NAME=ADDRESS if the new host has a different address" };
-        var command = new Command("replace", "Replace a stopped or fenced node with a new host, and print its join command") { text };
+        var command = new Command("replace", "Replace a stopped or fenced node with a new host, and print the command that joins the new host to the cluster") { text };
         return AdminRelay.Wrap(MemberSession.Run(command, async (session, parsed) =>
         {
             var given = parsed.GetRequiredValue(text);
@@ -145,7 +145,7 @@ internal static class MembershipCommands
             if (!session.IsActive && !session.IsDryRun)
             {
                 return session.Call.Fail(
-                    ExitCode.NoQuorum, $"Revoked only the join tokens that this node issued for {node}. To revoke those that other nodes issued, repeat the command on a node with quorum.");
+                    ExitCode.NoQuorum, $"Revoked only the join tokens that this node issued for {node}. This node has no quorum, so to revoke those that other nodes issued, repeat the command on a node with quorum.");
             }
 
             var code = await RevokeTokens(session, node, $"revoked the join tokens of node {node}");
@@ -262,7 +262,7 @@ internal static class MembershipCommands
             : new MemberDecision(null, $"Cannot set the quorum votes of {name}, because {name} is no longer a node of the cluster."));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would set the votes of {name} to {votes}."
-            : $"The quorum votes of {name} are being set to {votes}. If the node is offline, an increase takes effect once it is online.");
+            : $"The quorum votes of {name} are being set to {votes}.{(votes == 0 ? "" : " If the node is offline, an increase takes effect once it is online.")}");
     }
 
     // Works without quorum too, because the invited node may be the one that is needed for it.

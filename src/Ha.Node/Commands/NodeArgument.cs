@@ -33,7 +33,7 @@ internal static class NodeArgument
                 : (null, $"'{UserText.Printable(word)}' is neither an IP address nor a host name.");
             if (address is null)
             {
-                return (null, $"{error} Use NAME=ADDRESS to give the node's IP address. Write {name}=IP, or {name}=IP1,IP2 if the cluster uses two networks.");
+                return (null, $"{error} Give the node's IP address as {name}=IP, or as {name}=IP1,IP2 if the cluster uses two networks.");
             }
 
             addresses.Add(address);

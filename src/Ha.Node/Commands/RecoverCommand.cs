@@ -23,7 +23,7 @@ internal static class RecoverCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (config, dryRun, yes) = (ClusterCommands.Config(), Arguments.DryRun(), Arguments.Yes());
-        var command = new Command("recover", "Make this node the cluster's only node after quorum is permanently lost. Stop ha on this node first")
+        var command = new Command("recover", "Make this node the cluster's only node after quorum is permanently lost. You must stop ha on this node first")
         {
             nodes, config, dryRun, yes,
         };

@@ -65,7 +65,7 @@ internal static class SecretCommands
                     && await UsersOf(call, request.Name, cancel) is [_, ..] users
                 ? call.Fail(
                     ExitCode.Refused,
-                    $"The secret {request.Name} is used by {string.Join(", ", users)}, which would fail without it. Change the configuration first, or add --yes.")
+                    $"The secret '{request.Name}' is used by {string.Join(", ", users)}, which would fail without it. Change the configuration first, or add --yes.")
                 : !isRemoval && (request.Value = ReadSecret(call)) is null
                 ? call.Fail(ExitCode.Failed, "Standard input contains no secret. Run 'ha secret set NAME < FILE'.")
                 : await Send(call, request, parsed.GetValue(state), cancel);
@@ -102,7 +102,8 @@ internal static class SecretCommands
             {
                 return own.State == HostAnswer.Failed ? call.Fail(ExitCode.Failed, own.Text) : call.Fail(
                     ExitCode.NoSuchObject,
-                    own.State == HostAnswer.Ok ? $"There is no secret {request.Name}." : $"This node has no node-local value (set with --local) for the secret {request.Name}, so nothing was removed.");
+                    own.State == HostAnswer.Ok ? $"There is no cluster-wide secret named '{request.Name}', so nothing was removed."
+                        : $"This node has no node-local value (set with --local) for the secret '{request.Name}', so nothing was removed.");
             }
 
             call.Print(
@@ -127,7 +128,7 @@ internal static class SecretCommands
                 call.Print(reply, ReplyJson.Default.SecretsReply, _ => string.Concat(reply.Names.Select(name => name + "\n")));
                 if (!call.Json && reply.Names.Except(reply.Shared ?? []).ToList() is { Count: > 0 } local)
                 {
-                    call.Note($"Secrets that are set on this node only: {string.Join(", ", local)}.");
+                    call.Note($"These secrets have a node-local value, which ha does not copy to the other nodes: {string.Join(", ", local)}.");
                 }
 
                 return ExitCode.Ok;
@@ -157,7 +158,7 @@ internal static class SecretCommands
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            return call.Fail(ExitCode.Failed, $"Cannot access the secrets in {settings!.StateDirectory}: {e.Message}");
+            return call.Fail(ExitCode.Failed, $"Cannot access the secrets in {settings!.StateDirectory}: {(e is JsonException ? "the file with the cluster-wide secrets is damaged." : e.Message)}");
         }
     }
 

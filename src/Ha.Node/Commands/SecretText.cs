@@ -18,17 +18,18 @@ internal static class SecretText
 
         var isLocal = own.State == HostAnswer.KeptLocal;
         var where = isLocal ? "this node only" : Nodes(HostAnswer.Ok);
-        yield return !own.Changed ? $"The secret {name} already has this value on {where}."
-            : request.Value is null ? $"{(request.IsDryRun ? "Would remove" : "Removed")} the secret {name} from {where}."
-            : $"{(request.IsDryRun ? "Would store" : "Stored")} the secret {name} on {where}.";
+        yield return !own.Changed ? $"The secret '{name}' already has this value on {(isLocal ? "this node" : where)}, so it was not stored again there."
+            : request.Value is null ? $"{(request.IsDryRun ? "Would remove" : "Removed")} the secret '{name}' from {where}."
+            : $"{(request.IsDryRun ? "Would store" : "Stored")} the secret '{name}' on {where}.";
         if (!hasDaemon && !request.IsLocal)
         {
             yield return "The other nodes are unchanged, because this node's ha daemon is stopped or is an older version. "
-                + $"Repeat the command on each node, or run '{command} --all-nodes' when the daemon is running.";
+                + $"Repeat the command on each node, or run '{command} --all-nodes' once the daemon is running and up to date.";
         }
         else if (isLocal && !request.IsLocal && answers.Count == 1)
         {
-            yield return $"This node has its own value of the secret (as set with --local), so the other nodes are unchanged. To change it everywhere, run '{command} --all-nodes'.";
+            yield return "The other nodes are unchanged, because the command applied only to this node's own value of the secret (as set with --local). "
+                + $"To {(request.Value is null ? "remove" : "set")} the secret on all nodes, run '{command} --all-nodes'.";
         }
 
         if (!isLocal && Nodes(HostAnswer.KeptLocal) is { Length: > 0 } kept)
@@ -44,7 +45,7 @@ internal static class SecretText
 
         if (Nodes(HostAnswer.Unsupported) is { Length: > 0 } old)
         {
-            yield return $"The secret is unchanged on {old}, so repeat the command there. ha copies secrets only between nodes that run a current version and use its built-in cluster communication instead of corosync.";
+            yield return $"The secret is unchanged on {old}, so repeat the command there. ha cannot copy secrets if the cluster uses corosync, or to a node whose version of ha is too old to share secrets.";
         }
 
         foreach (var failed in answers.Where(answer => answer.State is HostAnswer.Failed or HostAnswer.NotMember))

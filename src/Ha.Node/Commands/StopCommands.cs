@@ -34,7 +34,7 @@ internal static class StopCommands
         var yes = Arguments.Yes();
         var wait = Arguments.DurationOption("--wait", "Wait this long for the resources to stop. If any is still running then, cancel the stop and start the resources again (default 10m)");
         command.Add(yes);
-        var cancel = new Option<bool>("--cancel") { Description = "Cancel an interrupted 'ha cluster stop' and start the resources again" };
+        var cancel = new Option<bool>("--cancel") { Description = "Start the resources again that an interrupted 'ha cluster stop' left stopped" };
         command.Add(wait);
         if (!isDissolving)
         {
@@ -164,7 +164,8 @@ internal static class StopCommands
                     && await SetOption(null) == ExitCode.Ok;
                 session.Call.Note(isUndone
                     ? "The cluster stop was canceled, and stopped resources are starting again."
-                    : "The cluster stop is incomplete, and resources may stay stopped. When the cluster has quorum, repeat the command or run 'ha cluster stop --cancel'.");
+                    : "The cluster stop is incomplete, and resources may stay stopped. Check that the cluster has quorum. "
+                        + "Then repeat the command to finish the stop, or run 'ha cluster stop --cancel' to start the resources again.");
             }
         }
     }
@@ -201,7 +202,7 @@ internal static class StopCommands
         var advice = isDissolving ? "To finish dissolving the cluster, run 'ha cluster leave' on each node where ha did not stop." : "Run 'systemctl stop ha' on each node where ha did not stop.";
         if (HostRequests.Problems(answers) is { Length: > 0 } problems)
         {
-            return call.Fail(ExitCode.NotAchieved, $"All resources are stopped, but ha did not stop everywhere. {problems} {advice}");
+            return call.Fail(ExitCode.NotAchieved, $"The ha daemon did not stop on every node. {problems} {advice}");
         }
 
         List<string> running = [];

@@ -55,7 +55,7 @@ internal static class TokenCommands
             if (file.All().FirstOrDefault(one => one.Name == whose) is { } existing)
             {
                 return token is not null && existing.Hash == WebTokenStore.HashOf(token) && existing.Role == wanted
-                    ? Unchanged(call, existing, $"{whose} already has the given web UI sign-in token on this node.")
+                    ? Unchanged(call, existing, $"The web UI sign-in token that you supplied is already stored for {whose} on this node.")
                     : call.Fail(ExitCode.Refused, $"{whose} already has a sign-in token. To replace it, run 'ha token remove {whose}' first.");
             }
 
@@ -68,7 +68,8 @@ internal static class TokenCommands
             {
                 return call.Fail(
                     ExitCode.BadData,
-                    "--same needs a web UI sign-in token on standard input, but found none. Supply the token that 'ha token add' printed on another node, or omit --same to create a new one.");
+                    "--same makes another node's web UI sign-in token valid on this node too, but standard input contains no token. "
+                        + "Supply the token that 'ha token add' printed there, or omit --same to create a new token.");
             }
 
             var made = new WebToken(whose, wanted, WebTokenStore.HashOf(token), TimeProvider.System.GetUtcNow() + span);

@@ -286,6 +286,9 @@ internal sealed class EventLog
         ("standby", _) when BooleanText.IsTrue(set.Value) => $"drained {set.Node} (put it in standby)",
         ("maintenance", null) => $"took {set.Node} out of maintenance mode",
         ("maintenance", _) => $"put {set.Node} into maintenance mode",
+        (Ha.Policy.Live.ShutdownLocks.Attribute, null) => $"released the shutdown locks of {set.Node}",
+        (Ha.Policy.Live.ShutdownLocks.Attribute, { } locks) =>
+            $"locked {string.Join(", ", locks.Split(' ').Skip(1))} to {set.Node}, which was shut down",
         (_, null) => $"removed the attribute {set.Name} of {set.Node}",
         _ => $"set {set.Name} of {set.Node} to {Shown(set.Name, set.Value)}",
     };

@@ -91,7 +91,7 @@ internal static class HistoryProcess
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            return new HistoryWriteResult("the ha daemon is exiting and no longer waits for the background process that saves the event history", "");
+            return new HistoryWriteResult("the ha daemon is exiting; retries end when it exits, and events that are unsaved then may be missing from the history", "");
         }
         catch (OperationCanceledException)
         {

@@ -25,7 +25,7 @@ internal sealed class InheritedAttributes
     {
         _file = new(
             Path.Combine(directory, "attributes.json"), LocalJson.Default.ListString, warn,
-            "names of the transient node attributes to restore when this node rejoins");
+            "list of the transient node attributes that resource agents have set (ha uses the list to set them again after a daemon restart)");
         _incarnation = incarnation;
         _inherited = [.. _file.Load()];
         _names = [.. _inherited];

@@ -31,7 +31,7 @@ internal sealed class StateFile<T>(string path, JsonTypeInfo<T> type, Action<str
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            warn($"Ignoring {path}, which cannot be read: {e.Message.TrimEnd('.')}. The ha daemon continues without the saved {description}.");
+            warn($"Ignoring {path}, which cannot be read: {(e is JsonException ? "the file is damaged" : e.Message.TrimEnd('.'))}. The ha daemon continues without the saved {description}.");
             return new T();
         }
     }

@@ -33,7 +33,8 @@ internal sealed partial class NodeHost
             .ToList();
         return others.Count == 0 || NodeExplanations.SpareVotes(view) != 0 ? null
             : $"Your confirmation that {node} is powered off is stored on this node, but to regain quorum you must also confirm the power-off of {string.Join(", ", others)}. "
-                + $"If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node.";
+                + $"If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node."
+                + (others.Count > 1 ? $" Then verify and confirm {string.Join(", ", others.Skip(1))} in the same way." : "");
     }
 
     private ChangeOutcome Explained(CibChange change, ChangeOutcome outcome) =>

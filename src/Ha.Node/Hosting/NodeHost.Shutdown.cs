@@ -24,7 +24,7 @@ internal sealed partial class NodeHost
             keepsResources = obstacle is null;
             if (!keepsResources)
             {
-                Warn($"A restart was requested, but the ha daemon would be unable to start again, because {obstacle}. "
+                Warn($"A restart was requested, but the ha daemon would be unable to start again: {obstacle?.TrimEnd('.')}. "
                     + "The daemon shuts down cleanly instead of restarting, so that this host is not fenced. Fix the problem, then start ha.");
             }
             else if (RestartCheck.DropsWatchdog(NodeFilePath, _settings))

@@ -157,10 +157,10 @@ internal sealed class HostService : IDisposable
             return Ok();
         }
 
-        var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, "'ha cluster leave' was run on the removed node");
+        var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, $"an administrator ran 'ha cluster leave' on {name}");
         return decision.Change is not { } change ? Failed(decision.Refusal)
             : await _node.Propose(change, name, ApiLimits.ChangeDeadline, cancel) is ChangeOutcome.Ok ? Ok()
-            : Failed($"The cluster did not confirm the removal of {name}. Check 'ha status'.");
+            : Failed($"The cluster did not confirm the removal of {name}, which may still take effect. Check 'ha status' on {_settings.Name}.");
     }
 
     // A child process collects the report, so that a long journal does not stay in the daemon's memory.
@@ -177,7 +177,7 @@ internal sealed class HostService : IDisposable
             var errors = await process.StandardError.ReadToEndAsync(cancel);
             await process.WaitForExitAsync(cancel);
             return process.ExitCode != 0 ? Failed(errors.Trim())
-                : new FileInfo(path).Length > MaxReportBytes ? Failed("The support bundle is too large to transfer between nodes. Choose a shorter time range with --from and --to.")
+                : new FileInfo(path).Length > MaxReportBytes ? Failed("The support bundle is too large to transfer between nodes. A shorter time range (--from and --to) makes it smaller.")
                 : Ok() with { Data = await File.ReadAllBytesAsync(path, cancel) };
         }
         finally

@@ -56,8 +56,8 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
                 if (HostRequests.Problems(answers) is { Length: > 0 } problems)
                 {
                     return new HostAnswer(settings.Name, HostAnswer.Failed, step == Check
-                        ? $"{problems} The key was not changed, because every node must take part in a key rotation."
-                        : $"{problems} The key rotation is incomplete, but the nodes can still communicate. Run 'ha cluster rotate-key' again to complete it.");
+                        ? $"{problems} The cluster key was not changed. A key rotation needs an up-to-date ha daemon running on every node, and is not available in a cluster that uses corosync."
+                        : $"{problems.TrimEnd('.')}. The key rotation is incomplete, but the nodes can still communicate. Fix the error, then run 'ha cluster rotate-key' again to complete the rotation.");
                 }
             }
 

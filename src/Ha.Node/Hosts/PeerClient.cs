@@ -56,7 +56,7 @@ internal sealed class PeerClient(NodeSettings settings)
         }
         catch (JsonException)
         {
-            return new HostAnswer(node, HostAnswer.Failed, $"The response of the ha daemon on {node} cannot be decoded. Install the same version of ha on all hosts.");
+            return new HostAnswer(node, HostAnswer.Failed, $"The response of the ha daemon on {node} cannot be decoded, possibly because that node runs a different version of ha. All hosts should run the same version.");
         }
     }
 }

@@ -50,7 +50,7 @@ internal sealed class SecretSharing(
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
             {
-                warn($"Cannot update the cluster-wide secrets in {Path.Combine(settings.StateDirectory, SharedSecretFile.FileName)}: {e.Message}");
+                warn($"Cannot update the cluster-wide secrets in {Path.Combine(settings.StateDirectory, SharedSecretFile.FileName)}: {(e is JsonException ? "the file is damaged." : e.Message)}");
             }
 
             _fetched.TrySetResult();

@@ -44,7 +44,7 @@ internal static class ClusterMetrics
     public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept on disk after a replica was rebuilt from the primary");
 
     public static readonly Metric BalancerServer = new(
-        "ha.balancer.server_in", "1 if a load balancer sends new connections to this backend server, with the server's state as a label");
+        "ha.balancer.server_in", "1 if the load balancer sends new connections to this backend server, otherwise 0. The 'state' label is the server's current state, such as in (gets new connections) or drained");
 
     public static readonly Metric Operations = new(
         "ha.operations", "Number of completed resource operations (a monitor counts only when its result changes)", IsCounter: true);

@@ -19,10 +19,10 @@ internal static partial class AkkaSection
         ("actor.provider", "remove this setting from node.conf; the ha daemon works only with the built-in value"),
         ("actor.guardian-supervisor-strategy", "remove this setting from node.conf; the ha daemon needs the built-in value, so that the daemon exits after an internal error"),
         ("actor.default-mailbox.mailbox-type", "remove this setting from node.conf; the ha daemon works only with the built-in value"),
-        ("coordinated-shutdown.exit-clr", "remove this setting from node.conf; it would change how the ha daemon shuts down, which is not configurable in the akka section"),
-        ("coordinated-shutdown.run-by-clr-shutdown-hook", "remove this setting from node.conf; it would change how the ha daemon shuts down, which is not configurable in the akka section"),
-        ("coordinated-shutdown.run-by-actor-system-terminate", "remove this setting from node.conf; it would change how the ha daemon shuts down, which is not configurable in the akka section"),
-        ("coordinated-shutdown.terminate-actor-system", "remove this setting from node.conf; it would change how the ha daemon shuts down, which is not configurable in the akka section"),
+        ("coordinated-shutdown.exit-clr", "remove this setting from node.conf; the ha daemon needs the built-in value to shut down correctly"),
+        ("coordinated-shutdown.run-by-clr-shutdown-hook", "remove this setting from node.conf; the ha daemon needs the built-in value to shut down correctly"),
+        ("coordinated-shutdown.run-by-actor-system-terminate", "remove this setting from node.conf; the ha daemon needs the built-in value to shut down correctly"),
+        ("coordinated-shutdown.terminate-actor-system", "remove this setting from node.conf; the ha daemon needs the built-in value to shut down correctly"),
     ];
 
     private static readonly string[] s_switches = ["on", "off", "true", "false", "yes", "no"];

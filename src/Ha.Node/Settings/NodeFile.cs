@@ -56,7 +56,7 @@ internal static class NodeFile
         new("tool-folder", "The directory in which the ha daemon creates symlinks for the Pacemaker tools that agents call, such as crm_attribute",
             "/run/ha/tools", Kind.Path,
             (settings, value) => settings with { ToolDirectory = value }),
-        new("allow-plaintext-ring", "Run even if corosync does not encrypt its traffic. Anyone on its network can then control the cluster",
+        new("allow-plaintext-ring", "Let the ha daemon start even if corosync traffic is unencrypted. Anyone on the cluster network can then control the cluster",
             "false", Kind.Boolean,
             (settings, value) => settings with { AllowPlaintextRing = HoconUnits.Boolean(value) == true }),
         new("log-level", "The log level: info or debug",
@@ -193,7 +193,7 @@ internal static class NodeFile
             }
 
             diagnostics.Error(
-                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}", "write this setting as a section, with keys and values in braces");
+                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}, but must be a section", "write this setting as a section, with keys and values in braces");
             return settings;
         }
 
@@ -217,8 +217,8 @@ internal static class NodeFile
         if (known.Kind == Kind.Section || field.Value is not HoconScalar { IsNull: false } scalar)
         {
             diagnostics.Error(
-                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}",
-                known.Kind == Kind.Section ? "write this setting as a section, with keys and values in braces" : $"write a value such as {known.Default}");
+                "HA3003", field.Value.At, $"'{name}' is {field.Value.Kind}, but must be {(known.Kind == Kind.Section ? "a section" : "a single value")}",
+                known.Kind == Kind.Section ? "write this setting as a section, with keys and values in braces" : $"write a value without brackets or braces, such as {known.Default}");
             return settings;
         }
 
@@ -236,7 +236,7 @@ internal static class NodeFile
         Kind.Name when text.Length is 0 or > 255
             || text.Any(letter => char.IsControl(letter) || letter is ' ' or '/') => "is not a valid node name; write it as in nodes.conf or corosync.conf",
         Kind.Path when !text.StartsWith('/') || text.Any(char.IsControl) =>
-            $"is '{text}', which is not valid; write an absolute path, such as /var/lib/ha",
+            $"is '{text}', which is not valid; write an absolute path, which starts with /",
         Kind.Device when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
             $"is '{text}', which is not valid; write a path such as /dev/watchdog, or the value 'none' to use no watchdog",
         Kind.File when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
@@ -253,7 +253,7 @@ internal static class NodeFile
             || span < TimeSpan.FromSeconds(1) =>
             $"is '{text}', which is not valid; write a duration of 1s or more, with its unit",
         Kind.Listener when text != "none" && !(IPEndPoint.TryParse(text, out var place) && place.Port > 0) =>
-            $"is '{text}', which is not valid; write an address of this host with a port, such as 127.0.0.1:9664, or the value 'none' to open no port",
+            $"is '{text}', which is not valid; write an IP address of this host with a port, such as 127.0.0.1:9664, or the value 'none' to open no port",
         Kind.Collector when text != "none" && !(Uri.TryCreate(text, UriKind.Absolute, out var place)
             && place.Scheme is "http" or "https" && place.UserInfo.Length == 0) =>
             $"is '{text}', which is not valid; write a full URL, such as http://127.0.0.1:4318/v1/metrics, or the value 'none' to push no metrics",

@@ -38,7 +38,7 @@ internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            warn($"Sign-in to the web UI is disabled because the file with the sign-in tokens cannot be read: {e.Message}");
+            warn($"Sign-in to the web UI is disabled because the sign-in tokens cannot be read: {e.Message}");
             return null;
         }
     }

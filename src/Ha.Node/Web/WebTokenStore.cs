@@ -83,7 +83,7 @@ internal sealed class WebTokenStore(string path)
         path, JsonSerializer.SerializeToUtf8Bytes(
             tokens.OrderBy(token => token.Name, StringComparer.Ordinal).ToArray(), TokenJson.Default.WebTokenArray));
 
-    private static WebToken[] Parse(byte[] bytes)
+    private WebToken[] Parse(byte[] bytes)
     {
         try
         {
@@ -91,7 +91,7 @@ internal sealed class WebTokenStore(string path)
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"The file with the web UI's sign-in tokens is damaged ({e.Message}). Rename or delete it, and create the tokens again with 'ha token add'.", e);
+            throw new InvalidDataException($"The file {path} is damaged. Rename or delete it, and create the tokens again with 'ha token add'.", e);
         }
     }
 }

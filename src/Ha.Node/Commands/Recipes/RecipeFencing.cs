@@ -69,7 +69,8 @@ internal static class RecipeFencing
 
             """ + (request.Nodes.Count + request.Witnesses != 2 ? "" : """
 
-            # In a network partition, both nodes try to fence. The one that runs more resources gets this head start.
+            # In a network partition, each node tries to fence the other. Fencing of the node that runs more resources
+            # is delayed by 15s, so that node survives. The default priority of 1 makes each resource count.
             cluster.properties.priority-fencing-delay = 15s
             rsc-defaults.priority = 1
 
