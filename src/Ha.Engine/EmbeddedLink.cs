@@ -341,7 +341,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         var members = view.Members.Select(member => member.NodeId).ToList();
         var others = view.Hosts.Where(host => !members.Contains(host)).ToList();
         return $"Membership: {NamesOf(members)}{(members.Count == 1 ? " only" : "")}."
-            + (others.Count == 0 ? "" : $" The ha daemon is not responding on {NamesOf(others)}, although the host is reachable.");
+            + (others.Count == 0 ? "" : $" The ha daemon is not responding on {NamesOf(others)}, although {(others.Count == 1 ? "the host is" : "those hosts are")} reachable.");
     }
 
     // Checks the connections, and reloads the node list if an administrator or a command has changed its file.
@@ -408,7 +408,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
         {
-            OnWarning($"This node ignores the node list stored in the cluster, because it is invalid ({error}). To replace it, write a correct list to nodes.conf on this node, with 'revision = {list.Revision + 1}'.");
+            OnWarning($"This node ignores the node list stored in the cluster (the shared copy of nodes.conf), because that list is invalid ({error}). "
+                + $"To replace it, write a correct list to nodes.conf on this node, and set 'revision = {list.Revision + 1}' in the file, one higher than the invalid list's revision.");
             return;
         }
 

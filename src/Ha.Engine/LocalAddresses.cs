@@ -28,7 +28,7 @@ public static class LocalAddresses
         var missing = node.Addresses.Where(address => !own.Contains(address) && !IPAddress.IsLoopback(address))
             .ToList();
         return missing.Count == 0 ? ""
-            : $"This host does not have the address {string.Join(", ", missing)}, which nodes.conf lists for {node.Name}. "
-                + $"Configure the address on this host, or run 'ha node set-address {node.Name}=ADDRESS' here with the host's actual address";
+            : $"This host does not have the {(missing.Count == 1 ? "address" : "addresses")} {string.Join(", ", missing)}, which nodes.conf lists for {node.Name}. "
+                + $"Configure {(missing.Count == 1 ? "the address" : "these addresses")} on this host, or run 'ha node set-address {node.Name}=ADDRESS' here with the host's actual address";
     }
 }

@@ -17,7 +17,7 @@ public static class NodeListChecks
         return list switch
         {
             _ when nodes.IsEmpty => "the node list is empty",
-            _ when nodes.Count > NodeList.MaxNodes => $"there are {nodes.Count} nodes, and the limit is {NodeList.MaxNodes}",
+            _ when nodes.Count > NodeList.MaxNodes => $"a list of {nodes.Count} nodes is not accepted, because a cluster can have at most {NodeList.MaxNodes} nodes",
             { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is invalid; use a port from 1 to {ushort.MaxValue}",
             _ when list.Heartbeat < s_shortestHeartbeat => "the heartbeat setting (the interval between heartbeats) must be at least 50ms, because otherwise a busy host would be considered failed",
             _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_maxLostAfter =>

@@ -65,7 +65,8 @@ internal static class BalancerParameters
             if ((key.Kind == ValueKind.Object ? HoconDocument.ParseText(text).Root : HoconWriter.Text(text))
                 is not { } value)
             {
-                return (null, $"the parameter {NameOf(key.Name)} is not valid HOCON (the syntax of cluster.conf); define the balancer in the balancers section instead");
+                return (null, $"the value of the parameter '{NameOf(key.Name)}' of load balancer '{id}' is not valid HOCON (the syntax of cluster.conf); "
+                    + "define the load balancer in the 'balancers' section of cluster.conf instead of as a resource with parameters");
             }
 
             fields.Add((key.Name, value));

@@ -115,7 +115,8 @@ internal static class BalancerReader
         var listen = parts is [_] or [_, "tcp" or "udp"] ? EndpointText.Endpoint(parts[0]) : null;
         if (text.Length > 0 && (listen is null || IPAddress.IsLoopback(listen.Address)))
         {
-            ReportInvalid(scope, "listen", text, "write a virtual IP, a port, and tcp or udp, such as \"192.0.2.100:80/tcp\" or \"[2001:db8::100]:53/udp\"");
+            ReportInvalid(scope, "listen", text, listen is not null ? "a load balancer cannot listen on a loopback address; write the virtual IP that clients connect to"
+                : "write a virtual IP, a port, and tcp or udp, such as \"192.0.2.100:80/tcp\" or \"[2001:db8::100]:53/udp\"");
             return (null, false);
         }
 
@@ -139,7 +140,7 @@ internal static class BalancerReader
 
         if (balancer.Fallback is not null && balancer.Servers.Any(server => server.Name == Balancer.FallbackName))
         {
-            Refuse(scope, "servers", $"{scope.Path} has a server named {Balancer.FallbackName}, but that name is reserved for the server in the balancer's setting 'fallback'", "rename the backend server");
+            Refuse(scope, "servers", $"{scope.Path} has a server named {Balancer.FallbackName}, but that name is reserved for the server in the balancer's setting 'fallback'", "rename that entry in 'servers'");
         }
 
         if (balancer is { Forward: Forwarding.Direct, Listen.Port: > 0 } && balancer.Port != balancer.Listen.Port)
@@ -177,13 +178,14 @@ internal static class BalancerReader
         var (problem, fix) = balancer.Listen.Port == 0 ? ("", "")
             : target.AddressFamily != balancer.Listen.AddressFamily
                 ? ("is not of the same IP version as the balancer's listen address", "use a separate balancer for IPv4 and for IPv6")
-            : target.Equals(balancer.Listen) ? ("is the balancer's own listen address and port", "use the backend server's own address")
+            : target.Equals(balancer.Listen) ? ("is the balancer's own listen address and port", "use the address of the server that is to receive the connections")
             : balancer.Forward == Forwarding.Direct && target.Port != balancer.Listen.Port
                 && target.Port != balancer.Port
                 ? ("has a port that differs from the balancer's listen port, but direct routing cannot change the port", "remove the port, or set 'forward' to nat or full-nat")
             : balancer.Forward != Forwarding.Direct && IPAddress.IsLoopback(target.Address)
                 ? ("is a loopback address, to which the kernel does not forward client connections", "use an address of a network interface")
-            : !targets.Add(target) ? ("is listed twice", "list the server only once; to send it more connections, raise its weight")
+            : !targets.Add(target) ? ("is listed twice: another server of this balancer has the same address and port",
+                key == "fallback" ? "use a fallback server that is not listed in 'servers'" : "list the server only once; to send it more connections, raise its weight")
             : ("", "");
         if (problem.Length > 0)
         {

@@ -29,7 +29,8 @@ public sealed class BalancerStopDelay(IResourceAgents agents, AgentContext conte
     {
         bool IsOut() => !balancers.SelectMany(Reports).SelectMany(report => report.Servers)
             .Any(server => server.Name == request.Node && server.State == BalancerServerReport.In);
-        context.Log($"Waiting to stop {request.ResourceId}, so that the load balancer {string.Join(", ", balancers.Select(one => one.Id))} can first stop sending new connections to this node.");
+        var names = string.Join(", ", balancers.Select(one => $"'{one.Id}'"));
+        context.Log($"Waiting to stop {request.ResourceId}, so that the load {(balancers.Count == 1 ? "balancer" : "balancers")} {names} can first stop sending new connections to this node.");
         await Wait(IsOut, ReportTimeout, cancel);
         await Wait(static () => false, balancers.Max(balancer => balancer.StopDelay), cancel);
         return await agents.Run(request, cancel);

@@ -139,7 +139,7 @@ internal static class ServerRules
 
         return status.Server.Check is not { } check ? status : healthOf(status.Server) switch
         {
-            null => status.Out(ServerState.Checking, "the backend server's first health check is running"),
+            null => status.Out(ServerState.Checking, "the backend server's first health check has not finished yet"),
             { IsGood: true } => status,
             var health => status.Out(
                 health.Silent >= SilentRuns(check) ? ServerState.Unreachable : ServerState.Failing, health.Failure),

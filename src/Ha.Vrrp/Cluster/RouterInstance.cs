@@ -105,7 +105,7 @@ internal sealed class RouterInstance : IDisposable
             if (grantNumber == 0)
             {
                 return (OcfExit.Failed, "the agent refused the promotion, because the CIB does not list this promote action as pending on this node; "
-                    + "with the agent parameter class = fenced, only a promotion that the cluster has recorded may assign the virtual IPs");
+                    + "with the agent parameter class = fenced (only the node that the cluster promotes may hold the virtual IPs), that CIB entry is required, so that two nodes never hold them");
             }
         }
 
@@ -236,7 +236,7 @@ internal sealed class RouterInstance : IDisposable
     }
 
     private string DescribeRole(VirtualRouterRole? role) =>
-        $"{role?.ToString().ToLowerInvariant() ?? "unknown"} (cause: {DescribeCause(_process.Cause)})";
+        $"{role?.ToString().ToLowerInvariant() ?? "unknown"} (cause of its last state change: {DescribeCause(_process.Cause)})";
 
     private string DescribeCause(RoleCause cause) => cause == RoleCause.LinkDown
         ? $"the link of interface {_router!.Router.Interface} is down" : Ha.Vrrp.Notify.RoleChange.JournalText(cause);
@@ -248,7 +248,7 @@ internal sealed class RouterInstance : IDisposable
         {
             if (_time.GetElapsedTime(began) > limit)
             {
-                return (OcfExit.Failed, "a virtual IP of the router was not removed from this host in time");
+                return (OcfExit.Failed, "a virtual IP of the virtual router (VRRP) was not removed from this host in time");
             }
 
             await Task.Delay(s_goneInterval, _time, cancel);

@@ -205,11 +205,21 @@ internal sealed class RouterReconciler(
         {
             if (await process.Send(order, cancel) is { Length: > 0 } error)
             {
-                log($"Cannot pass a change of the cluster state to the VRRP process (will retry): {error}");
+                log($"Cannot send {SubjectOf(order.Kind)} to the VRRP process, which uses it to decide whether this node holds the virtual IPs. The ha daemon retries automatically. Cause: {error}");
                 _applied = null;
             }
         }
     }
+
+    private static string SubjectOf(RouterOrderKind kind) => kind switch
+    {
+        RouterOrderKind.Rank => "this node's VRRP priority",
+        RouterOrderKind.Track => "the state of the tracked resources",
+        RouterOrderKind.Bound => "the state of the resource named in the parameter 'bound_to'",
+        RouterOrderKind.Quorum => "this node's quorum state",
+        RouterOrderKind.Grant => "the periodic renewal of this node's promotion",
+        _ => "a role change request",
+    };
 
     private async Task Report(ClusterRouter router, VirtualRouterRole? role, CancellationToken cancel)
     {

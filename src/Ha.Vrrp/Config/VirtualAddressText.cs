@@ -57,7 +57,7 @@ internal static class VirtualAddressText
         return name switch
         {
             "dev" when IsDeviceName(value) => (address with { Interface = value }, ""),
-            "dev" => (null, "has an invalid interface name after dev"),
+            "dev" => (null, $"has an invalid interface name after 'dev'; a name has at most {MaxDeviceName} characters and no ':' or '/' (for an alias, write 'dev eth0 label eth0:1')"),
             "label" when !isIpv6 && Encoding.UTF8.GetByteCount(value) <= MaxDeviceName =>
                 (address with { Label = value }, ""),
             "label" => (null, $"has an invalid label; labels are supported only for IPv4 addresses, with at most {MaxDeviceName} characters"),
@@ -66,7 +66,8 @@ internal static class VirtualAddressText
             "brd" when isIpv6 => (null, "has an invalid broadcast address; brd is supported only for IPv4"),
             "brd" => (null, "has an invalid broadcast address; write a complete IPv4 address after brd, as in brd 192.0.2.255"),
             "preferred_lft" when isIpv6 && value == "forever" => (address with { IsPreferred = true }, ""),
-            "preferred_lft" => (null, "has an invalid preferred_lft; only the value forever is supported, and only for IPv6 addresses"),
+            "preferred_lft" when isIpv6 => (null, "has an invalid preferred_lft; only the value forever is supported"),
+            "preferred_lft" => (null, "has an invalid preferred_lft; remove this option, which is supported only for IPv6 addresses"),
             _ => (null, WrongForm),
         };
     }

@@ -27,23 +27,23 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "addresses", IsRequired = true, ShortDescription = "Virtual IP addresses, comma-separated, such as 192.0.2.1/24 or 192.0.2.1/24 dev eth1" },
             new AgentParameter { Name = "more_addresses", ShortDescription = "Additional virtual IP addresses that are not listed in advertisements" },
             Select("class", "Which node may hold the virtual IPs. free: any node that VRRP elects; bound: only a node that runs the resource named in the parameter 'bound_to'; "
-                + "fenced: only the node that the cluster promotes, after a lost holder has been fenced",
+                + "fenced: only the node that the cluster promotes, and if the previous node is unreachable, only after that node has been fenced",
                 "free", "free", "bound", "fenced"),
-            new AgentParameter { Name = "bound_to", ShortDescription = "The resource that a node must run in order to hold the virtual IPs; required if this agent's parameter 'class' is set to 'bound'" },
+            new AgentParameter { Name = "bound_to", ShortDescription = "Resource that a node must run to hold the virtual IPs; required with this agent's class = bound, optional with fenced, not allowed with free" },
             new AgentParameter
             {
                 Name = "track_resources",
                 ShortDescription = "Resources that a node must run to hold the virtual IPs. An entry with a weight, such as web:-50, is a preference instead: "
-                    + "a node on which web is not running stays eligible, but its promotion score drops by 50",
+                    + "a node on which web is not running stays eligible, but that node's promotion score for this virtual router drops by 50",
             },
             new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up on the active node" },
             Select("version", "VRRP version", "3", "2", "3"),
-            new AgentParameter { Name = "advertise_interval", Default = "1s", ShortDescription = "Time between advertisements, 10ms to 40950ms; whole seconds with version 2" },
+            new AgentParameter { Name = "advertise_interval", Default = "1s", ShortDescription = "Time between advertisements, 10ms to 40950ms; whole seconds with VRRP version 2" },
             new AgentParameter { Name = "down_after", Type = "integer", Default = "3", ShortDescription = "Number of missed advertisements after which a backup takes over" },
             new AgentParameter { Name = "virtual_mac", Type = "boolean", Default = "false", ShortDescription = "Use the VRRP virtual MAC address instead of the interface's MAC address" },
             new AgentParameter { Name = "unicast", ShortDescription = "Addresses of all routers, including this host, for unicast advertisements; multicast is used if unset" },
             Select("foreign", "Whether hosts outside the cluster, such as keepalived hosts, take part in this virtual router; if true, no node is promoted while such a host is the VRRP master", "false", "true", "false"),
-            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "Take over from a lower-priority master outside the cluster; requires the parameter foreign = true" },
+            new AgentParameter { Name = "preempt", Type = "boolean", Default = "false", ShortDescription = "Take over from a lower-priority VRRP master that is not a cluster node; requires foreign = true" },
             new AgentParameter
             {
                 Name = "priority", Type = "integer", Default = "240",
@@ -53,12 +53,12 @@ public static class VirtualRouterParameters
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
             new AgentParameter { Name = "secret", IsPrivate = true, ShortDescription = "Shared key that signs VRRP version 3 advertisements" },
             Select("without_quorum", "Whether an active node that loses quorum keeps the virtual IPs (keep) or releases them (yield). "
-                + "It always releases them if this agent's parameter 'class' is changed from its default, 'free'", "keep", "keep", "yield"),
+                + "Applies only with this agent's default class = free (any node may hold them); with class = bound or fenced, the node always releases them", "keep", "keep", "yield"),
             new AgentParameter
             {
                 Name = "grant_length", Default = "30s",
                 ShortDescription = "Longest time (1s to 120s) for which the promoted node keeps the virtual IPs after its ha daemon hangs or exits; "
-                    + "applies only if this agent's parameter 'class' is set to 'fenced'",
+                    + "applies only if this agent's parameter 'class' is set to 'fenced' (only the node that the cluster promotes may hold them)",
             },
             new AgentParameter
             {
@@ -169,7 +169,7 @@ public static class VirtualRouterParameters
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            from.AddError("password", "VRRP version 3 does not support passwords", "use the parameter 'secret' instead, or set version = 2");
+            from.AddError("password", "VRRP version 3 does not support passwords", "use the parameter 'secret' (a shared key that signs advertisements) instead, or set version = 2");
         }
         else if (Encoding.UTF8.GetByteCount(router.Password) > VrrpReader.MaxPassword)
         {
@@ -193,8 +193,8 @@ public static class VirtualRouterParameters
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
             from.AddError(
-                "bound_to", "this parameter cannot be used with class = free, the agent parameter that lets any node hold the virtual IPs",
-                "set class = bound, so that only a node that runs the bound_to resource can hold them, or list that resource in track_resources");
+                "bound_to", "this parameter cannot be used with class = free, which lets any node hold the virtual IPs",
+                "set the agent parameter class = bound, so that only a node that runs the resource named in bound_to can hold them, or remove bound_to");
         }
 
         if (router.HasForeignPeers && router.Class != "free")
@@ -271,7 +271,8 @@ public static class VirtualRouterParameters
 
         if (texts.Count > MaxAddresses)
         {
-            from.AddError(name, $"at most {MaxAddresses} addresses are allowed", "move the extra addresses to the parameter more_addresses");
+            from.AddError(name, $"at most {MaxAddresses} addresses are allowed", name == "more_addresses"
+                ? "move the extra addresses to another virtual router" : "move the extra addresses to the parameter more_addresses");
         }
 
         foreach (var twice in texts.GroupBy(text => text.Split(' ', '/')[0], StringComparer.Ordinal)

@@ -296,7 +296,7 @@ public static class VrrpConfigResolver
             }
             else
             {
-                errors.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' is not a valid peer address; use an address such as 192.0.2.12");
+                errors.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' is not a valid peer address; use a unicast address without a prefix length, such as 192.0.2.12");
             }
         }
 
@@ -389,7 +389,7 @@ public static class VrrpConfigResolver
                 else if (!plan.Settings.IsOwner && here.IsHostsOwn)
                 {
                     errors.Add($"{router.PlaceOf("addresses")}: {address.Address} is a permanent address of this host on {name} and cannot "
-                        + "fail over; use an unused address, or set priority = 255 for this member");
+                        + "fail over; use an unused address, or, outside a cluster, make this host the VRRP address owner with priority = 255 in the router's 'members' block");
                 }
             }
         }

@@ -126,7 +126,7 @@ internal sealed class RouterChild : IRouterProcess
 
             if (_time.GetElapsedTime(began) > limit)
             {
-                return "the VRRP process could not be stopped";
+                return "the VRRP process that was already running could not be stopped in time";
             }
 
             await Task.Delay(s_beginInterval, _time);

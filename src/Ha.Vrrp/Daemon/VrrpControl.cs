@@ -217,7 +217,7 @@ internal sealed class VrrpControl : IDisposable
         }
 
         return Text(routers.All(router => _process.Post(router, what))
-            ? new VrrpAnswer(true, "") : new VrrpAnswer(false, "The VRRP process is overloaded (its request queue is full). Try again."));
+            ? new VrrpAnswer(true, "") : new VrrpAnswer(false, "The VRRP process is overloaded (its request queue is full), so it did not accept the request."));
     }
 
     private static VirtualRouterEvent? EventOf(VrrpRequest request) => request.Do switch

@@ -417,9 +417,9 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.DuplicateAddress => "another host sends advertisements from this host's source address",
         VirtualRouterNote.ActiveBesideGrant => "another host also advertises as VRRP master, although the cluster promoted the router on this node",
         VirtualRouterNote.SilentWithoutLeave => "the active router stopped advertising, but the cluster does not permit this node to take over the virtual IPs",
-        VirtualRouterNote.OldGrant => "ignored a late message from the cluster about an earlier promotion of this router, which has already ended; the message does not affect the virtual IPs, and no action is needed",
+        VirtualRouterNote.OldGrant => "ignored an outdated request from the ha daemon to promote this router, because that promotion has since been revoked, has expired or has been replaced; no action is needed",
         VirtualRouterNote.PriorityChanged => "this router's priority changed, because the result of a tracked check changed",
-        VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the configured one",
+        VirtualRouterNote.IntervalDiffers => "the active router's advertisement interval differs from the one configured on this host",
         _ => "",
     };
 }

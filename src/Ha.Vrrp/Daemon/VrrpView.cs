@@ -39,7 +39,7 @@ internal static class VrrpView
 
         foreach (var name in reply.Waiting ?? [])
         {
-            text.Append(CultureInfo.InvariantCulture, $"{name,-20} not started: a network interface or host address that it needs is missing; see the journal\n");
+            text.Append(CultureInfo.InvariantCulture, $"{name,-20} not started: this host lacks a network interface or IP address that the router needs; see the journal\n");
         }
 
         return text.ToString();
@@ -81,7 +81,7 @@ internal static class VrrpView
         var timing = reply.Timing;
         text.Append(CultureInfo.InvariantCulture,
             $"  timer delay (how late VRRP timers fire on this host) median {timing.LateP50Us} us, p99.9 {timing.LateP999Us} us, max {timing.LateWorstUs} us; "
-            + $"shortest safe advertisement interval {timing.FloorMs} ms{(timing.RealTime ? "" : "; NO real-time priority")}\n");
+            + $"shortest safe advertisement interval {timing.FloorMs} ms{(timing.RealTime ? "" : "; the VRRP process has NO real-time priority for CPU scheduling")}\n");
         return text.ToString();
     }
 

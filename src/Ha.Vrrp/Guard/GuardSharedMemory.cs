@@ -132,7 +132,8 @@ public sealed unsafe class GuardSharedMemory : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new LinkException($"The VRRP process cannot open the shared memory ({name}) of the process that supervises it: {e.Message}");
+            throw new LinkException($"The VRRP process cannot start, because it cannot open the memory that it shares with its parent ha process (PID {guard}), which may have exited: {e.Message} "
+                + "To restart both processes, run 'systemctl restart ha-vrrp', or in a cluster 'ha restart' with the name of the virtual router resource.");
         }
     }
 

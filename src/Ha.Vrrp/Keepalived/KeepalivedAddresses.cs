@@ -65,7 +65,12 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
                 // keepalived ignores the label of an IPv6 address too.
                 case ("label" or "track_group", _):
                 case ("scope", _) when line.Name.StartsWith("fe80:", StringComparison.OrdinalIgnoreCase):
-                    file.NoteAt(line, $"the option '{option}{value}' of the virtual IP {line.Name} was skipped, because ha does not use it for this address");
+                    file.NoteAt(line, $"the option '{option}{value}' of the virtual IP {line.Name} was skipped, because " + option switch
+                    {
+                        "label" => isIpv6 ? "only IPv4 addresses can have a label" : "the label has no name",
+                        "scope" => "a link-local address always has the scope 'link'",
+                        _ => "ha does not support this option",
+                    });
                     break;
                 default:
                     file.LoseAt(line, $"the option '{option}{value}' of the virtual IP {line.Name} is not supported and was skipped");

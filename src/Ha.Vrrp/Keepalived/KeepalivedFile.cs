@@ -156,7 +156,7 @@ internal sealed class KeepalivedFile(
             return HoconWriter.Text(HoconUnits.Show(TimeSpan.FromMilliseconds((double)(seconds * 1000))));
         }
 
-        Problems.Add($"{statement.Line}: {statement.Name} is '{text}'; use a number of seconds");
+        Problems.Add($"{statement.Line}: {statement.Name} is '{text}'; use a number of seconds, without a unit");
         return null;
     }
 

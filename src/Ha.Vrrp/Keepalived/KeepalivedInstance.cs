@@ -431,9 +431,11 @@ internal sealed class KeepalivedInstance
             _router.Add(("track", HoconWriter.Object(_track)));
         }
 
-        Default("repeat-after", _file.AnnounceDelay, text => _file.Seconds(instance, text));
-        Default("on-active", _file.AnnounceCount, text => _file.Number(instance, text, 1, 10));
-        Default("refresh", _file.AnnounceRefresh, text => _file.Seconds(instance, text));
+        KeepalivedStatement Inherited(string name) =>
+            instance with { Words = [$"{name}, which vrrp_instance {instance.Value} inherits from global_defs,"] };
+        Default("repeat-after", _file.AnnounceDelay, text => _file.Seconds(Inherited("vrrp_garp_master_delay"), text));
+        Default("on-active", _file.AnnounceCount, text => _file.Number(Inherited("vrrp_garp_master_repeat"), text, 1, 10));
+        Default("refresh", _file.AnnounceRefresh, text => _file.Seconds(Inherited("vrrp_garp_master_refresh"), text));
         if (_announce.Count > 0)
         {
             _router.Add(("garp", HoconWriter.Object(_announce)));

@@ -37,7 +37,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
 
         if (_entries.Exists(entry => entry.Key == key))
         {
-            file.Lose(statement, "was skipped, because a router can have only one script for each role, and already has one for this role; write one script that calls both");
+            file.Lose(statement, $"was skipped, because this vrrp_instance or its sync group already has a {statement.Name} script, and ha supports only one; write one script that calls both {statement.Name} scripts");
             return;
         }
 

@@ -44,7 +44,8 @@ internal static class KeepalivedRoutes
             if (line.Words.FirstOrDefault(word => word.StartsWith("vrrp.", StringComparison.Ordinal)) is { } device)
             {
                 file.LoseAt(line, $"{subject} uses keepalived's device {device}, to which ha gives another name; in the generated file, replace {device} with "
-                    + "vr4.VRID.INDEX (for IPv6, vr6.VRID.INDEX), where INDEX is the number that 'ip link' shows for the router's interface");
+                    + "vr4.VRID.INDEX (for IPv6, vr6.VRID.INDEX), where VRID is the instance's virtual_router_id, "
+                    + "and INDEX is the index of the instance's parent interface (the number before a name such as eth0 in 'ip link')");
             }
 
             texts.Add(route is not null && NeedsScope(route) ? $"{text} scope global" : text);

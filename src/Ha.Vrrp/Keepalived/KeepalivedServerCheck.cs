@@ -119,7 +119,7 @@ internal static class KeepalivedServerCheck
         var urls = (checker.Block ?? []).Where(statement => statement.Name == "url").ToList();
         foreach (var other in urls.Skip(1))
         {
-            file.Lose(other, "was skipped, because a check requests only one URL; to test several URLs, use a script");
+            file.Lose(other, "was skipped, because a check requests only one URL (the first); to test several URLs, use a script");
         }
 
         var url = urls.FirstOrDefault() ?? checker with { Block = [] };

@@ -165,7 +165,7 @@ internal static class KeepalivedVirtualServer
                 file.Note(scheduler, $"{other} was replaced by {spreading}");
                 break;
             default:
-                file.Note(block, $"{block.Value} sets no lb_algo (lvs_sched), and was imported with {spreading}");
+                file.Note(block, $"{block.Value} sets no lb_algo (lvs_sched), so ha uses its own default, and distributes connections by {spreading}");
                 break;
         }
 

@@ -55,7 +55,7 @@ public sealed record RoleChange(
     /// <summary>Describes the change for the journal.</summary>
     public string Describe() => PlainText.Line(string.Create(
         CultureInfo.InvariantCulture,
-        $"router '{Router}' changed from {RoleName(From)} to {RoleName(To)} on this host (cause: {JournalText(Cause)}; VRRP priority: {Priority})"));
+        $"router '{Router}' changed from {RoleName(From)} to {RoleName(To)} on this host (cause: {JournalText(Cause)}; this host's VRRP priority: {Priority})"));
 
     /// <summary>Formats the change as the line that is written to the named pipe and to alert mails.</summary>
     public override string ToString() => PlainText.Line(string.Create(
@@ -66,7 +66,11 @@ public sealed record RoleChange(
     // the longer wording.
     internal static string JournalText(RoleCause cause) => cause switch
     {
-        RoleCause.GrantEnded => "the cluster demoted the router, or the ha daemon did not confirm the router's promotion again within the time in the agent parameter grant_length",
+        RoleCause.GrantEnded => "the cluster demoted the router, or the router demoted itself because the ha daemon, which must regularly renew a promotion, did not do so in time (agent parameter grant_length)",
+        RoleCause.Started => "the router was started",
+        RoleCause.Stopped => "the router was stopped",
+        RoleCause.Recovered => "the problem that had kept the router in state fault is gone",
+        RoleCause.NoAddress => "the router's network interface has no IP address to send advertisements from",
         RoleCause.BoundStarted => "the resource named in the router's bound_to parameter started here",
         RoleCause.BoundStopped => "the resource named in the router's bound_to parameter is no longer active here",
         RoleCause.TrackerFailed => "a health check or interface that the router tracks failed",

@@ -146,6 +146,6 @@ public sealed class RoleNotifier : IAsyncDisposable
         return end.ExitCode == 0 ? ""
             : end.SpawnError != 0 ? $"{arguments[0]} cannot be started ({Marshal.GetPInvokeErrorMessage(end.SpawnError)})"
             : end.TimedOut ? $"timed out after {timeout.TotalSeconds} s and was killed"
-            : $"exited with status {end.ExitCode} ({SafeText.Of(end.Errors.Trim())})";
+            : $"exited with status {end.ExitCode}{(end.Errors.Trim() is { Length: > 0 } errors ? $" ({SafeText.Of(errors)})" : "")}";
     }
 }

@@ -17,7 +17,7 @@ internal static class DiscardText
         VrrpDiscard.Auth => "its password differs from this router's",
         VrrpDiscard.Interval => "its advertisement interval is zero or differs from this router's",
         VrrpDiscard.Count => "it lists no virtual IP address",
-        VrrpDiscard.FirstAddress => "its first IPv6 address is not link-local",
+        VrrpDiscard.FirstAddress => "the first virtual IPv6 address that it lists is not link-local",
         VrrpDiscard.Addresses => "its virtual addresses differ from this router's",
         VrrpDiscard.Destination => "the sender and this router use different transports (multicast and unicast)",
         VrrpDiscard.Own => "its source address belongs to this host, so another host uses the same address or the network looped the packet back",

@@ -87,7 +87,7 @@ internal static class ScriptSecurity
             var target = new FileInfo(next).LinkTarget ?? "";
             if (++links > MaxLinks)
             {
-                return $"{path} has too many levels of symbolic links";
+                return $"{path} has too many levels of symbolic links, so its permissions cannot be checked (remove any loop in the links first)";
             }
 
             done = target.StartsWith('/') ? "/" : done;

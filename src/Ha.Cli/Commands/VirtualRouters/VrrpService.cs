@@ -90,6 +90,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
                 return call.Fail(ExitCode.Failed, string.Join("\nha: ", errors));
             }
 
+            ReportWaiting(file);
             while (file.Runnable.Routers.Count == 0 && !_isEnding)
             {
                 file = NextChange(file);
@@ -216,6 +217,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
                     && KeepsRunning(file, reloaded) && ReloadBalancers(reloaded))
                 {
                     log.Write(LogLevel.InfoLevel, "vrrp", $"Reloading {path}");
+                    ReportWaiting(reloaded);
                     return reloaded;
                 }
 
@@ -306,11 +308,15 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
 
         _reported.Clear();
         ReportOnce([.. ScriptChecks.Of(config)]);
-        foreach (var (router, reason) in waiting)
+        return new RouterFile(bytes, config, waiting);
+    }
+
+    // Only for a file that takes effect: after a refused reload, the routers keep running.
+    private void ReportWaiting(RouterFile file)
+    {
+        foreach (var (router, reason) in file.Waiting)
         {
             log.Write(LogLevel.WarningLevel, "vrrp", $"Router '{router}' is waiting to start. It starts automatically once this problem is fixed: {reason}");
         }
-
-        return new RouterFile(bytes, config, waiting);
     }
 }

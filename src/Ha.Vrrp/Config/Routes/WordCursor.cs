@@ -53,7 +53,7 @@ internal sealed class WordCursor(string text)
         var name = Text(of);
         if (name.Length > 15 || name.Contains('/', StringComparison.Ordinal))
         {
-            Fail($"'{name}' is not a valid interface name");
+            Fail($"'{name}' is not a valid interface name (at most 15 characters, and no '/')");
         }
 
         return name;
@@ -83,7 +83,7 @@ internal sealed class WordCursor(string text)
             return new NumberRange(first, last);
         }
 
-        Fail($"'{word}' after '{of}' is not a number or a range such as 10-20");
+        Fail($"'{word}' after '{of}' is not a number or a range such as 10-20, with values from 0 to {max}");
         return new NumberRange(0, 0);
     }
 
