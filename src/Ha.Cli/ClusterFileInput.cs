@@ -74,7 +74,9 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
 
     /// <summary>Returns the error for a configuration file that does not exist.</summary>
     public static string NotFound(string path) =>
-        $"The file {path} does not exist. Run 'ha config show --out {path}' to get the cluster's current file, or 'ha init' to create one.";
+        $"The file {path} does not exist. " + (path.EndsWith(".xml", StringComparison.OrdinalIgnoreCase)
+            ? $"To save the running cluster's CIB as XML, run 'ha config export --out {path}'."
+            : $"Run 'ha config show --out {path}' to save the running cluster's configuration there, or 'ha init' to create a new configuration file.");
 
     /// <summary>Returns the content of a file, or null and an error if it cannot be read.</summary>
     public static (byte[]? Bytes, string Error) ReadBytes(string path)

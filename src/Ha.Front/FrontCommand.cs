@@ -44,7 +44,8 @@ internal static class FrontCommand
         var answer = NodeCall.Post(socket, path, string.Join('\0', body), timeout, out var isLate);
         if (isLate)
         {
-            Write(Console.OpenStandardError(), Encoding.UTF8.GetBytes($"{name}: The ha daemon did not respond in time. A requested change may still take effect. Run 'ha status' to check.\n"));
+            Write(Console.OpenStandardError(), Encoding.UTF8.GetBytes($"{name}: The ha daemon did not respond in time. "
+                + (name == "ha" ? "Run 'systemctl status ha' to check the daemon.\n" : "If this command requested a change, it may still take effect. Run 'ha status' to check.\n")));
             return TimedOut;
         }
 

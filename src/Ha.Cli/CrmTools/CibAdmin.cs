@@ -211,7 +211,7 @@ internal static class CibAdmin
         }
 
         var error = now.Items.FirstOrDefault(one => one.Severity == Severity.Error)?.Message
-            ?? unknown.FirstOrDefault() ?? "";
+            ?? unknown.FirstOrDefault()?.Replace(" and is ignored", ". Nothing was changed.", StringComparison.Ordinal) ?? "";
         return (error.Length > 0 ? null : edited, error);
     }
 

@@ -52,7 +52,7 @@ internal static class CibQuery
 
         return elements switch
         {
-            [] => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address. No element matches."),
+            [] => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address. No element matches the XPath expression."),
             [var one] => new ToolOutcome.Print(one),
             _ => new ToolOutcome.Print(
                 new StringBuilder("<xpath-query>\n").AppendJoin('\n', elements).Append("\n</xpath-query>").ToString()),
@@ -65,7 +65,7 @@ internal static class CibQuery
             .Select(one => asPaths ? CibEdit.PathOf(one) : new XElement(one.Name, one.Attributes()).ToString())
             .ToList();
         return lines.Count == 0
-            ? new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address. No element matches.")
+            ? new ToolOutcome.Fail(ExitCode.NoSuchObject, "No such device or address. No element matches the XPath expression.")
             : new ToolOutcome.Print(string.Join('\n', lines));
     });
 

@@ -25,7 +25,7 @@ internal static class ChangeText
         CibChange.SetMeta set => Of(set),
         CibChange.SetAttribute set => Of(set),
         CibChange.SetProperty { Name: "maintenance-mode" } set => Maintenance("The cluster", set.Value),
-        CibChange.SetProperty set => $"{(set.Value is null ? "Removed" : "Set")} the cluster option {set.Name}.",
+        CibChange.SetProperty set => $"The cluster option {set.Name} has been {(set.Value is null ? "removed" : "set")}.",
         CibChange.Cleanup cleanup =>
             $"Cleared the failures of {cleanup.ResourceId ?? "all resources"}{(cleanup.Node is null ? "" : $" on {cleanup.Node}")}.",
         CibChange.RequestFencing { Record: var record } => $"Requested fencing of {record.Target} ({record.Action}).",
@@ -56,7 +56,7 @@ internal static class ChangeText
         _ when set.Name.StartsWith(BalancerReport.DrainedPrefix, StringComparison.Ordinal) =>
             $"Server {set.Name[BalancerReport.DrainedPrefix.Length..]} of balancer {set.ResourceId} is {(set.Value is null ? "no longer " : "")}drained."
             + (set.Value is null ? "" : " The load balancer sends it no new connections."),
-        _ => $"{(set.Value is null ? "Removed" : "Set")} the meta attribute {set.Name} of {set.ResourceId}.",
+        _ => $"The meta attribute {set.Name} of {set.ResourceId} has been {(set.Value is null ? "removed" : "set")}.",
     };
 
     private static string Of(CibChange.SetAttribute set) => set switch
@@ -64,6 +64,9 @@ internal static class ChangeText
         { Name: "standby" } =>
             BooleanText.Parse(set.Value) is true ? $"Node {set.Node} is draining." : $"Node {set.Node} can run resources again.",
         { Name: "maintenance" } => Maintenance($"Node {set.Node}", set.Value),
+        { Name: "db-no-promote", Value: null or "true" } => Exclusion(set, "promotion"),
+        { Name: "db-no-sync", Value: null or "true" } => Exclusion(set, "synchronous replication"),
+        { Name: "db-no-reads", Value: null or "true" } => Exclusion(set, "serving reads"),
         { IsPermanent: false, Value: DatabaseNames.RecloneRequest or DatabaseNames.PurgeRequest
             or DatabaseNames.RestartRequest } =>
             set.Value switch
@@ -72,8 +75,12 @@ internal static class ChangeText
                 DatabaseNames.PurgeRequest => $"Requested the deletion of the old database files that were kept on {set.Node} when its replica was rebuilt.",
                 _ => $"Requested a restart of the database on {set.Node}.",
             },
-        _ => $"{(set.Value is null ? "Removed" : "Set")} the attribute {set.Name} of node {set.Node}.",
+        _ => $"The attribute {set.Name} of node {set.Node} has been {(set.Value is null ? "removed" : "set")}.",
     };
+
+    private static string Exclusion(CibChange.SetAttribute set, string from) => set.Value is null
+        ? $"The mark {set.Name["db-".Length..]} has been removed from node {set.Node}."
+        : $"The databases on node {set.Node} are now excluded from {from}.";
 
     private static string Maintenance(string subject, string? value) =>
         BooleanText.Parse(value) is true ? $"{subject} is in maintenance mode." : $"{subject} has left maintenance mode.";

@@ -50,17 +50,18 @@ internal static class FailoverText
         Line($"rows       {reply.Acknowledged} acknowledged, {reply.Unknown} unknown (may or may not be committed), {reply.Failed} failed to be written, in {reply.LengthMs / 1000:0.0} s");
         Line($"lost       {reply.Lost}{(reply.Lost > 0 ? " (acknowledged rows that are missing)" : "")}");
         Line($"duplicates {reply.Duplicates} (rows that exist more than once)");
-        Line($"unexpected {reply.Foreign} (rows that no test client wrote)");
+        Line($"unexpected rows: {reply.Foreign} (rows that no test client wrote)");
         Line($"split brain: {(reply.LateTimelines == 0 ? "none detected" : "DETECTED")}, {reply.LateTimelines} writes acknowledged by an old primary after a failover");
-        Line($"reads      {reply.Reads}, of which {reply.BackwardReads} missed rows that an earlier read had returned");
+        Line($"reads      {reply.Reads}, of which {reply.BackwardReads} did not find rows that an earlier read had returned");
         if (reply.EarlyReads > 0)
         {
-            Line($"           {reply.EarlyReads} reads on a new primary did not find rows that an earlier read had seen on the old primary. The database had never acknowledged the writes of these rows.");
+            Line($"           {reply.EarlyReads} {(reply.EarlyReads == 1 ? "read" : "reads")} on a new primary did not find test rows that had been read on the old primary. Their writes were never acknowledged.");
             Line($"           Losing unacknowledged rows is not an error. It is expected with Redis, or if PostgreSQL's postmaster is killed.");
         }
 
-        Line($"longest write outage: {reply.LongestGapMs:0} ms for the worst-affected client (starting {reply.GapBeganMs / 1000:0.000} s into the test), {reply.LongestSilenceMs:0} ms during which no client could write");
-        Line($"timelines  {string.Join(" → ", reply.Timelines)} (oldest first; a timeline is a period with one primary, so each arrow is a change of primary)");
+        Line($"longest write outage: {reply.LongestGapMs:0} ms for the worst-affected client (starting {reply.GapBeganMs / 1000:0.000} s into the test)");
+        Line($"longest time in which no client could write: {reply.LongestSilenceMs:0} ms");
+        Line($"timelines  {string.Join(" → ", reply.Timelines)} (timeline IDs, oldest first; a timeline is a period with one primary, so each arrow is a change of primary)");
         foreach (var error in reply.Errors.Take(MaxNamed))
         {
             Line($"  {error.Count,6} × {error.Text}");

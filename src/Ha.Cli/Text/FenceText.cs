@@ -38,7 +38,7 @@ internal static class FenceText
         var text = new StringBuilder();
         foreach (var level in reply.Levels)
         {
-            var missing = level.Missing.Count > 0 ? $"   skipped: unknown device {string.Join(", ", level.Missing)}" : "";
+            var missing = level.Missing.Count > 0 ? $"   this level is skipped: unknown device {string.Join(", ", level.Missing)}" : "";
             var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   no node matches the target of this fencing level"
                 : $"   for {string.Join(", ", level.Nodes)}";
             text.Append(CultureInfo.InvariantCulture, $"{level.Target,-16} level {level.Index}  {string.Join(" and ", level.Devices)}{nodes}{missing}\n");
@@ -47,7 +47,7 @@ internal static class FenceText
         if (reply.WithoutLevels.Count > 0)
         {
             text.Append(CultureInfo.InvariantCulture, $"No fencing levels are configured for {string.Join(", ", reply.WithoutLevels)}. ");
-            text.Append("For a node without fencing levels, the devices that can fence it are tried in order of their names. Run 'ha fence targets' to list them.\n");
+            text.Append("For a node without fencing levels, the devices that can fence it are tried in order of their names. Run 'ha fence targets' to list the devices for each node.\n");
         }
 
         return text.ToString();

@@ -10,7 +10,7 @@ internal static class RehearsalCharts
 {
     private const int Width = 960;
     private const int Left = 190;
-    private const int Right = 170;
+    private const int Right = 340;
     private const int Row = 30;
 
     // A colorblind-safe palette. Red is reserved for outages, and every bar also has a text label.
@@ -35,13 +35,13 @@ internal static class RehearsalCharts
             Write(svg, $"<text x=\"{Left - 10}\" y=\"{top + 16}\" text-anchor=\"end\" fill=\"currentColor\">{RehearsalPage.Encode(row.Name)}</text>");
             if (row.WorstSeed >= 0)
             {
-                Bar(svg, top + 3, 18, row.Worst.TotalSeconds * scale, "--bar2", $"worst {RehearsalText.FormatDuration(row.Worst)}, seed {row.WorstSeed}");
-                Bar(svg, top + 8, 8, row.Median.TotalSeconds * scale, "--bar", $"median {RehearsalText.FormatDuration(row.Median)}");
+                Bar(svg, top + 3, 18, row.Worst.TotalSeconds * scale, "--bar2", $"worst outage: {RehearsalText.FormatDuration(row.Worst)} (replay with --seed {row.WorstSeed})");
+                Bar(svg, top + 8, 8, row.Median.TotalSeconds * scale, "--bar", $"median outage: {RehearsalText.FormatDuration(row.Median)}");
             }
 
             var end = row.WorstSeed < 0 ? Left : Left + (row.Worst.TotalSeconds * scale);
-            var label = row.WorstSeed < 0 ? "" : $"{RehearsalText.FormatDuration(row.Median)} / {RehearsalText.FormatDuration(row.Worst)}";
-            var lost = row.Lost == 0 ? "" : $"<tspan fill=\"var(--bad)\"> {row.Lost} not recovered</tspan>";
+            var label = row.WorstSeed < 0 ? "" : $"median {RehearsalText.FormatDuration(row.Median)}, worst {RehearsalText.FormatDuration(row.Worst)}";
+            var lost = row.Lost == 0 ? "" : $"<tspan fill=\"var(--bad)\"> (no recovery in {row.Lost} of {row.Runs} runs)</tspan>";
             Write(svg, $"<text x=\"{end + 6:0.0}\" y=\"{top + 16}\" fill=\"currentColor\">{label}{lost}</text>");
         }
 
@@ -68,7 +68,7 @@ internal static class RehearsalCharts
         foreach (var (index, lane) in lanes.Index())
         {
             var top = 24 + (index * Row);
-            Write(svg, $"<text x=\"{Left - 10}\" y=\"{top + 16}\" text-anchor=\"end\" fill=\"currentColor\">{RehearsalPage.Encode(lane)}</text>");
+            Write(svg, $"<text x=\"{Left - 10}\" y=\"{top + 16}\" text-anchor=\"end\" fill=\"currentColor\">{RehearsalPage.Encode(lane)} ({(index < subject.Hosts.Count ? "node" : "resource")})</text>");
             foreach (var span in spans.Where(span => span.Lane == lane && span.Until > from && span.From < end))
             {
                 var x = Left + ((Later(span.From, from) - from).TotalSeconds * scale);
@@ -99,7 +99,8 @@ internal static class RehearsalCharts
         var seconds = RehearsalText.FormatDuration(span.Until - span.From);
         var faint = isDown && isNode ? " fill-opacity=\".35\"" : "";
         Write(svg, $"<rect x=\"{x:0.0}\" y=\"{top + 3}\" width=\"{Math.Max(1, width):0.0}\" height=\"18\" rx=\"2\" fill=\"{fill}\"{faint}>");
-        Write(svg, $"<title>{RehearsalPage.Encode(span.Lane)}: {RehearsalPage.Encode(label.Length == 0 ? "on" : label)}, {seconds}</title></rect>");
+        var state = isNode ? isDown ? "powered off" : "powered on" : isDown ? "down" : $"running on {span.What.Replace(" ", ", ", StringComparison.Ordinal)}";
+        Write(svg, $"<title>{RehearsalPage.Encode(span.Lane)} was {RehearsalPage.Encode(state)} for {seconds}</title></rect>");
         if (label.Length > 0 && width > (7 * label.Length) + 8)
         {
             Write(svg, $"<text x=\"{x + 5:0.0}\" y=\"{top + 16}\" fill=\"{(isNode ? "currentColor" : "#fff")}\">{RehearsalPage.Encode(label)}</text>");

@@ -49,10 +49,10 @@ internal static class RehearsalPage
             ? "No resource ever ran on more nodes than allowed." : "<span class=\"bad\">The simulated cluster behaved unsafely. This is a bug in HaCluster; please report it.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
             $"<p class=\"lead\">{Encode(path)}: {report.Subject.Hosts.Count} nodes, {report.Subject.Resources.Count} resources, "
-            + $"{report.Outcomes.Count} runs, {report.Hours:0.0} simulated hours. {safety}</p>"));
+            + $"{report.Outcomes.Count} simulation runs, {report.Hours:0.0} simulated hours. {safety}</p>"));
         foreach (var never in report.NeverRan)
         {
-            html.AppendLine($"<p class=\"lead bad\">In at least one run, {Encode(never)} was not running even before the simulated failure, so its downtime was not measured in that run.</p>");
+            html.AppendLine($"<p class=\"lead bad\">In at least one simulation, {Encode(never)} was already down before the simulated failure, so that simulation did not measure its downtime.</p>");
         }
 
         AppendAdvice(html, report.Advice);
@@ -95,7 +95,7 @@ internal static class RehearsalPage
             return;
         }
 
-        html.AppendLine("<h2>Runs that did not recover</h2><table><tr><th>simulated fault</th><th class=\"n\">runs</th><th>reason</th><th>to replay, add to 'ha rehearse FILE'</th></tr>");
+        html.AppendLine("<h2>Simulations that did not recover</h2><table><tr><th>simulated fault</th><th class=\"n\">simulations</th><th>reason</th><th>'ha rehearse' option to replay one example</th></tr>");
         foreach (var row in lost)
         {
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
@@ -108,7 +108,7 @@ internal static class RehearsalPage
     private static void Table(StringBuilder html, ValueList<OutageSummary> rows)
     {
         html.AppendLine("<table><tr><th>resource</th><th class=\"n\">simulations with an outage</th><th class=\"n\">median outage</th>"
-            + "<th class=\"n\">longest outage</th><th class=\"n\">not recovered</th></tr>");
+            + "<th class=\"n\">longest outage</th><th class=\"n\">simulations without recovery</th></tr>");
         foreach (var row in rows)
         {
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
@@ -128,11 +128,11 @@ internal static class RehearsalPage
             return;
         }
 
-        html.AppendLine("<h2>Failure of two nodes</h2><table><tr><th>first node to fail</th><th>second node to fail</th><th>result</th><th>to replay, add to 'ha rehearse FILE'</th></tr>");
+        html.AppendLine("<h2>Simulated failure of two nodes</h2><table><tr><th>first node to fail</th><th>second node to fail</th><th>result</th><th>'ha rehearse' option to replay one example</th></tr>");
         foreach (var pair in pairs)
         {
             var what = pair.Down.IsEmpty
-                ? $"all resources recover within {RehearsalText.FormatDuration(pair.Worst)}"
+                ? RehearsalText.Recovery(pair)
                 : $"<span class=\"bad\">{Encode(string.Join(", ", pair.Down))} did not recover</span>: {Encode(pair.Why)}";
             html.AppendLine(string.Create(CultureInfo.InvariantCulture,
                 $"<tr><td>{Encode(pair.First)}</td><td>{Encode(pair.Second)}</td><td>{what}</td><td>--seed {pair.Seed}</td></tr>"));
@@ -152,10 +152,12 @@ internal static class RehearsalPage
         run.Run();
         html.AppendLine("<h2>The worst run</h2>");
         var end = worst.IsRecovered
-            ? $"Down for {RehearsalText.FormatDuration(worst.Worst)}."
+            ? $"Longest downtime of a resource: {RehearsalText.FormatDuration(worst.Worst)}."
             : $"<span class=\"bad\">No recovery: {Encode(string.Join("; ", worst.Why))}.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
             $"<p class=\"lead\">Simulated scenario for random seed {worst.Schedule.Seed}: {Encode(worst.Schedule.Describe())}. {end}</p>"));
+        html.AppendLine("<p class=\"lead\">This is the simulation with the longest outage, or one without recovery if there was any. "
+            + "Each row shows when a node was powered on, or where a resource was running. The dashed line marks the failure.</p>");
         html.Append(RehearsalCharts.Timeline(report.Subject, run.Spans, run.FaultAt));
         html.AppendLine($"<details><summary>Event timeline</summary><pre>{Encode(run.RenderTimeline(120))}</pre></details>");
     }

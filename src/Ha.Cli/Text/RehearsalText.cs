@@ -29,16 +29,16 @@ internal static class RehearsalText
         text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on more nodes than allowed." : "THE SIMULATED CLUSTER BEHAVED UNSAFELY. This is a bug in HaCluster; please report it.");
         foreach (var problem in report.Problems)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"  --seed {problem.Schedule.Seed}: {problem.Problem}");
+            text.AppendLine(CultureInfo.InvariantCulture, $"  Violated safety check {problem.Problem} (replay with --seed {problem.Schedule.Seed})");
         }
 
         foreach (var name in report.NeverRan)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"In at least one run, {name} was not running even before the simulated failure, so its downtime was not measured in that run.");
+            text.AppendLine(CultureInfo.InvariantCulture, $"In at least one simulation, {name} was already down before the simulated failure, so that simulation did not measure its downtime.");
         }
 
         Table(text, "outage by fault", report.ByFault);
-        Table(text, "outage by resource (in runs where it was down)", report.ByResource);
+        Table(text, "outage by resource (only simulations with an outage)", report.ByResource);
         AppendSecondFailures(text, report.SecondFailures);
         text.AppendLine().AppendLine($"To replay a run, use 'ha rehearse {path} --seed N' with a seed shown above. 'ha rehearse --help' explains the fault names.");
         Advice(text, report.Advice);
@@ -54,12 +54,13 @@ internal static class RehearsalText
         foreach (var outage in outcome.Outages)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
-                $"{outage.Resource}: {(outage.Down == TimeSpan.Zero ? "no downtime" : $"down for {FormatDuration(outage.Down)}")}{(outage.IsRecovered ? "" : $", and did not recover ({outage.Why})")}");
+                $"{outage.Resource}: {(outage.Down == TimeSpan.Zero ? "no downtime" : $"down for {FormatDuration(outage.Down)}")}"
+                + $"{(outage.IsRecovered ? "" : $", and did not recover before the simulation ended ({outage.Why})")}");
         }
 
         if (outcome.Problem.Length > 0)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"The simulated cluster behaved unsafely ({outcome.Problem}). This is a bug in HaCluster; please report it.");
+            text.AppendLine(CultureInfo.InvariantCulture, $"The simulated cluster behaved unsafely (violated safety check {outcome.Problem}). This is a bug in HaCluster; please report it.");
         }
 
         return text.ToString();
@@ -74,6 +75,10 @@ internal static class RehearsalText
         _ => string.Create(CultureInfo.InvariantCulture, $"{time.TotalMinutes:0.0} min"),
     };
 
+    /// <summary>Describes a failure of two nodes from which all resources recovered.</summary>
+    public static string Recovery(SecondFailure pair) => pair.Worst == TimeSpan.Zero
+        ? "no resource had any downtime" : $"all resources recover within {FormatDuration(pair.Worst)}";
+
     private static void Table(StringBuilder text, string title, ValueList<OutageSummary> rows)
     {
         if (rows.IsEmpty)
@@ -82,11 +87,12 @@ internal static class RehearsalText
         }
 
         var width = Math.Max(title.Length, rows.Max(row => row.Name.Length));
-        text.AppendLine().AppendLine($"{title.PadRight(width)}    runs    median     worst  not recovered");
+        text.AppendLine().AppendLine($"{title.PadRight(width)}  simulations  median outage  worst outage  simulations not recovered");
         foreach (var row in rows)
         {
             text.Append(CultureInfo.InvariantCulture,
-                $"{row.Name.PadRight(width)}  {row.Runs,6}  {(row.WorstSeed < 0 ? "-" : FormatDuration(row.Median)),8}  {(row.WorstSeed < 0 ? "-" : FormatDuration(row.Worst)),8}  {(row.Lost == 0 ? "-" : row.Lost),13}");
+                $"{row.Name.PadRight(width)}  {row.Runs,11}  {(row.WorstSeed < 0 ? "-" : FormatDuration(row.Median)),13}  "
+                + $"{(row.WorstSeed < 0 ? "-" : FormatDuration(row.Worst)),12}  {(row.Lost == 0 ? "-" : row.Lost),25}");
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"{(row.WorstSeed < 0 || row.Worst == TimeSpan.Zero ? "" : $"   worst: --seed {row.WorstSeed}")}{(row.Lost == 0 ? "" : $"   not recovered: --seed {row.LostSeed}")}");
             foreach (var why in row.Why.Take(3))
@@ -103,12 +109,12 @@ internal static class RehearsalText
             return;
         }
 
-        text.AppendLine().AppendLine("failure of two nodes");
+        text.AppendLine().AppendLine("simulated failure of two nodes, one after the other");
         foreach (var pair in pairs)
         {
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"  {pair.First} fails, then {pair.Second}: "
-                + $"{(pair.Down.IsEmpty ? $"all resources recover within {FormatDuration(pair.Worst)}" : $"{string.Join(", ", pair.Down)} did not recover; {pair.Why}")}  (replay with --seed {pair.Seed})");
+                + $"{(pair.Down.IsEmpty ? Recovery(pair) : $"{string.Join(", ", pair.Down)} did not recover; {pair.Why}")}  (replay with --seed {pair.Seed})");
         }
     }
 
@@ -117,7 +123,7 @@ internal static class RehearsalText
         text.AppendLine().AppendLine(advice.IsEmpty ? "The simulation found no configuration risks to availability or data." : "configuration risks to availability or data");
         foreach (var (index, item) in advice.Index())
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"  {index + 1}. {item.Text}.  [{item.Code}]");
+            text.AppendLine(CultureInfo.InvariantCulture, $"  {index + 1}. {item.Text}.  (risk ID: {item.Code})");
             text.AppendLine(CultureInfo.InvariantCulture, $"     {item.Remedy}.");
         }
     }

@@ -58,7 +58,7 @@ public static class RehearsalAdvice
                     .Distinct(StringComparer.Ordinal));
                 yield return new Advice(
                     "fencing-shares-power", host,
-                    $"Fencing of {host} depends on {devices}, which shares {host}'s power supply. If {host} loses power, fencing fails and its resources cannot fail over",
+                    $"Fencing of {host} depends on a device that shares {host}'s power supply ({devices}). If {host} loses power, fencing fails and its resources cannot fail over",
                     "Add a second fencing level with independent power, such as a switched PDU, or storage or hypervisor fencing");
             }
             else if (attempts.FirstOrDefault(attempt => attempt.Any(device =>

@@ -337,7 +337,7 @@ public sealed class RehearsalRun
                 record.Target == node.Name && record.State != FencingState.Succeeded));
         if (unfenced is not null)
         {
-            return $"fencing of {unfenced.Name} did not succeed, so the resource may still be running there";
+            return $"fencing of {unfenced.Name} did not succeed, so resources may still be running on {unfenced.Name}";
         }
 
         var failed = view.Cib.Status.Nodes.SelectMany(node => node.History

@@ -117,6 +117,7 @@ public sealed record RehearsalSchedule(
         RehearsalFault.LoseNode when Length > TimeSpan.Zero =>
             $"{Nodes[0]} loses all power for {Length.TotalSeconds:0} s",
         RehearsalFault.LoseNode => $"{Nodes[0]} loses all power",
+        RehearsalFault.LoseTwo when Gap.TotalSeconds < 0.5 => $"{Nodes[0]} and {Nodes[^1]} lose all power at almost the same time",
         RehearsalFault.LoseTwo => $"{Nodes[0]} loses all power, and {Gap.TotalSeconds:0} s later so does {Nodes[^1]}",
         RehearsalFault.Split => $"a network partition separates {string.Join(", ", Nodes)} from the other nodes for {Length.TotalSeconds:0} s",
         RehearsalFault.SlowFencing => $"{Nodes[0]} crashes, and fencing takes almost its full timeout",

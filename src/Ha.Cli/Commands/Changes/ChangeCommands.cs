@@ -61,7 +61,7 @@ internal static class ChangeCommands
     {
         var name = Arguments.Name("resource", "The resource (default: all)");
         name.Arity = ArgumentArity.ZeroOrOne;
-        var node = Arguments.NameOption("--node", "Clear only the failures on this node");
+        var node = Arguments.NameOption("--node", "Clear only the failures on the given node");
         var flags = new ChangeFlags();
         var command = new Command("cleanup", "Clear a resource's failures and probe it again") { name, node };
         flags.AddTo(command);
@@ -111,7 +111,7 @@ internal static class ChangeCommands
     // Builds a command that enters or leaves maintenance mode, for the whole cluster or one resource.
     private static Command Maintenance(string verb, string text, string? value)
     {
-        var name = Arguments.Name("resource", "The resource (default: the whole cluster)");
+        var name = Arguments.Name("resource", "The resource whose maintenance mode to change (default: the whole cluster)");
         name.Arity = ArgumentArity.ZeroOrOne;
         var flags = new ChangeFlags();
         var command = new Command(verb, text) { name };

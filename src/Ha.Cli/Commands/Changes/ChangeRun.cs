@@ -157,7 +157,8 @@ internal static class ChangeRun
                     + $"Nothing was changed. Use --dry-run to see the effects. To proceed, add --allow {string.Join(' ', disturbed)}, or --yes.");
             case GuardVerdict.Unreachable unreachable:
                 return call.Fail(
-                    ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Nothing was changed. To proceed anyway, repeat your original command with --yes.");
+                    ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Nothing was changed. "
+                    + "To store the request anyway, repeat your original command with --yes. The request cannot take effect while this obstacle remains.");
             default:
                 return null;
         }
@@ -212,7 +213,7 @@ internal static class ChangeRun
     private static string? NoQuorumError(CibReply state, CibChange change) =>
         state.Active || state.Quorate || change is CibChange.ConfirmOff
             ? null
-            : $"{state.Node} cannot accept changes: {state.Reason.TrimEnd('.')}. Run 'ha status' on each node.";
+            : $"{state.Node} cannot accept changes: {state.Reason.TrimEnd('.')}. Run 'ha status' on each node to see which nodes it can reach.";
 
     private static string WithSourceLocation(Cib cib, string id)
     {

@@ -158,7 +158,7 @@ internal static class DatabaseCommands
     private static Command Mark()
     {
         var target = Arguments.Name("node", "The node");
-        var mark = new Argument<string>("mark") { Description = "What to exclude the node from: promotion (no-promote), synchronous replication (no-sync) or serving reads (no-reads)" };
+        var mark = new Argument<string>("mark") { Description = "What to exclude the node from: 'no-promote' for promotion, 'no-sync' for synchronous replication, or 'no-reads' for serving reads" };
         mark.AcceptOnlyFromAmong("no-promote", "no-sync", "no-reads");
         var off = new Option<bool>("--off") { Description = "Remove the exclusion" };
         var flags = new ChangeFlags();

@@ -45,7 +45,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             var (call, program) = (CommandRoot.InvocationOf(parsed), parsed.GetValue(words) ?? []);
             if (parsed.GetValue(unlock) == (program.Length > 0 || parsed.GetValue(reboot)))
             {
-                return call.Fail(ExitCode.Usage, "Specify a command to run (as in 'ha node patch -- apt-get -y upgrade'), the option --reboot, or both. --unlock cannot be combined with either.");
+                return call.Fail(ExitCode.Usage, parsed.GetValue(unlock) ? "--unlock cannot be combined with a command to run or with --reboot."
+                    : "Specify a command to run (as in 'ha node patch -- apt-get -y upgrade'), the option --reboot, or both.");
             }
 
             using var client = call.ConnectForChange();
@@ -61,11 +62,13 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private int Preview(bool reboots)
     {
-        var obstacle = Held is { } held ? $"an earlier 'ha node patch' is still running or has failed on {held.Node}" : WhyNotReady(reboots);
+        var obstacle = Held is { } held
+            ? $"an earlier 'ha node patch' {(held.Phase == PatchPhase.Failed ? "has failed" : "has not finished yet")} on {held.Node}"
+            : WhyNotReady(reboots);
         return Done(
             (obstacle is null ? "" : $"'ha node patch' cannot begin now, because {obstacle}. ")
                 + $"{(obstacle is null ? "Would" : "Once that is resolved, 'ha node patch' would")} drain {Self} (standby), "
-                + $"run the given command{(reboots ? ", reboot" : "")} and take {Self} out of standby. Nothing was changed.",
+                + $"run your command (if any){(reboots ? $", reboot {Self}" : "")} and take {Self} out of standby. Nothing was changed.",
             isChanged: false);
     }
 
@@ -101,7 +104,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             return call.Fail(_error!);
         }
 
-        return Done($"Released the patch lock, so other nodes can run 'ha node patch' again. If {held.Node} is still drained (in standby), run 'ha node undrain {held.Node}'.");
+        return Done($"Released the patch lock that {held.Node} held, so other nodes can run 'ha node patch' again. If {held.Node} is still drained (in standby), run 'ha node undrain {held.Node}'.");
     }
 
     private async Task<int> Patch(string[] program, bool reboots)
@@ -131,7 +134,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             await Commit(() => Held is { Phase: not PatchPhase.Failed } held && held.Node == Self
                 ? held.Fail(_cib, error) : null);
             var failed = new PatchLock(Self, PatchPhase.Failed, 0, error);
-            return call.Fail(ExitCode.Failed, $"{failed.FailureText} {failed.Advice}");
+            return call.Fail(ExitCode.Failed, Held?.Node == Self ? $"{failed.FailureText} {failed.Advice}"
+                : $"Patching of {Self} failed: {error}. {Self} no longer holds the lock that keeps other nodes from being patched. If {Self} is still in standby, run 'ha node undrain {Self}'.");
         }
 
         return reboots ? Done($"Rebooting. After the reboot, the ha daemon takes {Self} out of standby automatically. Other nodes can run 'ha node patch' once the cluster is healthy.")
@@ -147,7 +151,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             if (Held is { } held && (held.Phase == PatchPhase.Failed) != (held.Node == Self))
             {
                 return call.Fail(ExitCode.Refused, held.Phase == PatchPhase.Failed ? $"{held.FailureText} {held.Advice}"
-                    : $"An earlier 'ha node patch' has not finished on {Self}. If that command was interrupted, run 'ha node undrain {Self}' and 'ha node patch --unlock'.");
+                    : $"An earlier 'ha node patch' has not finished on {Self}. If that command was interrupted, run 'ha node undrain {Self}' to end standby, and 'ha node patch --unlock' to release its lock.");
             }
 
             var isOthers = Held is { } other && other.Node != Self;
@@ -175,7 +179,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             if (_error is { Code: ExitCode.NotPermitted } || Now - freeSince >= s_readyTimeout.TotalSeconds)
             {
                 return obstacle is null ? call.Fail(_error!)
-                    : call.Fail(ExitCode.Refused, $"'ha node patch' did not start on {Self}, because {obstacle}. Run 'ha status' for details.");
+                    : call.Fail(ExitCode.Refused, _error is not null ? $"'ha node patch' did not start on {Self}. {_error.Text}"
+                        : $"'ha node patch' did not start on {Self}, because {obstacle}. Run 'ha status' for details.");
             }
         }
     }
@@ -185,7 +190,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         if (!await Commit(() => PatchRules.Drain(Self, isOn: true)))
         {
-            return "the node could not be drained (put in standby), because the cluster did not accept the request";
+            return "the node could not be drained (put in standby), because the cluster did not accept the request ('ha status' may show why)";
         }
 
         const int confirmations = 2;
@@ -232,7 +237,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         {
             if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "ha node patch")))
             {
-                return $"the given command has run, but the cluster did not accept the request to re-probe the resource {resource.Id}, which checks whether that command started or stopped the resource";
+                return $"your command has run, but the cluster did not accept the request to re-probe {resource.Id}, so it is unknown whether your command started or stopped that resource";
             }
         }
 
@@ -256,14 +261,14 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the command given to 'ha node patch' on {Self}") : null)
-            ? null : $"only the last step, {(reboots ? "the reboot" : "taking the node out of standby")}, was not done, because {WhyNotHandedOver()}";
+            ? null : $"your command (if any) succeeded, but {Self} was not {(reboots ? "rebooted" : "taken out of standby")}, because {WhyNotHandedOver()}";
     }
 
     private string WhyNotHandedOver() => Held switch
     {
         { Phase: PatchPhase.Failed } held when held.Node == Self => "the time limit (--within) was exceeded",
-        { } held when held.Node == Self => "the cluster did not confirm the request to begin that step",
-        _ => "someone released this node's patch lock with 'ha node patch --unlock'",
+        { } held when held.Node == Self => "the cluster did not confirm the request to do so ('ha status' may show why)",
+        _ => "someone ran 'ha node patch --unlock' in the meantime",
     };
 
     private async Task<int> WaitForRelease()

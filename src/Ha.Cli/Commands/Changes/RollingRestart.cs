@@ -72,7 +72,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
         if (parsed.GetValue(flags.DryRun))
         {
-            _call.Note($"Would restart the database on {string.Join(", ", replicas)}, then switch over and restart it on the old primary {primary}.");
+            _call.Note($"Would restart the database on one replica at a time ({string.Join(", ", replicas)}), then switch over to a replica and restart the database on the old primary {primary}.");
             return await SwitchOver(database, _call, cancel);
         }
 

@@ -52,7 +52,7 @@ internal static class ConfigCommands
         if (cib is null || diagnostics.HasErrors)
         {
             call.Note(string.Join('\n', diagnostics.Items.Select(DiagnosticsText.Line)));
-            return code != ExitCode.Ok ? code : call.Fail(ExitCode.BadData, $"{path} has errors. Nothing was written.");
+            return code != ExitCode.Ok ? code : call.Fail(ExitCode.BadData, $"{(path == "-" ? "The CIB from standard input" : path)} has errors. Nothing was written.");
         }
 
         var result = CibImport.ToClusterFile(cib.Configuration, call.Root.Agents.Validation);
@@ -84,20 +84,22 @@ internal static class ConfigCommands
         }
 
         var target = output ?? "the result";
+        var source = path == "-" ? "the CIB from standard input" : path;
+        var check = output is null ? "save the output to a file and run 'ha check' on that file" : $"run 'ha check {output}'";
         call.Note(reply.Problems.Length > 0
             ? string.Create(CultureInfo.InvariantCulture,
-                $"Converted {path}. Before you apply {target}, edit it to fix the errors listed above ({reply.Problems.Length} in total).")
+                $"Converted {source}. Before you apply {target}, edit it to fix the errors listed above ({reply.Problems.Length} in total).")
             : reply.Notes.Length > 0
                 ? string.Create(CultureInfo.InvariantCulture,
-                    $"Converted {path}. Read the messages above ({reply.Notes.Length} in total), then run 'ha check {output ?? "FILE"}'.")
-                : $"Converted all of {path}. Next, run 'ha check {output ?? "FILE"}'.");
+                    $"Converted {source}. Read the messages above ({reply.Notes.Length} in total), then {check}.")
+                : $"Converted all of {source} to the cluster.conf format. Next, {check}.");
     }
 
     private static Command Export()
     {
         var file = new Argument<string?>("file")
         {
-            Description = "The configuration file to export (default: the running cluster's configuration and status)",
+            Description = "The configuration file to read and convert (default: the running cluster's configuration and status)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var form = new Option<string>("--as")

@@ -29,7 +29,7 @@ internal static class HistoryCommands
         };
         var other = new Argument<long?>("other")
         {
-            Description = "A second revision to compare the first with",
+            Description = "A second configuration revision, to show the differences between the two",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("history", "List the revisions of the configuration, or show what one changed")
@@ -54,7 +54,7 @@ internal static class HistoryCommands
 
             if (reply.Trouble is { } historyError && !call.Json)
             {
-                call.Note($"Older revisions are not available: {historyError}");
+                call.Note($"Older configuration revisions are missing from this list, because the history cannot be read: {historyError}");
             }
 
             call.Print(reply, ReplyJson.Default.RevisionsReply, RevisionsText.Of);

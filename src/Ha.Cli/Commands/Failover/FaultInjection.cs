@@ -32,7 +32,7 @@ internal sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then
         await process.WaitForExitAsync(CancellationToken.None);
         if (process.ExitCode != 0)
         {
-            call.Note($"The --run command failed with exit status {process.ExitCode}.");
+            call.Note($"The --run command failed with exit status {process.ExitCode}. The test continues, but the command may not have caused a failover.");
         }
 
         if (Then is { } rest)

@@ -57,7 +57,7 @@ internal sealed class ServiceTally
 
     public static string Text(AvailabilityReply reply) =>
         (!reply.Good ? "BAD: The service did not recover.\n"
-            : reply.RunExitCode is not (null or 0) ? $"NOT TESTED: The command that should cause the failover exited with status {reply.RunExitCode}.\n"
+            : reply.RunExitCode is not (null or 0) ? $"NOT TESTED: Your --run command, which should have caused the failover, exited with status {reply.RunExitCode}.\n"
             : reply.Outages == 0 ? "GOOD: No request failed.\n" : "GOOD: The service recovered.\n")
         + $"requests        {reply.Requests} in {reply.LengthMs / 1000:0.0} s, {reply.Failed} failed\n"
         + $"outages         {reply.Outages}\n"

@@ -26,7 +26,7 @@ internal sealed class TestCommand(CommandRoot root)
         Description = "Test this kind of service: http, tcp, postgresql, mariadb or redis (default: http for a URL, otherwise postgresql)",
     };
 
-    private readonly Option<int?> _port = new("--port") { Description = "Connect to this port (default: the standard port; required for tcp)" };
+    private readonly Option<int?> _port = new("--port") { Description = "Connect to this port (default: the standard port of the tested service; required for a plain TCP test)" };
     private readonly Option<string> _database = new("--database") { Description = "Write to this database (default: 'postgres' for PostgreSQL, 'test' for MariaDB, 0 for Redis)" };
     private readonly Option<string> _user = new("--user")
     {
@@ -36,7 +36,7 @@ internal sealed class TestCommand(CommandRoot root)
     private readonly Option<string> _length = Arguments.DurationOption("--for", "Run the test for this long (default: 30s)");
     private readonly Option<int> _writers = Clients("--writers", "The number of concurrent database clients that write rows", s_default.Writers, 1);
     private readonly Option<int> _readers = Clients("--readers", "The number of concurrent database clients that read rows", s_default.Readers, 0);
-    private readonly Option<string> _pause = Arguments.DurationOption("--pause", "Pause this long between requests (default: 1ms for a database, otherwise 50ms)");
+    private readonly Option<string> _pause = Arguments.DurationOption("--pause", "Make each test client pause this long between its requests to the service (default: 1ms for a database, otherwise 50ms)");
     private readonly Option<string> _attempt = Arguments.DurationOption("--attempt", "Count a request as failed after this long (default: 1s)");
     private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait at most this long for the service to recover (default: 60s)");
     private readonly Option<string> _run = new("--run") { Description = "Run this shell command during the test to cause the failover", HelpName = "COMMAND" };
@@ -176,7 +176,7 @@ internal sealed class TestCommand(CommandRoot root)
         }
         catch (Exception e) when (e is DbException or OperationCanceledException or IOException)
         {
-            call.Note($"Cannot remove the test table {plan.Table}: {UserText.Printable(e.Message)}");
+            call.Note($"Cannot remove the test table {plan.Table}: {(e is OperationCanceledException ? "the database did not respond in time" : UserText.Printable(e.Message).TrimEnd('.'))}. You can remove it manually.");
         }
     }
 }

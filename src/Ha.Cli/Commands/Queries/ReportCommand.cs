@@ -160,7 +160,7 @@ internal static partial class ReportCommand
         {
             if (answer.Data is null)
             {
-                notes += $"The support bundle has no data from {answer.Node}. {answer.Problem()} Run 'ha report --local' there.\n";
+                notes += $"The support bundle has no data from {answer.Node}. To collect that data separately, run 'ha report --local' on {answer.Node}. The request for the data failed as follows: {answer.Problem()}\n";
                 continue;
             }
 

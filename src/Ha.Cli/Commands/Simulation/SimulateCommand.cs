@@ -42,10 +42,11 @@ internal static class SimulateCommand
 
     private static readonly Option<string?> s_batch = new("--batch")
     {
-        Description = "Run one simulation for each line of this file. Each line has tab-separated fields: a name for the result files, a configuration or CIB file, and optionally a JSON array of 'ha simulate' options",
+        Description = "Run one simulation for each line of this file. Each line has tab-separated fields: a base name for the result files in the --out directory, "
+            + "a configuration or CIB file, and optionally a JSON array of 'ha simulate' options",
     };
 
-    private static readonly Option<string?> s_out = new("--out") { Description = "Write the results of --batch to this directory", HelpName = "DIR" };
+    private static readonly Option<string?> s_out = new("--out") { Description = "Write the result files of the simulations listed in the --batch file to this directory", HelpName = "DIR" };
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
     {
@@ -136,7 +137,7 @@ internal static class SimulateCommand
             var arguments = parts.Length > 2 ? JsonSerializer.Deserialize(parts[2], ReplyJson.Default.StringArray) : [];
             var parsed = command.Parse(arguments ?? []);
             var (code, result) = parts.Length < 2 || parsed.Errors.Count > 0
-                ? (call.Fail(ExitCode.Usage, $"Invalid batch line '{line}'. Expected tab-separated fields: a name for the result files, an input file and optionally a JSON array of 'ha simulate' options."), null)
+                ? (call.Fail(ExitCode.Usage, $"Invalid batch line '{line}'. Expected tab-separated fields: a base name for the result files, an input file and optionally a JSON array of 'ha simulate' options."), null)
                 : Simulate(call, parts[1], parsed, events, s_wholeCase, out _);
             if (result is null)
             {

@@ -38,7 +38,7 @@ internal static class VrrpRunCommands
     };
 
     private static Option<string> Name() =>
-        Arguments.NameOption("--name", "The name under which the configuration file lists this host as a member of its virtual routers (default: the hostname)");
+        Arguments.NameOption("--name", "The name of this host in the member lists of the virtual routers in the configuration file (default: the hostname)");
 
     private static Argument<string> File() => new("file") { Description = "Configuration file with a vrrp section" };
 
@@ -78,7 +78,7 @@ internal static class VrrpRunCommands
             {
                 var text = await System.IO.File.ReadAllTextAsync(path, CancellationToken.None);
                 var member = JsonSerializer.Deserialize(text, VrrpJson.Default.VrrpMemberFile)
-                    ?? throw new JsonException("the parameter file of the VRRP resource contains no parameters");
+                    ?? throw new JsonException("this file contains no virtual router settings. The ha daemon writes the file when it starts the VRRP resource, so restart that resource.");
                 var (plan, error) = RouterChild.ResolveConfig(
                     member.Resource, member.Node, ValueMap<string>.Of(member.Parameters));
                 var socket = parsed.GetValue(control)!;
@@ -265,7 +265,7 @@ internal static class VrrpRunCommands
                 return line;
             }
 
-            code = call.Fail(ExitCode.ConnectionLost, $"The VRRP process (control socket {control}) closed the connection without replying. Run 'ha vrrp ls' to check that it is still running.");
+            code = call.Fail(ExitCode.ConnectionLost, $"The VRRP process (control socket {control}) closed the connection without replying. It may have exited. Wait a few seconds, then check with 'ha vrrp ls'.");
         }
         catch (Exception e) when (e is SocketException or IOException or ArgumentException)
         {
