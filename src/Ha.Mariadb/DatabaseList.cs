@@ -27,7 +27,7 @@ internal sealed partial class DatabaseList(MariadbServer server)
 
     /// <summary>Names the databases that the server lacks; empty if there are none.</summary>
     public string Missing => _missing.Count == 0 || _process != server.Process.Id ? ""
-        : $"the files of the database {string.Join(", ", _missing.Take(3))} are missing";
+        : $"the files of the {(_missing.Count == 1 ? "database" : "databases")} {string.Join(", ", _missing.Take(3))} are missing";
 
     /// <summary>Records the databases of the local primary.</summary>
     /// <param name="isFiltered">True if a binlog filter keeps databases from the replicas on purpose.</param>

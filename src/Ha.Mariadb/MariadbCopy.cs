@@ -116,7 +116,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
             {
                 await abort.CancelAsync();
                 await ((Task)receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                return $"{record.Primary} stopped being the primary while its data was being copied to this node";
+                return $"{record.Primary} stopped being the primary while its data was being copied to this node, so the copy was aborted";
             }
         }
 
@@ -165,7 +165,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"{primary} did not connect within {s_connectTimeout.TotalSeconds} s to send a copy of its data. Check that port {server.Settings.CopyPort} is open on this host");
+                $"{primary} did not connect within {s_connectTimeout.TotalSeconds} s to send a copy of its data. Check that port {server.Settings.CopyPort} is open on {server.Facts.Cluster.Self}");
         }
     }
 

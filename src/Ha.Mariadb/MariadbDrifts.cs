@@ -155,7 +155,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
         var outside = hosts.Select(host => host[..Math.Max(0, host.LastIndexOf(':'))])
             .Where(host => !addresses.Contains(host)).Distinct(StringComparer.Ordinal).ToList();
         return clients <= Math.Max(expected, facts.Record?.SyncStandbys.Count ?? 0) || outside.Count == 0 ? "" : SafeText.Of(
-            $"a replica outside the cluster ({string.Join(", ", outside)}) acknowledges commits, so a failover can lose them. "
-            + $"On that replica, set {side.Dialect.SemiSyncReplica} = 0 and restart replication");
+            $"{(outside.Count == 1 ? "a replica" : "at least one of the replicas")} outside the cluster ({string.Join(", ", outside)}) acknowledges commits, so a failover can lose those commits. "
+            + $"On {(outside.Count == 1 ? "that replica" : "each of those replicas")}, set {side.Dialect.SemiSyncReplica} = 0 and restart replication");
     }
 }

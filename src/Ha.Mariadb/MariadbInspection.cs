@@ -73,7 +73,8 @@ public static class MariadbInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "install mariadb-server or mysql-server on this host, or set the resource's 'user' parameter to an existing unprivileged account")];
+            return [new HostFinding(BadDataDirectory, error, "if no server is installed on this host, install mariadb-server or mysql-server. "
+                + "Otherwise set the resource's 'user' parameter to an existing unprivileged account")];
         }
 
         var files = new MariadbDataDirectory(settings, account, "");
@@ -244,7 +245,8 @@ public static class MariadbInspection
             [
                 .. privileged,
                 new HostFinding(
-                    UnsafeTables, $"{SafeText.Of(string.Join(", ", tables))} are not InnoDB tables, so a crash can lose their rows or leave the replicas inconsistent with the primary",
+                    UnsafeTables, $"{SafeText.Of(string.Join(", ", tables))} {(tables.Count == 1 ? "is not an InnoDB table" : "are not InnoDB tables")}, "
+                        + "so a crash can lose rows or leave the replicas inconsistent with the primary",
                     "convert each table with 'alter table ... engine = InnoDB'"),
             ];
         }

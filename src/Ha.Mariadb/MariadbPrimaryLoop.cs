@@ -82,7 +82,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         if (_highestNumber == LogRules.WentBack)
         {
             return "the binary log was reset, so the replicas receive nothing and commits are blocked. "
-                + "Switch over with 'ha move', then rebuild this node's database with 'ha db reclone'";
+                + $"Switch over with 'ha move', then rebuild the database on {facts.Cluster.Self} with 'ha db reclone {facts.Cluster.Resource} {facts.Cluster.Self}'";
         }
 
         var lineageError = await server.Lineage.PublishLineage(record, status, cancel);
@@ -98,7 +98,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
             lineageError.Length > 0 ? "the primary's GTID set could not be recorded in the CIB. The cluster needs it to check replicas for errant transactions, so it connects no replica "
                 + $"until a retry succeeds. Cause: {lineageError}" : "",
-            wasHolding ? "the primary refuses writes while its data is being copied to a new replica, because no other replica can acknowledge commits. Writes resume when the copying ends"
+            wasHolding ? "the primary's data is now being copied to a new replica. No other replica can acknowledge commits, so the primary refuses writes with an error until the copying ends"
                 : status.IsReadOnly ? "the primary was made read-only, but not by the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));

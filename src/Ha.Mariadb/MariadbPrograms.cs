@@ -59,7 +59,7 @@ internal sealed class MariadbPrograms(
             var end = await account.Run(server, ["--version"], s_noEnvironment, s_runTimeout, cancel);
             if (!end.Output.Contains(" Ver ", StringComparison.Ordinal) || MariadbVersions.Parse(end.Output) is not { } version)
             {
-                return $"{server} is neither MariaDB nor MySQL. With --version, it prints '{SafeText.Of(end.Output.Trim())}'";
+                return $"{server} is neither MariaDB nor MySQL. With --version, it prints {(end.Output.Trim() is { Length: > 0 } printed ? $"'{SafeText.Of(printed)}'" : "nothing")}";
             }
 
             Dialect = end.Output.Contains("-MariaDB", StringComparison.Ordinal) ? ServerDialect.Mariadb : ServerDialect.Mysql;

@@ -90,7 +90,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
                 sql => $"{sql.ChangeSourceSql(server.Settings, address, status)}; {server.StartSql(sql)}", cancel);
             if (error.Length > 0)
             {
-                return error;
+                return $"{after.Node} has newer data, but this node cannot fetch it yet: {error}";
             }
         }
 

@@ -359,7 +359,7 @@ internal sealed class MariadbServer : DatabaseServer
         if (await QueryColumn(
             "select id from information_schema.processlist where user = 'system user' and state like 'Waiting for % lock' limit 1", cancel) is [_])
         {
-            Log("disconnecting the clients, because one holds a lock that keeps the replica from applying its relay log");
+            Log("disconnecting the clients, because one of them holds a lock that keeps the replica from applying its relay log");
             await DisconnectClients(cancel);
         }
     }

@@ -46,7 +46,8 @@ public sealed record MariadbSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "The replication lag, as a duration such as 10s, above which a replica fails the load balancers' HTTP health check /replica. By default there is no limit",
+                ShortDescription = "The replication lag, as a duration such as 10s, above which a replica fails the HTTP health check /replica, "
+                    + "which ha serves to load balancers if health.listen is set in node.conf. By default there is no limit",
             },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
         ],

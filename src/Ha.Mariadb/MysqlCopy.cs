@@ -171,8 +171,8 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log("killing the database server, so that no client sees an unreplicated commit succeed. To copy the data to a new replica, the cluster had to end the commits "
-                + $"that wait for a replica, and that attempt failed with this error: {error}");
+            server.Log("killing the database server, so that no client sees an unreplicated commit succeed. Before copying the data to a new replica, the cluster had to disconnect the clients and release the commits "
+                + $"that wait for a replica, by briefly switching off semi-synchronous replication on this server. That failed with this error: {error}");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 
@@ -224,7 +224,7 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             }
         }
 
-        return $"{record.Primary} stopped being the primary while its data was being copied to this node";
+        return $"{record.Primary} stopped being the primary while its data was being copied to this node, so the copy was aborted";
     }
 
     // Kills the temporary server that receives a clone and deletes its data, even if a previous daemon process started

@@ -71,7 +71,7 @@ internal sealed class ScheduledEvents(MariadbServer server)
             string.Join(',', server.LastStatus is { IsSchedulerOn: true } ? states.Prepend(SchedulerOn) : states),
             unknown.Count == 0 ? "" : SafeText.Of(
                 $"the scheduled SQL events {string.Join(", ", unknown)} do not run, because they were created while another node was the primary. "
-                + "Use ALTER EVENT to enable or disable them"));
+                + "On the primary, use ALTER EVENT to enable them, or to disable them if they are not meant to run"));
     }
 
     private async Task Restore(IReadOnlyList<string[]> events, string[] recorded)

@@ -155,5 +155,5 @@ public static class SyncStandbyMachine
 
     private static string NoteOf(SyncStandbyView view) =>
         view.HasCopy || (view.Record.Needed == 0 && view.WaitingSince is null) ? ""
-            : "commits are blocked, because no synchronous replica is connected. They continue when a replica has connected and caught up";
+            : "commits are blocked, because no synchronous replica is connected. The commits complete when a replica has connected and caught up";
 }

@@ -50,7 +50,7 @@ public static class PostgresHostInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "install PostgreSQL on this host, or set the resource's 'user' parameter to the account that runs PostgreSQL")];
+            return [new HostFinding(BadDataDirectory, error, "if PostgreSQL is not installed on this host, install it. Otherwise set the resource's 'user' parameter to the account that runs PostgreSQL")];
         }
 
         if (!StatWithTimeout.Try(settings.Data, () => Directory.Exists(settings.Data), out _))

@@ -157,7 +157,8 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
                 var error = await facts.CommitRecord(record, commit.Record, cancel);
                 return error.Length > 0 ? $"the new list of synchronous standbys could not be recorded in the CIB. The cluster will retry. Cause: {error}" : "";
             case SyncStep.Apply obey:
-                server.Log(obey.List.Text.Length > 0 ? $"commits now wait for {obey.List.Text} (the new value of synchronous_standby_names)" : "commits no longer wait for a standby");
+                server.Log(obey.List.Text.Length > 0 ? $"commits now wait for {obey.List.Text} (the new value of synchronous_standby_names)"
+                    : "commits no longer wait for a standby: replication is now asynchronous (synchronous_standby_names is empty)");
                 server.Configure(("synchronous_standby_names", obey.List.Text));
                 (_applied, _appliedFrom, _changedAt) = (obey.List, null, server.Time.GetTimestamp());
                 return "";

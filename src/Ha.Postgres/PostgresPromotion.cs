@@ -111,7 +111,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         if (server.Checkpoint.IsPending)
         {
             return server.Checkpoint.Divergence?.Reason
-                ?? $"{after.Node} has newer data (timeline:LSN {after.Position}), but this node cannot read the WAL of {after.Node}. Check the replication connection between the two nodes";
+                ?? $"{after.Node} has newer data (replication position {after.Position.Describe()}), but this node cannot read the WAL of {after.Node}. Check the replication connection between the two nodes";
         }
 
         server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
@@ -130,7 +130,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
             await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
-        return $"{after.Node} has newer data (timeline:LSN {after.Position}), but did not send it within {s_fetchTimeout.TotalSeconds:0} s";
+        return $"{after.Node} has newer data (replication position {after.Position.Describe()}), but did not send it within {s_fetchTimeout.TotalSeconds:0} s";
     }
 
     private async Task CreateSlots(CancellationToken cancel)

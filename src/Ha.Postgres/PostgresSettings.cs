@@ -27,7 +27,8 @@ public sealed record PostgresSettings
             new AgentParameter
             {
                 Name = "synchronous", Type = "select", Default = "quorum", Words = ["quorum", "off"],
-                ShortDescription = "The replication mode. With 'quorum', commits wait for standbys. With 'off', they do not, and a standby is promoted after a failure only if max_loss is set",
+                ShortDescription = "The replication mode. With 'quorum', commits wait for standbys. With 'off', they do not, "
+                    + "and a standby is promoted after a failure only if max_loss (the amount of data that a failover may lose) is set",
             },
             new AgentParameter
             {
@@ -59,7 +60,8 @@ public sealed record PostgresSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "The replication lag, as a duration such as 10s, above which a standby fails the load balancers' HTTP health check /replica. By default there is no limit",
+                ShortDescription = "The replication lag, as a duration such as 10s, above which a standby fails the HTTP health check /replica, "
+                    + "which ha serves to load balancers if health.listen is set in node.conf. By default there is no limit",
             },
             new AgentParameter
             {

@@ -45,7 +45,7 @@ internal sealed class StandbyData(PostgresServer server)
             {
                 _checkedAt = server.Time.GetTimestamp();
                 Missing = await session.QueryText(MissingSql, cancel) is { Length: > 0 } names
-                    ? SafeText.Of($"the files of the database {names} are missing") : "";
+                    ? SafeText.Of($"the files of the {(names.Contains(", ", StringComparison.Ordinal) ? "databases" : "database")} {names} are missing") : "";
             }
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))

@@ -145,7 +145,8 @@ public static class SyncListMachine
         {
             return view.AppliedFrom is { } from && HaveAll(view, wanted, from)
                 ? Write(view, wanted.Standbys, wanted.Needed)
-                : new SyncStep.Idle(connected < wanted.Needed ? Shortage(view, wanted, connected) : "the list of synchronous standbys is changing, and the change completes when the listed standbys have caught up");
+                : new SyncStep.Idle(connected < wanted.Needed ? Shortage(view, wanted, connected)
+                    : $"the list of synchronous standbys is changing, and the change completes when the standbys in the new list ({PromotionChecks.Names(wanted.Standbys)}) have caught up");
         }
 
         return new SyncStep.Idle(
@@ -159,7 +160,10 @@ public static class SyncListMachine
         list.Standbys.Where(view.Excluded.Contains).ToList() is var kept && connected + kept.Count >= list.Needed
             ? $"commits still wait for {string.Join(", ", kept)}, although 'ha db mark NODE no-sync' was run to remove {string.Join(", ", kept)} from the synchronous standbys. "
                 + $"The removal takes effect when at least {list.Needed} of the other standbys can acknowledge commits"
-            : $"commits are blocked: they need {list.Needed} of the standbys {string.Join(", ", list.Standbys)} to acknowledge them, and {connected + kept.Count} are connected. Start or reconnect the missing standbys";
+            : list.Standbys.Count == 1 && connected + kept.Count == 0
+            ? $"commits are blocked: they need the standby {list.Standbys[0]} to acknowledge them, and it is not connected. Start or reconnect that standby"
+            : $"commits are blocked: they need {list.Needed} of the standbys {string.Join(", ", list.Standbys)} to acknowledge them, and {connected + kept.Count} "
+                + $"{(connected + kept.Count == 1 ? "is" : "are")} connected. Start or reconnect the missing standbys";
 
     /// <summary>Returns the initial list for a newly promoted server. It names all other nodes, so that no transaction
     /// is acknowledged with fewer copies than before, whichever standby reconnects first.</summary>

@@ -258,7 +258,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         if (await _demotion.Stop(s_stopTimeout) is StopOutcome.TimedOut or StopOutcome.Stuck)
         {
             return new RepairResult(
-                $"the replica on {server.Facts.Cluster.Self} needs a new copy of the primary's data, for which its Redis server must stop. "
+                $"the replica on {server.Facts.Cluster.Self} needs a new copy of the primary's data, for which the replica's Redis server must stop. "
                 + "That server did not finish saving its data and shutting down in time, so no copy was made");
         }
 

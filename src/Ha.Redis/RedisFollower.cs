@@ -93,7 +93,7 @@ internal sealed class RedisFollower(RedisServer server)
         var hasJoined = isListed && (record.Needed > 0 || server.IsComplete(status));
         await facts.Publish(JoinRequest, hasJoined ? null : status.RunId, cancel);
         server.MayHaveLostWrites = server.MayHaveLostWrites && (isListed || record.Primary == self);
-        Error = isListed ? "" : $"waiting for the resource agent on the primary {record.Primary} to enable this replica's login, which it does automatically";
+        Error = isListed ? "" : $"waiting for the resource agent on the primary {record.Primary} to enable this replica's login (a Redis ACL user for replication), which it does automatically";
         if (isListed && HasPrimary && facts.Record == record && !MustKeepData(status))
         {
             await Follow(status, record, cancel);

@@ -170,7 +170,7 @@ public static class RedisHostInspection
     /// <summary>Returns an error message if the configuration renames commands that the agent needs, otherwise
     /// empty.</summary>
     internal static string RenamedCommands(RedisConfig config) => config.RenamedCommands is [_, ..] names
-        ? $"rename-command hides {string.Join(", ", names)}, which the agent needs. Remove the rename-command lines, and restrict clients with ACL rules instead" : "";
+        ? $"rename-command hides {string.Join(", ", names)}, which the agent needs. Remove the rename-command lines from the Redis configuration file, and restrict clients with Redis ACL rules instead" : "";
 
     /// <summary>Returns a warning if the configuration has data in another directory than the resource, otherwise
     /// empty.</summary>

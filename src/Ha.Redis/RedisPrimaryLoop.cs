@@ -50,11 +50,11 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         var notes = (string[])
         [
             await UpdateSyncStandbys(status, record, addresses, cancel),
-            status.HasDiskError ? "the server refuses writes because it cannot write to its disk. If the disk is full, free some space. Otherwise move the primary to another node with 'ha move'" : "",
+            status.HasDiskError ? "the Redis server refuses writes because it cannot write to its disk. If the disk is full, free some space. Otherwise move the primary to another node with 'ha move'" : "",
             status.Replicas.Where(one => one.IsOnline).Min(one => (ulong?)one.LagSeconds) > 1
                 ? $"no replica has responded in the last second, so writes {(server.Settings.ContinuesWithoutReplicas ? "may exist only on the primary" : "are refused (NOREPLICAS)")}" : "",
-            unknown.Count > 0 ? $"{string.Join(", ", unknown)} is a replica outside the cluster. "
-                + "The Redis command WAIT counts its acknowledgments, but the cluster cannot promote it, so a failover can lose confirmed writes" : "",
+            unknown.Count > 0 ? $"{string.Join(", ", unknown)} {(unknown.Count == 1 ? "is a replica" : "are replicas")} outside the cluster. "
+                + "The Redis command WAIT counts such a replica's acknowledgments, but the cluster cannot promote it, so a failover can lose confirmed writes" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }
@@ -106,7 +106,8 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 var next = listed.Except(record.SyncStandbys, StringComparer.Ordinal).ToList();
                 return next.Count == 0 ? "" : await AllowReplicas(next, cancel);
             case RedisSyncStandbyStep.Deny shut:
-                server.Log($"{string.Join(", ", shut.Nodes)} is disconnected, and will be removed from the cluster's list of replicas that may be promoted in a failover, until it reconnects");
+                server.Log($"{string.Join(", ", shut.Nodes)} disconnected from the primary. "
+                    + "Until it reconnects, a disconnected replica is removed from the cluster's list of replicas that may be promoted in a failover");
                 var commands = shut.Nodes.SelectMany(RedisServer.DenyReplica).ToList();
                 if ((await server.Execute(cancel, commands)).Length == 0
                     && await server.QueryStatus(cancel) is { } now)

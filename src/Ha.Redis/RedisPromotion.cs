@@ -55,7 +55,7 @@ internal sealed class RedisPromotion(RedisServer server)
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {
-            return SafeText.Of($"{after.Node} has newer data (replication position {after.Position.Describe()}), but did not send it to this node: {e.Message}");
+            return SafeText.Of($"{after.Node} has newer data (replication offset {after.Position.Lsn}), but did not send it to this node: {e.Message}");
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class RedisPromotion(RedisServer server)
 
             if (server.Time.GetElapsedTime(began) > s_fetchTimeout)
             {
-                return $"{after.Node} has newer data (replication position {after.Position.Describe()}), but did not send it to this node within {s_fetchTimeout.TotalSeconds:0} s";
+                return $"{after.Node} has newer data (replication offset {after.Position.Lsn}), but did not send it to this node within {s_fetchTimeout.TotalSeconds:0} s";
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);

@@ -20,7 +20,7 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "What the primary does when no replica is connected: with 'wait', writes fail at once with a NOREPLICAS error, and with 'go-on' they are accepted",
+                ShortDescription = "What the primary does when no replica is connected: with 'wait', it refuses writes (NOREPLICAS error) until a replica connects, and with 'go-on' it accepts them",
             },
             new AgentParameter
             {
@@ -41,7 +41,8 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "Set this to any duration, such as 10s, to make a replica fail the load balancers' HTTP health check /replica while it is disconnected from the primary. "
+                ShortDescription = "Set this to any duration, such as 10s, to make a replica fail the HTTP health check /replica while it is disconnected from the primary. "
+                    + "ha serves that check to load balancers if health.listen is set in node.conf. "
                     + "By default, such a replica still passes the check. The length of the duration is ignored, because the agent does not measure the lag of Redis replicas",
             },
         ],

@@ -56,7 +56,7 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
                     _warn($"Cannot record the parameters of {resource} in {_directory}: {e.Message.TrimEnd('.')}. "
-                        + $"If you change them in maintenance mode and then restart the ha daemon, the cluster will probe {resource} with the new values, "
+                        + $"If you change those parameters in maintenance mode and then restart the ha daemon, the cluster will probe {resource} with the new values, "
                         + "so it may not detect the running service and may never stop it.");
                 }
             }

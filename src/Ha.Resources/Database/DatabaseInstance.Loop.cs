@@ -305,7 +305,7 @@ internal sealed partial class DatabaseInstance
         var name = KeptData.NameOf(_server.Time.GetUtcNow(), decision.PinsOldData);
         if (decision.Cause is { } cause && cause.Reason != _logged)
         {
-            _server.Log($"this node cannot replicate until its data is replaced with a new copy of the primary's data, which the cluster now attempts. Cause: {_logged = cause.Reason}");
+            _server.Log($"this node cannot replicate until its data is replaced with a new copy of the primary's data. The cluster now tries to make that copy. Cause: {_logged = cause.Reason}");
         }
 
         var earlier = KeptPaths();
@@ -340,8 +340,8 @@ internal sealed partial class DatabaseInstance
             if (problems != _restored)
             {
                 await Announce(
-                    error.Length == 0 ? $"the cluster has restored {drift.Name} to the required state, which resolves the earlier warning \"{drift.Problem}\""
-                        : $"the cluster could not restore {drift.Name} to the required state, so the warning \"{drift.Problem}\" still applies. Cause: {error}",
+                    error.Length == 0 ? $"the cluster has corrected {drift.Name}, which resolves the earlier warning \"{drift.Problem}\""
+                        : $"the cluster could not correct {drift.Name}, so the warning \"{drift.Problem}\" still applies. Cause: {error}",
                     cancel);
             }
         }

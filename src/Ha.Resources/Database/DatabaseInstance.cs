@@ -398,7 +398,8 @@ internal sealed partial class DatabaseInstance : IDisposable
         var refused = await committing;
         if (refused.Length > 0 || error.Length > 0)
         {
-            return refused.Length > 0 ? $"the promotion could not be recorded in the CIB: {refused}" : error;
+            return refused.Length > 0 ? $"the promotion could not be recorded in the CIB, where the agent keeps the database's replication state in a cluster option of its own. "
+                + $"The update failed with this error: {refused}" : error;
         }
 
         // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to

@@ -141,8 +141,8 @@ public static class DatabaseMachine
                 {
                     Notes =
                     [
-                        $"the primary on {cluster.Self} is still running, but {(other is PromotionAnswer.AfterCatchUp ahead ? ahead.Node : "another node")} has newer data. "
-                        + PromotionChecks.HowToChoose(cluster),
+                        $"the primary on {cluster.Self} is still running, but {(other is PromotionAnswer.AfterCatchUp ahead ? ahead.Node : "another node")} has newer data, "
+                        + "so the cluster cannot tell which data is correct. " + PromotionChecks.HowToChoose(cluster),
                     ],
                 },
             };

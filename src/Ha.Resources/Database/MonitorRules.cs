@@ -67,7 +67,7 @@ public static class MonitorRules
     public static (int Code, string Reason) OfDemotion(StopOutcome outcome) => outcome switch
     {
         StopOutcome.Stuck => (Failed, "a process of the database server survived SIGKILL, and may be blocked on a disk or mount"),
-        StopOutcome.TimedOut => (Failed, "the server did not finish its running transactions in time and was killed. Increase the timeout of the demote operation"),
+        StopOutcome.TimedOut => (Failed, "the database server did not finish its running transactions in time and was killed. Increase the timeout of the demote operation"),
         _ => (Ok, ""),
     };
 
@@ -76,7 +76,7 @@ public static class MonitorRules
     public static (int Code, string Reason, string Warning) OfStop(StopOutcome outcome) => outcome switch
     {
         StopOutcome.Stuck => (Failed, "a process of the database server survived SIGKILL, and may be blocked on a disk or mount", ""),
-        StopOutcome.TimedOut => (Ok, "", "the server did not shut down in time and was killed. Increase the timeout of the stop operation"),
+        StopOutcome.TimedOut => (Ok, "", "the database server did not shut down in time and was killed. Increase the timeout of the stop operation"),
         _ => (Ok, "", ""),
     };
 }

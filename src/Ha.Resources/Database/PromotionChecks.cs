@@ -76,15 +76,15 @@ public static class PromotionChecks
         if (cluster.NeverPromotes)
         {
             return new PromotionAnswer.No(
-                $"{cluster.Self} is excluded from promotion",
-                $"To allow its promotion, run 'ha db mark {cluster.Self} {(cluster.NeverAcknowledges ? "no-sync" : "no-promote")} --off'");
+                $"{cluster.Self} is excluded from promotion by its '{(cluster.NeverAcknowledges ? "no-sync" : "no-promote")}' mark, which an administrator set",
+                $"To remove the mark and allow the promotion, run 'ha db mark {cluster.Self} {(cluster.NeverAcknowledges ? "no-sync" : "no-promote")} --off'");
         }
 
         if (view.MissingData.Length > 0 && cluster.Accepted is null)
         {
             return new PromotionAnswer.No(
                 $"{view.MissingData} on {cluster.Self}",
-                $"Bring a node that has a complete copy of the data online. To promote {cluster.Self} without the missing files instead, run 'ha db adopt {cluster.Resource} {cluster.Self}'");
+                $"Bring a node that has a complete copy of the data online. To give up the missing data and promote {cluster.Self} anyway, run 'ha db adopt {cluster.Resource} {cluster.Self}'");
         }
 
         if (cluster.Record is not { } record)
@@ -98,7 +98,8 @@ public static class PromotionChecks
                 .Where(node => node != cluster.Self);
             return new PromotionAnswer.No(
                 $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database installation, not a replica of the one that the cluster manages")}",
-                $"Bring a node that has the cluster's data online (other nodes last known to have it: {Names(holders)}). To promote a node with the data that it has now instead, run '{cluster.AdoptCommand}'");
+                $"Bring a node that has the cluster's data online (other nodes last known to have it: {Names(holders)}). "
+                    + $"To give up that data and serve the current data of a node that you choose, run '{cluster.AdoptCommand}'");
         }
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
@@ -123,7 +124,7 @@ public static class PromotionChecks
             ? own.Position.Timeline < record.Reached.Timeline - 1 || view.Cluster.Final is not null
             : own.Position < view.Cluster.Final
                 || (own.Position.Timeline <= record.Reached.Timeline && own.Position.Lsn < record.Reached.Lsn);
-        return isBehind ? $"{own.Node} was the last primary, but its data has since gone back to an older state (replication position {own.Position.Describe()})" : "";
+        return isBehind ? $"{own.Node} was the last primary, but its data has since gone back to an older state (it is now at replication position {own.Position.Describe()})" : "";
     }
 
     /// <summary>Returns the sorted names, separated by commas.</summary>
@@ -185,7 +186,8 @@ public static class PromotionChecks
 
         if (RollbackEvidence(view, record) is { Length: > 0 } evidence)
         {
-            return new PromotionAnswer.No(evidence, $"The disk of {own.Node} may have been restored from a snapshot. {orAccept}. To choose which node's data the cluster will serve, run '{cluster.AdoptCommand}'");
+            return new PromotionAnswer.No(evidence, $"The disk of {own.Node} may have been restored from a snapshot, so commits may be missing. "
+                + $"{orAccept}. To choose which node's data the cluster will serve, run '{cluster.AdoptCommand}'");
         }
 
         if (own.Trust == DataTrust.Complete)
@@ -195,7 +197,10 @@ public static class PromotionChecks
 
         if (own.Trust == DataTrust.Partial && WhyNotFromDisk(view, record, peers) is { Length: > 0 } reason)
         {
-            return new PromotionAnswer.No(reason, orAccept);
+            var successors = peers.Where(report => report.Trust == DataTrust.Complete && report.Position != default
+                && record.SyncStandbys.Contains(report.Node)).Select(report => report.Node).ToList();
+            return new PromotionAnswer.No(reason, successors.Count == 0 ? orAccept
+                : $"Wait for {string.Join(" or ", successors)} to be promoted, and act only if that does not happen. {orAccept}");
         }
 
         var missing = record.SyncStandbys.Where(node => !HasReported(cluster, node)).ToList();
@@ -237,8 +242,8 @@ public static class PromotionChecks
         if (!record.SyncStandbys.Contains(cluster.Self))
         {
             return new PromotionAnswer.No(
-                $"{own.Node} is not one of the synchronous standbys ({Names(record.SyncStandbys)}), so it may lack committed transactions",
-                $"{HowToRecoverPrimary(view, record)}. Otherwise, only one of the synchronous standbys can be promoted safely. {orAccept}");
+                $"{own.Node} is not one of the synchronous standbys ({(record.SyncStandbys.Count == 0 ? "there are none" : Names(record.SyncStandbys))}), so it may lack committed transactions",
+                $"{HowToRecoverPrimary(view, record)}. {(record.SyncStandbys.Count == 0 ? "" : "Otherwise, only a synchronous standby can be promoted safely. ")}{orAccept}");
         }
 
         var complete = peers.Where(report => report is { Trust: DataTrust.Complete, IsAtRest: true }).ToList();
@@ -267,7 +272,8 @@ public static class PromotionChecks
             : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the primary's data yet", $"{HowToRecoverPrimary(view, record)}. {orAccept}")
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
             : new PromotionAnswer.Yes(
-                $"this node is the most up-to-date of the {voters.Count} synchronous standbys (out of {record.SyncStandbys.Count}) that reported their replication position. "
+                $"this node is the most up-to-date of the {voters.Count} synchronous {(voters.Count == 1 ? "standby" : "standbys")} that reported a replication position "
+                    + $"(synchronous standbys in total: {record.SyncStandbys.Count}). "
                 + "Every synchronously replicated commit reached at least one of those standbys")
             {
                 MayLackUnreplicatedWrites = view.Policy.MayWriteAlone,
@@ -291,7 +297,9 @@ public static class PromotionChecks
                 $"commits did not wait for a standby, but the possible loss is within the resource parameter max_loss. The changes that the last primary {record.Primary} wrote after replication position "
                 + $"{(own > record.Reached ? own : record.Reached).Describe()} may be lost, about {bound} bytes at most")
             : new PromotionAnswer.No(
-                $"{view.Own.Node} lacks at least {behind} bytes of the changes that the last primary {record.Primary} wrote, more than the resource parameter max_loss allows a failover to lose ({bound} bytes)",
+                own.Timeline < record.Reached.Timeline
+                ? $"the data of {view.Own.Node} is on an older timeline than that of the last primary {record.Primary}, so the loss cannot be measured and may exceed the resource parameter max_loss ({bound} bytes)"
+                : $"{view.Own.Node} lacks at least {behind} bytes of the changes that the last primary {record.Primary} wrote, more than the resource parameter max_loss allows a failover to lose ({bound} bytes)",
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
     }
 
@@ -306,7 +314,8 @@ public static class PromotionChecks
 
     /// <summary>Returns the advice for nodes whose data the cluster cannot choose between.</summary>
     internal static string HowToChoose(ClusterView cluster) =>
-        $"To choose the node that becomes the primary, run '{cluster.AdoptCommand}'. A node with newer or different data keeps that data until you run 'ha db reclone' for it";
+        $"To choose the node that becomes the primary, run '{cluster.AdoptCommand}'. "
+            + "Any other node with newer or different data keeps that data, but is not used as a replica until you run 'ha db reclone' to replace its data with the primary's";
 
     // Even after a loss was accepted, the candidate takes what the other members have, to lose as little as possible.
     private static PromotionAnswer DecideAccepted(PromotionView view, List<DataReport> peers)
@@ -343,9 +352,9 @@ public static class PromotionChecks
         if (foreign.Count > 0)
         {
             return own.SystemId == 0
-                ? new PromotionAnswer.No($"{own.Node} has no data, but {Names(foreign)} has data", "Wait for a node that has data to be promoted")
+                ? new PromotionAnswer.No($"{own.Node} has no data, but {Names(foreign)} {(foreign.Count == 1 ? "has" : "have")} data", "Wait for a node that has data to be promoted")
                 : new PromotionAnswer.No(
-                    $"{own.Node} and {Names(foreign)} have different databases, not copies of the same one",
+                    $"{string.Join("; ", foreign.Order(StringComparer.Ordinal).Select(node => $"{own.Node} and {node} have different databases"))}, not copies of the same one",
                     HowToChoose(cluster));
         }
 
@@ -353,7 +362,8 @@ public static class PromotionChecks
         if (missing.Count > 0)
         {
             return new PromotionAnswer.No(
-                $"this is the first promotion of this database in the cluster, and {Names(missing)} has not reported whether it has existing data that must be kept",
+                $"this is the first promotion of this database in the cluster, and {Names(missing)} "
+                    + $"{(missing.Count == 1 ? "has not reported whether it has" : "have not reported whether they have")} existing data that must be kept",
                 $"Start the resource on all nodes. To promote a node with its current data without waiting, run '{cluster.AdoptCommand}'");
         }
 
@@ -365,7 +375,7 @@ public static class PromotionChecks
             return former.Exists(report => report.OwnLog != former[0].OwnLog)
                 ? new PromotionAnswer.No($"{names} have each run as a primary, so their data may differ", choose)
                 : new PromotionAnswer.No(
-                    $"the server on {names} has run as a primary before the cluster managed it, and may have data that {own.Node} lacks",
+                    $"the server on {names} ran as a primary before the cluster managed it, and may have data that {own.Node} lacks",
                     $"Wait until the server on {names} is promoted. To promote a node other than {names} instead, run '{cluster.AdoptCommand}'");
         }
 

@@ -163,7 +163,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
                     _server.Log($"the promotion can proceed: {yes.Reason}");
                     return ((own, yes), "");
                 case PromotionAnswer.AfterCatchUp after:
-                    _server.Log($"fetching newer data from {after.Node}, up to replication position {after.Position.Describe()}, before the promotion");
+                    _server.Log($"fetching newer data from {after.Node}, up to replication position {after.Position.Describe()}, before the promotion of this node");
                     if (await adapter.Fetch(after, cancel) is not { Length: > 0 } error)
                     {
                         await Task.Delay(isOver ? s_answerInterval : TimeSpan.Zero, time, cancel);
@@ -172,7 +172,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
 
                     if (_server.Facts.AcceptedLoss is null)
                     {
-                        return (null, $"{error}. If this persists, run '{view().AcceptLossCommand}' to promote without the newer data of {after.Node}, and accept its loss");
+                        return (null, $"{error}. If this persists, run '{view().AcceptLossCommand}' to promote without the newer data of {after.Node}. That data is then lost");
                     }
 
                     unreachable.Add(after.Node);

@@ -65,7 +65,7 @@ public static class ReadinessRules
                 || decision.Action == DatabaseAction.Hold || DatabaseMachine.IsForeign(cluster.Record, server)))
         {
             var cause = server.NeedsFirstCopy ? "it has no copy of the data"
-                : state.IsRecloning ? "'ha db reclone' was run to replace its data"
+                : state.IsRecloning ? "'ha db reclone' was run to replace its data, and the copy cannot be made until a primary is running"
                 : DatabaseMachine.IsForeign(cluster.Record, server) ? "its data is not known to be a replica of the cluster's database"
                 : "its data may differ from the last primary's";
             obstacle = $"{cluster.Self} cannot be promoted, because {cause}. If no node can be promoted, run '{cluster.AdoptCommand}' to promote "

@@ -66,7 +66,7 @@ public static class RepairRules
 
         return !cause.IsRoutine
             && (history.Recloned.Count >= MaxAttempts || history.Recloned.Any(earlier => IsSame(earlier, reason)))
-                ? DatabaseMachine.Hold($"{reason}. Copying the primary's data did not fix this problem earlier, so correct the cause before you copy the data again", cluster)
+                ? DatabaseMachine.Hold($"{reason}. An earlier automatic copy of the primary's data did not fix this, so find the cause in the database log before you copy the data again", cluster)
                 : Copy(state, cluster, server, now) with { Cause = state.IsRecloning ? null : cause };
     }
 
@@ -86,7 +86,7 @@ public static class RepairRules
             return new DatabaseDecision(
                 DatabaseAction.Hold,
                 $"{cluster.Self} needs a new copy of the primary's data, but the disk is full or too small to hold that copy beside the current data. Free some space. "
-                + $"If earlier re-clones left backup directories, you can delete those with 'ha db purge {cluster.Resource} {cluster.Self}'");
+                + $"If earlier copies left the old data in backup directories, you can delete those with 'ha db purge {cluster.Resource} {cluster.Self}'");
         }
 
         var clone = new DatabaseDecision(DatabaseAction.Clone, $"copying the data of {cluster.Record!.Primary} to {cluster.Self}")

@@ -147,7 +147,8 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
                     || Libc.syscall(s_calls.SetGroupIds, Unchanged, group, Unchanged) != 0
                     || Libc.syscall(s_calls.SetUserIds, Unchanged, user, Unchanged) != 0)
                 {
-                    throw new IOException($"cannot switch to user ID {user}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
+                    throw new IOException($"the ha daemon cannot switch to user ID {user}, which it must do to access the database's files safely. "
+                        + $"Check that ha.service has the capabilities CAP_SETUID and CAP_SETGID. Error: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
                 }
             }
         }

@@ -37,7 +37,7 @@ internal static class SbdInspection
                 .Where(name => !slots.ContainsValue(name))
                 .Select(name => new HostFinding(
                     "HA2190", $"{disk} has no slot for {name}, so that node cannot be fenced",
-                    "start sbd on the node that has no slot; if its host name differs from its node name, map the node name to the host name in the fence device's target-map")));
+                    $"start sbd on {name}. If that node's host name differs from its node name, map the node name to the host name in the fence device's target-map")));
             var own = FencingDevices.PlugOf(self, parameters);
             if (daemon?.Slots.GetValueOrDefault(host.Resolve(disk)) is { } number
                 && slots.GetValueOrDefault(number) is { } watched && watched != own)

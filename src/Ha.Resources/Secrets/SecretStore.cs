@@ -32,7 +32,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
     /// <summary>Returns why a name or value cannot be stored; empty if both are valid.</summary>
     public static string Validate(string name, string secret) => !SafeName().IsMatch(name)
-        ? $"'{SafeText.Of(name)}' is not a valid secret name. Use letters, digits, dots, dashes and underscores."
+        ? $"'{SafeText.Of(name)}' is not a valid secret name. Use letters, digits, dots, dashes and underscores. Start with a letter or digit, and use at most 128 characters."
         : secret.Length == 0 || Encoding.UTF8.GetByteCount(secret) > MaxBytes ? $"The value of a secret must be 1 to {MaxBytes} bytes long."
         : "";
 
@@ -206,7 +206,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
 
         if (!SafeName().IsMatch(name))
         {
-            return ("", $"{SafeText.Of(reference)} is not a valid secret name; use letters, digits, dots, dashes and underscores after ://");
+            return ("", $"{SafeText.Of(reference)} is not a valid secret name; use letters, digits, dots, dashes and underscores after ://, starting with a letter or digit (at most 128 characters, no further slash)");
         }
 
         return (scheme, credentialDirectory) switch

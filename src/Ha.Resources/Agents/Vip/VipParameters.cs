@@ -23,7 +23,8 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
     {
         if (!IPAddress.TryParse(values.GetValueOrDefault("ip"), out var address))
         {
-            return (null, $"parameter ip is '{SafeText.Of(values.GetValueOrDefault("ip") ?? "")}', which is not an IP address");
+            return (null, $"parameter ip is '{SafeText.Of(values.GetValueOrDefault("ip") ?? "")}', which is not an IP address"
+                + $"{(values.GetValueOrDefault("ip")?.Contains('/', StringComparison.Ordinal) == true ? ". Remove the prefix length, and set it in the parameter cidr_netmask instead" : "")}");
         }
 
         var maxPrefix = address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
@@ -40,7 +41,7 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
         if (values.GetValueOrDefault("lease") is { } leaseText
             && (!IntervalText.TryParse(leaseText, out lease) || lease < s_shortestLease || lease > VipAgent.Lease))
         {
-            return (null, $"parameter lease is '{SafeText.Of(leaseText)}'; expected 5s to 120s");
+            return (null, $"parameter lease is '{SafeText.Of(leaseText)}'; expected 5s to 120s. The lease is how long the kernel keeps the virtual IP if the ha daemon stops renewing it");
         }
 
         var nic = values.GetValueOrDefault("nic");

@@ -54,10 +54,10 @@ public static class WorkloadChecks
             .Where(pair => pair.Timelines.Count == 0
                 || (pair.Attempt.IsNew && !pair.Timelines.Contains(pair.Attempt.Timeline)))
             .Select(pair => Name(pair.Attempt.Writer, pair.Attempt.Number)
-                + $" was acknowledged at {Seconds(pair.Attempt.EndedAt)} on timeline {pair.Attempt.Timeline} and "
+                + $" was acknowledged {Seconds(pair.Attempt.EndedAt)} into the test on timeline {pair.Attempt.Timeline} and "
                 + (pair.Timelines.Count == 0
-                    ? "is missing"
-                    : $"was lost; the row exists only because it was written again on timeline {pair.Timelines[0]}")));
+                    ? "is missing from the final data"
+                    : $"was lost; the row exists now only because the test wrote it again on timeline {pair.Timelines[0]}")));
     }
 
     private static ValueList<string> Foreign(List<WorkloadAttempt> attempts, ValueList<WorkloadRow> rows)
@@ -66,7 +66,7 @@ public static class WorkloadChecks
         return Named(rows
             .Where(row => !asked.Contains((row.Writer, row.Number)))
             .OrderBy(row => row.Writer).ThenBy(row => row.Number)
-            .Select(row => $"{Name(row.Writer, row.Number)} exists, but the test did not write it"));
+            .Select(row => $"{Name(row.Writer, row.Number)} exists in the test data, but the test did not write it"));
     }
 
     // Once a newer timeline has acknowledged a write, any later acknowledgment on an older timeline means that two
@@ -78,8 +78,8 @@ public static class WorkloadChecks
             .ToDictionary(group => group.Key, group => group.Min(attempt => attempt.EndedAt));
         return Named(acknowledged
             .Where(attempt => begin.Any(newer => newer.Key > attempt.Timeline && attempt.EndedAt > newer.Value))
-            .Select(attempt => $"{Name(attempt.Writer, attempt.Number)} was acknowledged at {Seconds(attempt.EndedAt)} on timeline "
-                + $"{attempt.Timeline}, after a newer primary had already acknowledged writes"));
+            .Select(attempt => $"{Name(attempt.Writer, attempt.Number)} was acknowledged {Seconds(attempt.EndedAt)} into the test on timeline "
+                + $"{attempt.Timeline}, after a newer primary had already acknowledged writes, so two primaries were active at once"));
     }
 
     private static (ValueList<string> Backward, ValueList<string> Early) BackwardReads(
@@ -112,7 +112,7 @@ public static class WorkloadChecks
                 if (seen < row.Number)
                 {
                     (seen >= row.Acknowledged && row.Timeline < read.Timeline ? early : backward).Add(
-                        $"a read at {Seconds(read.BeganAt)} on timeline {read.Timeline} returned the rows of test writer {writer} only up to number {seen}, although an "
+                        $"a read {Seconds(read.BeganAt)} into the test on timeline {read.Timeline} returned the rows of test writer {writer} only up to number {seen}, although an "
                         + $"earlier read had returned row number {row.Number}");
                 }
             }
@@ -160,7 +160,7 @@ public static class WorkloadChecks
         return (longest, from);
     }
 
-    private static string Name(int writer, int number) => $"row {writer}/{number}";
+    private static string Name(int writer, int number) => $"row {number} of test writer {writer}";
 
     private static string Seconds(TimeSpan at) => string.Create(CultureInfo.InvariantCulture, $"{at.TotalSeconds:0.000} s");
 

@@ -85,7 +85,7 @@ internal sealed class DbusConnection : IDisposable
         }
 
         connection.Dispose();
-        return (null, $"{path}: {hello}");
+        return (null, $"{path}: {(hello as DbusReply.Lost)?.Reason ?? (hello is DbusReply.Refused refused ? $"{refused.Text} ({refused.Name})" : "no reply")}");
     }
 
     /// <summary>Calls a method and waits for its reply.</summary>
