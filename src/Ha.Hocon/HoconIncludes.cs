@@ -140,7 +140,7 @@ internal sealed class HoconIncludes(
         {
             diagnostics.Warning(
                 "HA1106", at, $"'{name}' is skipped because include does not support wildcards",
-                "include each file by name, or put the files in conf.d, which is read automatically");
+                "include each file by name, or remove this include if the files are in conf.d, which is read automatically");
         }
         else
         {

@@ -324,7 +324,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
             diagnostics.Error(
                 "HA1403", substitution.At, $"{substitution.Text} is not defined",
                 substitution.Text == "${FILL_IN}" ? "replace this placeholder with a value"
-                    : nearest is null ? "define the key, or use --allow-env to read it from an environment variable"
+                    : nearest is null ? "define a key with this name in the file, or use --allow-env to read it from an environment variable"
                     : $"did you mean {nearest}?",
                 length: length);
         }

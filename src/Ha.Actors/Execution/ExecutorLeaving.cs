@@ -65,7 +65,7 @@ public sealed partial class ExecutorActor
         if (_localCib is null)
         {
             _log.Warning(_stopReason.Length > 0
-                ? $"Stopping this node's resources without waiting for the coordinator (DC), because {(_stopReason == LeavingReason ? "ha is stopping on this node" : _stopReason)}."
+                ? $"Stopping this node's resources without waiting for the coordinator (DC), because {(_stopReason == LeavingReason ? "ha is stopping on this node and no coordinator is available" : _stopReason)}."
                 : "This node has no quorum. Stopping or demoting its resources as no-quorum-policy requires.");
             _localCib = LocalStopRules.AloneWithoutQuorum(
                 _view.Cib, _self, _stopReason.Length > 0, _results.Values.Select(result => result.Change));

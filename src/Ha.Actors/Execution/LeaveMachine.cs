@@ -139,9 +139,9 @@ public static class LeaveMachine
         {
             return new LeaveStep.End(
                 IsClean: false,
-                (managed.Count > 0 ? $"Shutdown timed out. These resources may still be running here: {Names(managed)}."
-                    : "Shutdown timed out. No resource is known to be running here, but the cluster did not confirm that this node has left.")
-                + " This node's resources cannot fail over until the node is fenced or ha is started here again.");
+                (managed.Count > 0 ? $"The shutdown of ha timed out. These resources may still be running here: {Names(managed)}."
+                    : "The shutdown of ha timed out. This node has no record of a resource that still runs here, but the cluster did not confirm that this node has left.")
+                + " The other nodes cannot take over this node's resources until this node is fenced or ha is started here again.");
         }
 
         if (inputs.LocalCib is not null && managed.Count == 0)

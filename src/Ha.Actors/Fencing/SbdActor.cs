@@ -79,7 +79,7 @@ public sealed class SbdActor(IActorRef replica, NodePorts ports) : UntypedActor,
         var devices = _devices;
         Context.Run(
             () => ports.SbdProblem(devices), problem => new Checked(problem),
-            fault => new Checked($"the sbd daemon cannot be checked ({fault.Message})"));
+            fault => new Checked($"ha cannot check whether the sbd daemon watches the fencing disks ({fault.Message})"));
     }
 
     private void Report(string problem)
@@ -90,7 +90,7 @@ public sealed class SbdActor(IActorRef replica, NodePorts ports) : UntypedActor,
         }
         else
         {
-            _log.Info("The problem with the sbd daemon is resolved. This node can start resources again.");
+            _log.Info("The sbd daemon no longer prevents fence_sbd from fencing this node. This node can start resources again.");
         }
 
         replica.Tell(new ReplicaMessage.Propose(

@@ -131,7 +131,7 @@ public sealed class UnfencingActor(IActorRef replica, NodePorts ports) : Untyped
             }
 
             Must.Hold(call.Target == _self && _view is { IsActive: true });
-            _log.Info($"Unfencing this node using {call.DeviceId}.");
+            _log.Info($"Unfencing this node using fence device {call.DeviceId}.");
         }
 
         _isWorking = true;

@@ -97,19 +97,19 @@ public static class UnfencingRules
             return call.Action == Status && call.Target == self
                 && known.State is UnfencingState.Ready or UnfencingState.CutOff
                     ? known
-                    : Failed(known, $"the action '{call.Action}' of {call.DeviceId} failed ({result.Text})");
+                    : Failed(known, $"the action '{call.Action}' of fence device {call.DeviceId} failed ({result.Text})");
         }
 
-        var where = call.Parameters.GetValueOrDefault(StorageFencing.DisksParameter) ?? call.DeviceId;
+        var where = call.Parameters.GetValueOrDefault(StorageFencing.DisksParameter) ?? $"the disks of fence device {call.DeviceId}";
         return call.Action != Status || result.Text != "off" ? null
-            : call.Target == self ? known with { State = UnfencingState.CutOff, Problem = $"it is not registered with {where}" }
-            : Failed(known, $"{call.Target} runs resources and is not registered with {where}, so a SCSI reservation by this node would block the writes of {call.Target}");
+            : call.Target == self ? known with { State = UnfencingState.CutOff, Problem = $"its SCSI reservation key is not registered with {where}" }
+            : Failed(known, $"{call.Target} runs resources and its SCSI reservation key is not registered with {where}, so a SCSI reservation by this node would block the writes of {call.Target}");
     }
 
     /// <summary>Returns the report of a node whose key may be about to be removed.</summary>
     public static UnfencingReport WhileAgentRuns(UnfencingReport known, string executor) =>
         known.State == UnfencingState.CutOff ? known
-        : Failed(known, $"a fence agent that {executor} started earlier is still running and could revoke the storage access again");
+        : Failed(known, $"a fence agent that {executor} started earlier to fence this node is still running and could revoke the storage access again");
 
     private static UnfencingReport Failed(UnfencingReport known, string problem) =>
         known with { State = UnfencingState.Failed, Problem = problem };

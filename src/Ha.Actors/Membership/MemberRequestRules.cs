@@ -30,7 +30,8 @@ public static class MemberRequestRules
             IsWitness = isWitness,
         };
         return Accept(
-            cib, list.With(list.Members.Add(learner)), $"added {(isWitness ? "witness" : "node")} {name} ({string.Join(", ", addresses)}), which has no quorum vote until it joins the cluster", reason);
+            cib, list.With(list.Members.Add(learner)),
+            $"added {(isWitness ? "witness" : "node")} {name} ({(addresses.Count == 1 ? "address" : "addresses")} {string.Join(", ", addresses)}), which has no quorum vote until it joins the cluster", reason);
     }
 
     /// <summary>Turns a member into a witness. <see cref="WitnessRules"/> decides whether that is safe.</summary>
@@ -90,7 +91,7 @@ public static class MemberRequestRules
         new(next.Replacing(cib.Configuration, WithReason(description, reason)), "");
 
     private static string WithReason(string description, string reason) =>
-        reason.Length == 0 ? description : $"{description}: {reason}";
+        reason.Length == 0 ? description : $"{description}; reason: {reason}";
 
     private static MemberDecision Refuse(string why) => new(null, why);
 }

@@ -121,7 +121,7 @@ public static class MembershipRules
         return IsDown(cib, member.Name)
             ? SetVotes(cib, member.Name, node.Votes > 1 ? node.Votes - 1 : null, $"removing node {member.Name}")
             : list.With(member with { IsLeaving = false })
-                .Replacing(cib.Configuration, $"canceled the removal of node {member.Name}, because it has rejoined");
+                .Replacing(cib.Configuration, $"canceled the removal of node {member.Name}, because {member.Name} has rejoined");
     }
 
     private static CibChange? ChangeVote(Cib cib, MemberList list, ClusterMember member, ValueList<string> present)

@@ -325,7 +325,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
     private static string Explain(string call, int code) => code switch
     {
         2 => $"corosync is not running, or the connection to it was lost (failed library call: {call}). The ha daemon keeps trying to connect. Run 'systemctl status corosync'.",
-        6 => $"corosync is busy (failed library call: {call}). The ha daemon keeps trying to connect.",
+        6 => $"corosync is busy and has not accepted the request (failed library call: {call}). The ha daemon keeps trying to connect.",
         11 => $"corosync denied access (failed library call: {call}). Run ha as root, or add its user to /etc/corosync/uidgid.d.",
         _ => $"The connection to corosync failed with error {code} (failed library call: {call}). Run 'systemctl status corosync'.",
     };

@@ -121,7 +121,8 @@ internal static class AdoptionMachine
                 && adopting.Epoch == message.Epoch:
                 if (!adopting.Promises.ContainsKey(sender) || message.Hash != adopting.Base.Hash)
                 {
-                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on. Synchronization with that node will be retried.");
+                    step.Log(LogLevel.ErrorLevel, $"{state.NameOf(sender)} reported a cluster state (CIB) that differs from the CIB that the nodes agreed on. "
+                        + "The report is ignored, and synchronization with that node is retried automatically.");
                     return state;
                 }
 
@@ -244,7 +245,7 @@ internal static class AdoptionMachine
         {
             step.Log(
                 LogLevel.InfoLevel,
-                $"Discarding {log.LastIndex - keepThrough} CIB changes that never took effect, because the rest of the cluster did not receive them.");
+                $"Discarding CIB changes that never took effect, because the rest of the cluster did not receive them (number of changes: {log.LastIndex - keepThrough}).");
             log = log.Truncate(keepThrough);
         }
 

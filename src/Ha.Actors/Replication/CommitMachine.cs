@@ -104,7 +104,9 @@ internal static class CommitMachine
         var entry = SharedWork.Of(message, (object?)null, s_entryOf);
         if (!entry.TryRead(out var change, out var error))
         {
-            step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update requested by {message.Principal} ({error}). This node no longer counts toward quorum. Run 'ha version' to compare the nodes' versions.");
+            step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update requested by {message.Principal} ({error}). "
+                + "This node cannot keep its CIB up to date, so it no longer counts toward quorum. "
+                + "Run 'ha version', upgrade this node if it is older than the others, and restart ha here.");
             return ready with
             {
                 Disk = DiskState.Failed,
@@ -342,7 +344,9 @@ internal static class CommitMachine
             var entry = log.Entries[(int)(index - log.SnapshotIndex - 1)];
             if (!entry.TryRead(out var change, out var error))
             {
-                step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update ({error}). This node no longer counts toward quorum. Run 'ha version' to compare the nodes' versions.");
+                step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update ({error}). "
+                    + "This node cannot keep its CIB up to date, so it no longer counts toward quorum. "
+                    + "Run 'ha version', upgrade this node if it is older than the others, and restart ha here.");
                 return state with
                 {
                     Disk = DiskState.Failed,

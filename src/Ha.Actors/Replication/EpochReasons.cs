@@ -57,15 +57,19 @@ internal static class EpochReasons
         var isConnected = state.Members.Any(member => missing.Contains(state.NameOf(member.NodeId)));
         var confirm = string.Join(" and ", missing.Select(name => $"'ha node confirm-off {name}'"));
         var cib = CommitMachine.CibWithUncommitted(state);
-        var problem = !state.WasActive ? $"The cluster cannot manage resources without {names}, whose vote is needed for quorum. Start ha on {names}, or repair the network."
+        var problem = !state.WasActive ? $"The cluster cannot manage resources without {names}, "
+            + $"{(missing.Count == 1 ? "whose vote is" : "whose votes are")} needed for quorum. Start ha on {names}, or repair the network."
             : missing.Select(name => FormationChecks.WhyNotFenced(state, cib, name))
                 .FirstOrDefault(why => why.Length > 0) is { } why
-            ? $"The cluster cannot manage resources without {names}, which {verb} {(isConnected ? "hung or unable to write to disk" : "unreachable")} and must rejoin or be fenced to restore quorum. "
-                + $"Fencing is not attempted, because {why}. Start ha on {names}."
+            ? $"The cluster cannot manage resources without {names}, which {verb} {(isConnected ? "hung or unable to write to disk" : "unreachable")} "
+                    + $"and whose {(missing.Count == 1 ? "vote is" : "votes are")} needed for quorum. "
+                + $"Fencing is not attempted, because {why}. {(isConnected ? $"Check the disk and restart ha on {names}" : $"Start ha on {names}")}."
             : isConnected
             ? $"{names} {verb} connected but not counted toward quorum, probably because ha is hung or cannot write to disk there. {names} must be fenced before {its} resources can fail over."
             : $"{names} {verb} unreachable and must be fenced before {its} resources can fail over.";
-        return $"{problem} If you have verified that {(state.WasActive ? itIs : $"{names} {verb}")} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
+        var isNamedLast = state.WasActive && !isConnected
+            && missing.All(name => FormationChecks.WhyNotFenced(state, cib, name).Length == 0);
+        return $"{problem} If you have verified that {(isNamedLast ? itIs : $"{names} {verb}")} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
     }
 
     private static string NoQuorum(ReplicaState state, int votes, ValueList<string> away)
@@ -78,8 +82,8 @@ internal static class EpochReasons
 
     /// <summary>Explains that the other hosts use a different node name for this host than it does itself.</summary>
     public static string OtherName(string self, string theirs) =>
-        $"This node is named '{self}', but the other nodes know it as '{theirs}'. Set 'name: {self}' for it in corosync.conf on "
-        + "all hosts, run 'corosync-cfgtool -R', then restart ha on the other nodes.";
+        $"This node is named '{self}', but the other nodes know it as '{theirs}'. Set 'name: {self}' in this node's entry in corosync.conf on "
+        + "all hosts, run 'corosync-cfgtool -R', then restart ha on the other nodes so that they use the new name.";
 
     /// <summary>Returns the journal line for the start of an epoch.</summary>
     public static string Started(CibChange.StartEpoch start) =>

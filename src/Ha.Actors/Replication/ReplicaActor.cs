@@ -188,8 +188,9 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     private void Begin(LogOpening opening)
     {
         var (log, damage) = ReplicaLog.Read(opening);
-        if (damage.Length > 0)
+        if (damage.Length > 0 && opening is not LogOpening.Unusable)
         {
+            // An unusable file need not be damaged. StoreFailed reports it below.
             _log.Warning($"The cluster state (CIB) on this node's disk is damaged ({damage}). The node does not count toward quorum until it has received an intact CIB from another node, which happens automatically.");
         }
 

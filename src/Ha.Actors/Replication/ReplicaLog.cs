@@ -104,7 +104,7 @@ public sealed record ReplicaLog
         {
             if (!SnapshotCodec.TryDecode(snapshot, out var read, out var error))
             {
-                return (new ReplicaLog(), $"the saved copy of the CIB, as of change number {snapshot.Index}, cannot be read: {error}");
+                return (new ReplicaLog(), $"the saved copy of the CIB cannot be read: {error}");
             }
 
             log = read!;
@@ -160,7 +160,7 @@ public sealed record ReplicaLog
             var entry = log.Entries[(int)(log.CommitIndex - log.SnapshotIndex)];
             if (!entry.TryRead(out var change, out var reason))
             {
-                error = $"CIB change log entry {entry.Index} cannot be read: {reason}";
+                error = $"saved CIB update number {entry.Index} cannot be read: {reason}";
                 return log;
             }
 

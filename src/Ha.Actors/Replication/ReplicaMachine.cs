@@ -173,7 +173,8 @@ public static class ReplicaMachine
         {
             return state.Phase is ReplicaPhase.Unstable
                 ? state
-                : state with { Phase = new ReplicaPhase.Unstable("Cluster communication has stalled. Check the network between the nodes.", step.Now) };
+                : state with { Phase = new ReplicaPhase.Unstable("Cluster communication has stalled: this node's messages are not being delivered, so it cannot take part in the cluster. "
+                    + "Check the network between the nodes.", step.Now) };
         }
 
         if (state.Local is not { } local || state.Ring is not { } ring || state.Quorum is not { } quorum
@@ -281,7 +282,7 @@ public static class ReplicaMachine
             LogLevel.WarningLevel,
             reopened.Damage.Length == 0
                 ? "This node can write the cluster state (CIB) to disk again."
-                : $"This node can write to disk again, but its cluster state (CIB) is damaged ({reopened.Damage}). Another node will send this node an intact CIB.");
+                : $"This node can write to disk again after an earlier error, but its cluster state (CIB) is damaged ({reopened.Damage}). Another node will send it an intact CIB automatically.");
         var next = state with
         {
             Log = reopened.Damage.Length > 0 ? reopened.Log.CommitTo(state.Log.CommitIndex, out _)
@@ -289,7 +290,7 @@ public static class ReplicaMachine
             Disk = reopened.Damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
             HasStoppedAll = false,
             IsAppending = false,
-            Phase = new ReplicaPhase.Unstable("This node can write to disk again and is rejoining the cluster.", step.Now),
+            Phase = new ReplicaPhase.Unstable("This node could not write the cluster state (CIB) to disk earlier. Writing works again, and the node is rejoining the cluster.", step.Now),
         };
         return UpdateView(step, next);
     }

@@ -299,7 +299,8 @@ public sealed record ReplicaState
     public EpochState Epoch => (Phase, Disk) switch
     {
         (not ReplicaPhase.Working, DiskState.Failed) => new EpochState.Inactive(
-            "This node cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the file system that holds /var/lib/ha, and run 'journalctl -u ha'.", IsQuorateNow, InactiveSince),
+            "This node cannot write the cluster state (CIB) to disk or cannot decode a CIB update, so it does not count toward quorum. "
+                + "Run 'journalctl -u ha' to see which. After a write error, check the file system that holds /var/lib/ha.", IsQuorateNow, InactiveSince),
         (not ReplicaPhase.Working, DiskState.Lost) => new EpochState.Inactive(
             "The cluster state (CIB) on this node's disk was damaged or lost. The node does not count toward quorum until it has received an intact CIB from another node, which happens automatically.", IsQuorateNow,
             InactiveSince),

@@ -60,7 +60,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         }
         catch (Exception e) when (e is JsonException or FormatException or InvalidCastException or OverflowException)
         {
-            return ReplaceDamaged($"{path}: {e.Message}");
+            return ReplaceDamaged($"{path}: {(e is JsonException ? "the file contains invalid data" : e.Message)}");
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
@@ -86,7 +86,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
 
             Connect();
             return Read() is LogOpening.Opened
-                ? new LogOpening.Damaged($"{reason}; the file was moved to {path}.damaged-{number}")
+                ? new LogOpening.Damaged($"{reason.TrimEnd('.')}; the file was moved to {path}.damaged-{number}")
                 : new LogOpening.Unusable(reason);
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)

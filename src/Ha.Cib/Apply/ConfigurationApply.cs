@@ -13,8 +13,8 @@ internal static class ConfigurationApply
             : TooManyVoters(cib.Configuration, set.Configuration) is { Length: > 0 } changed
             ? CibChanges.Refuse(
                 cib,
-                $"only one voting node can be added, removed or changed at a time, but this change affects the votes of {changed}. "
-                + "Apply the change for one node first, then for the next")
+                $"only one quorum vote can be added or removed at a time, but this change adds or removes several (affected nodes: {changed}). "
+                + "Split it into changes of one vote each, and apply them one after the other")
             : new ApplyResult(
                 cib with
                 {
@@ -87,7 +87,9 @@ internal static class ConfigurationApply
 
     public static ApplyResult SetProperty(Cib cib, CibChange.SetProperty set) =>
         set.Seen is { } seen && (cib.Configuration.Property(set.Name) ?? "") != seen
-        ? CibChanges.Refuse(cib, $"the cluster option {set.Name} was changed by another request in the meantime, so this change was not applied. Check the option's current value, then try again")
+        ? CibChanges.Refuse(cib, set.Name == "patch-lock"
+            ? "another node or another run of 'ha node patch' changed the patching status in the meantime, so this request was not applied. Check 'ha status', then try again"
+            : $"the cluster option {set.Name} was changed by another request in the meantime, so this change was not applied. Check the option's current value, then try again")
         : new ApplyResult(
         cib with
         {

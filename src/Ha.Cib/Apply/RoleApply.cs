@@ -12,13 +12,13 @@ internal static class RoleApply
     {
         if (cib.Status.Find(take.Node) is not { IsMember: true, IsProcessUp: true } state)
         {
-            return CibChanges.Refuse(cib, $"{take.Node} has not joined the cluster");
+            return CibChanges.Refuse(cib, $"the update was refused, because the CIB does not list node {take.Node} as a cluster member");
         }
 
         if (state.History.FirstOrDefault(item => item.ResourceId == take.ResourceId) is not { } history
             || Last(history) is not { } last || last.Operation == OperationName.Stop || last.ExitCode is not (0 or 8))
         {
-            return CibChanges.Refuse(cib, $"{take.ResourceId} is not running on {take.Node}");
+            return CibChanges.Refuse(cib, $"the update was refused, because the CIB does not record resource {take.ResourceId} as running on {take.Node}");
         }
 
         if (last.TransitionKey == Taken + take.Id)
@@ -29,7 +29,7 @@ internal static class RoleApply
         if (history.Entries.FirstOrDefault(entry => entry is
             { Status: OperationStatus.Pending, Interval.Ticks: 0 }) is { } busy)
         {
-            return CibChanges.Refuse(cib, $"{busy.Operation} of {take.ResourceId} is already in progress on {take.Node}");
+            return CibChanges.Refuse(cib, $"the update was refused, because the {busy.Operation} operation of resource {take.ResourceId} on {take.Node} has not finished");
         }
 
         var status = cib.Status.With(WithRoleChange(state, history, last, "promote", take));

@@ -55,7 +55,7 @@ internal static class AddressServiceChecks
         }
         else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))
         {
-            yield return ("HA2189", $"if the DNS server does not answer when this resource starts, the cluster moves all of group '{group.Id}' to another node",
+            yield return ("HA2189", $"if the DNS server that the dnsupdate agent updates does not answer when this resource starts, the cluster moves all of group '{group.Id}' to another node",
                 "set meta.critical = false on this resource, so that its failure does not move the group");
         }
     }

@@ -102,7 +102,7 @@ internal static class AlertReader
                 ? recipient.IndexOf('@') is > 0 and var at && at < recipient.Length - 1
                     && !recipient.Any(letter => letter == ' ' || PlainText.IsUnsafe(letter))
                 : Uri.TryCreate(recipient, UriKind.Absolute, out var address) && address.Scheme is "http" or "https";
-            if (!isRight)
+            if (!isRight && known.Recipients is not null)
             {
                 ReportError(body, "recipients", $"contains the invalid recipient '{recipient}'", $"write {known.Recipients}");
             }

@@ -119,7 +119,8 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
         if (body.Get(name) is null or HoconScalar)
         {
-            Diagnostics.Error("HA2003", body.At, $"{path} has no '{name}' setting", what);
+            Diagnostics.Error("HA2003", body.At,
+                body.Get(name) is HoconScalar && Text(name) is "" ? $"{path} has an empty '{name}' setting" : $"{path} has no '{name}' setting", what);
         }
 
         return "";

@@ -27,7 +27,7 @@ public static class NameChecks
         "." or ".." => "it consists only of one or two dots, which have a special meaning in file paths",
         _ when name.Any(PlainText.IsUnsafe) => "it contains a control character",
         _ when char.IsWhiteSpace(name[0]) || char.IsWhiteSpace(name[^1]) => "it starts or ends with whitespace",
-        _ when name.FirstOrDefault(letter => ForbiddenCharacters.Contains(letter)) is not '\0' and var bad => $"it contains the character {bad}",
+        _ when name.FirstOrDefault(letter => ForbiddenCharacters.Contains(letter)) is not '\0' and var bad => $"it contains the character {bad} (not allowed in names)",
         _ => null,
     };
 

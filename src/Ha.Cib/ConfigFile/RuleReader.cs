@@ -83,7 +83,7 @@ internal static class RuleReader
         {
             body.Diagnostics.Error(
                 "HA2043", body.Place, $"{body.Path} has no condition",
-                "add a condition with one of these keys: attribute, start, end, date-spec, class, provider or type");
+                "add a condition with one of these keys: attribute (to match a node attribute); start, end or date-spec (to match a time); class, provider or type (to match a resource agent)");
         }
 
         return test.Operation.Length > 0 ? test : test with

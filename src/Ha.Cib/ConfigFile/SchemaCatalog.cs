@@ -56,7 +56,7 @@ public static class SchemaCatalog
         Text("id", "The node's numeric ID (default: its ID in the member list /etc/ha/nodes.conf, or in corosync.conf if you use corosync)"),
         List("addresses", "The node's addresses for cluster communication, one for each network (default: those in the member list /etc/ha/nodes.conf)"),
         new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. Editing this key does not change the votes of an existing node. "
-            + "To do that, run 'ha node add NAME --votes N', which updates a node that already exists"),
+            + "To change them, run 'ha node add NAME --votes N', which updates a node that already exists"),
         new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node added with 'ha node add --witness' is already a witness"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
         Object("attributes-sets", "Named sets of node attributes. Each set applies only while its rule matches"),
@@ -117,7 +117,7 @@ public static class SchemaCatalog
         Object("rule", "The rule that must match for this attribute set (an entry of params-sets, meta-sets or another -sets key) to apply (default: the set always applies)"),
         new("score", ValueKind.Score, "0", "The priority of this attribute set (an entry of params-sets, meta-sets or another -sets key). "
             + "If several sets define the same setting, the value from the set with the highest score is used"),
-        Object("values", "The settings that apply while the set's rule matches, as NAME = VALUE: agent parameters in params-sets, meta attributes in meta-sets, and so on"),
+        Object("values", "The settings that apply while this attribute set's rule matches, as NAME = VALUE: agent parameters in params-sets, meta attributes in meta-sets, and so on"),
     ]);
 
     /// <summary>The schema of an alert.</summary>
@@ -142,7 +142,7 @@ public static class SchemaCatalog
         Text("from", "For ha:mail, the sender's address (default: ha@HOST, where HOST is the host name of the node that sends the email)"),
         Text("user", "For ha:mail, the user name for SMTP authentication"),
         Text("password", "For ha:mail, the SMTP password, as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
-        Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization"),
+        Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization. The key 'secret' gives its value"),
         Text("secret", "For ha:webhook, the value of the HTTP header named in 'header', as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
     ]);
 

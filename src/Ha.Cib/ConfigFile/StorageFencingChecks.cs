@@ -64,7 +64,7 @@ internal static class StorageFencingChecks
         if (StorageFencing.DisksOf(parameters).IsEmpty)
         {
             diagnostics.Error(
-                "HA2210", PlaceOf(device.Origin), $"'{device.Id}' does not list the disks that it protects",
+                "HA2210", PlaceOf(device.Origin), $"fence device '{device.Id}' does not list the disks that it protects",
                 "write params.devices = \"/dev/disk/by-id/DISK\", with commas between several disks");
         }
     }

@@ -58,7 +58,7 @@ internal static class SupportChecks
         {
             Warn(
                 location is { ResourceDiscovery: "never", Score: { } score } && !score.StartsWith('-'), location.Origin,
-                $"'{location.Id}': this location constraint's score is not negative, so its resource-discovery = never", diagnostics);
+                $"'{location.Id}': resource-discovery = never requires a negative score, so on this location constraint it", diagnostics);
         }
 
         CheckNames(

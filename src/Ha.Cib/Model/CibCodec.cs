@@ -14,6 +14,8 @@ public static class CibCodec
 
     private const int MaxDepth = 64;
 
+    private const string Undecodable = "the data is damaged or comes from an incompatible version of ha";
+
     private static readonly JsonSerializerOptions s_options = MakeOptions();
 
     /// <summary>Encodes a CIB as JSON.</summary>
@@ -30,9 +32,7 @@ public static class CibCodec
     /// <returns>False, with the reason in <paramref name="error"/>, if the bytes are not a valid CIB.</returns>
     public static bool TryDecode(ReadOnlySpan<byte> bytes, out Cib? cib, out string error)
     {
-        var isRead = TryDecodeAny(bytes, out cib, out var detail);
-        error = isRead ? "" : $"the data is damaged or comes from an incompatible version of ha; compare the versions with 'ha version' (decoding error: {detail})";
-        return isRead;
+        return TryDecodeAny(bytes, out cib, out error);
     }
 
     /// <summary>Decodes a change. Never throws.</summary>
@@ -43,7 +43,7 @@ public static class CibCodec
         if (bytes.Length > MaxChangeBytes)
         {
             change = null;
-            error = $"the change to the CIB is {bytes.Length} bytes long, but the limit is {MaxChangeBytes} bytes";
+            error = $"the data is too large: it has {bytes.Length} bytes, but the limit is {MaxChangeBytes} bytes";
             return false;
         }
 
@@ -56,14 +56,14 @@ public static class CibCodec
         try
         {
             value = JsonSerializer.Deserialize<T>(bytes, s_options);
-            error = value is null ? "null" : "";
+            error = value is null ? Undecodable : "";
             return value is not null;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException
             or ArgumentException or FormatException)
         {
             value = null;
-            error = e.Message;
+            error = Undecodable;
             return false;
         }
     }

@@ -33,7 +33,7 @@ internal static class ConstraintTables
             .Key("kind", new WordForm(s_kinds, "kind"), "In an ordering constraint, how strict the order among the set's members is. The values mean the same as for the constraint's own 'kind'",
                 one => one.Kind, (one, kind) => one with { Kind = kind })
             .Key("ordering", new WordForm(["group", "listed"], "ordering"),
-                "In a colocation constraint, whether each member of the set depends on the previous member, as in a resource group (value 'group'), or on the next member (value 'listed')",
+                "In a colocation constraint, whether the placement of each member of the set depends on the previous member, as in a resource group (value 'group'), or on the next member (value 'listed')",
                 one => one.Ordering, (one, ordering) => one with { Ordering = ordering }, "group", before: "action");
 
     private static readonly SetsForm s_sets = new(ResourceSet);
@@ -85,7 +85,7 @@ internal static class ConstraintTables
                 one => one.ResourceInstance, (one, number) => one with { ResourceInstance = number })
             .XmlOnly("with-rsc-instance", s_text, "constraints on individual clone instances are not supported",
                 one => one.WithResourceInstance, (one, number) => one with { WithResourceInstance = number })
-            .Key("score", s_score, "Preference for the same node. INFINITY requires it, and -INFINITY forbids it",
+            .Key("score", s_score, "How strongly the resources prefer to run on the same node. INFINITY requires the same node, and -INFINITY requires different nodes",
                 one => one.Score, (one, score) => one with { Score = score }, "INFINITY")
             .Key("node-attribute", s_text, "Treat nodes with the same value of this node attribute as the same location",
                 one => one.NodeAttribute, (one, name) => one with { NodeAttribute = name })

@@ -69,10 +69,10 @@ internal static class RuleTables
     }
 
     /// <summary>The keys of a duration in a date expression.</summary>
-    public static SchemaSection Length { get; } = new("duration", "The length of a period that begins at the date expression's 'start'. The given keys are added up",
+    public static SchemaSection Length { get; } = new("duration", "The length of a period that begins at the date expression's 'start'. If several units are given, such as days and hours, they are added up",
     [
         .. ((string[])["seconds", "minutes", "hours", "days", "weeks", "months", "years"])
-            .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", $"The number of {name} in the period")),
+            .Select(name => new PropertyDefinition(name, ValueKind.Integer, "", $"The number of {name} in the period that begins at the date expression's 'start'")),
     ]);
 
     /// <summary>The keys of a date expression.</summary>
@@ -103,7 +103,8 @@ internal static class RuleTables
     public static ElementTable<OperationExpression> OperationTest { get; } =
         new ElementTable<OperationExpression>("expressions[] with name", "A rule condition that matches operations by name and interval, for use in operation defaults (op-defaults-sets)")
             .SchemaOnly("id", "An optional id")
-            .Key("name", new RequiredForm("set the key 'name' to the operation to match, such as start or monitor"), "The operation's action, such as start or monitor",
+            .Key("name", new RequiredForm("set the key 'name' to the operation to match, such as start or monitor"),
+                "The action, such as start or monitor, that an operation must have to match this rule condition (Pacemaker's op_expression)",
                 one => one.Name, (one, name) => one with { Name = name ?? "" })
             .Key("interval", new DurationForm(), "The operation's interval",
                 one => one.Interval, (one, interval) => one with { Interval = interval });

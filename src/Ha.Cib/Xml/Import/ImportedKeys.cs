@@ -43,8 +43,9 @@ internal static class ImportedKeys
 
         notes.Add(
             "HA4125", device.Origin,
-            $"'{device.Id}': the nodes' SCSI reservation keys in this device's target-map were computed from the cluster's name and its nodes, as fence_scsi does. Fencing relies on these being the keys in use",
-            "before you apply the file, compare each node's key with /run/cluster.key on that node, and correct target-map if they differ");
+            $"'{device.Id}': the import computed each node's SCSI reservation key from the cluster's name and its nodes, as fence_scsi does, "
+                + "and wrote the keys to this device's target-map setting. Fencing works only if these are the keys that the nodes use",
+            "before you apply the converted file, compare each node's key with /run/cluster.key on that node, and correct target-map if they differ");
         var sets = device.Parameters
             .Select(set => set with { Values = set.Values.Where(pair => pair.Name != HostMapName).ToValueList() })
             .ToValueList();

@@ -250,7 +250,7 @@ internal static class ImportedResources
             {
                 notes.Add("HA4118", operation.Origin, isAgain
                     ? $"'{owner}': a second {operation.Name} operation with the interval {HoconUnits.Show(operation.Interval)} "
-                        + "is not imported; give it a different interval"
+                        + "is not imported; keep only one of the two, or give recurring operations different intervals"
                     : $"'{owner}': operation '{operation.Name}' is not imported because it is not a known agent action");
                 continue;
             }
