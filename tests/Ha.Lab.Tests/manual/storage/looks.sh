@@ -1,11 +1,14 @@
 #!/bin/bash
 # Functions for drbd.txt and shared-disk.txt. Every shell on their hosts reads this file.
 
+# Patching code to count its calls more than doubles the time of an emulated command.
+export DOTNET_TC_CallCounting=0
+
 # An emulated daemon can take minutes for its first change.
 ha() { if [ "$1" = status ]; then command ha "$@"; else command ha "$@" --timeout 240s; fi; }
 
 # Makes the timeouts and monitor intervals of the generated file ten times longer, for the same reason.
-slow_down() { sed -Ei 's/(timeout|interval|delay) = ([0-9]+)s/\1 = \20s/g' /etc/ha/cluster.conf; }
+slow_down() { sed -Ei 's/(timeout|interval) = ([0-9]+)s/\1 = \20s/g' /etc/ha/cluster.conf; }
 
 # Prints the code block of a page that contains a text, with the lab's addresses.
 block() {
@@ -13,15 +16,15 @@ block() {
     { sub(/^   /, ""); lines = lines $0 "\n" }' "/root/$1.md" | sed 's/10\.0\.0\./10.88.0./g' | grep .
 }
 
-# Both nodes are online, and the cluster has nothing left to do.
+# Both nodes, or as many as given, are online, and the cluster has nothing left to do.
 calm() {
   local status
   status=$(ha status --json | tr -d ' \n')
   echo "$status"
-  [[ $status == *'"nodesOnline":2'* && $status == *'"transition":"settled"'* && $status != *'"coordinator":""'* ]]
+  [[ $status == *'"nodesOnline":'"${1:-2},"* && $status == *'"transition":"settled"'* && $status != *'"coordinator":""'* ]]
 }
 
-healthy() { calm > /dev/null && ha status --exit-code; }
+healthy() { calm "$@" > /dev/null && ha status --exit-code; }
 
 # Reads only the mount table, because any access to a frozen file system hangs.
 mounted() { grep ' /srv/data ext4 rw' /proc/mounts; }
@@ -42,3 +45,8 @@ rows() { wc -l < /run/acknowledged; }
 
 # On the observer: the nodes that have written to the shared disk, in order and without repetitions.
 writers() { uniq /run/writers | xargs; }
+
+address_of() { getent hosts "$1" | cut -d ' ' -f 1; }
+
+# The output of ha check has no finding, except that an emulated agent was too slow to describe its parameters.
+no_findings() { ! grep -E '^(warning|error) ' "$1" | grep -v 'HA2127 .* did not return its metadata within'; }
