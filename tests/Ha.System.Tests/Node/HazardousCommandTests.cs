@@ -17,7 +17,7 @@ public sealed class HazardousCommandTests
         node.Become(node.View.Cib with { Configuration = ClusterFileReader.ReadText(text).Configuration! });
         var (code, _, error) = await CommandLine.Run(node, "secret", "remove", "db");
         Assert.Equal(ExitCode.Refused, code);
-        Assert.Contains("The secret db is used by b,", error, StringComparison.Ordinal);
+        Assert.Contains("The secret 'db' is used by b,", error, StringComparison.Ordinal);
         Assert.Empty(SecretUses.Of(node.View.Cib.Configuration, "d"));
     }
 

@@ -45,7 +45,7 @@ public sealed class RehearseCommandTests : IDisposable
         var (code, told, _) = await CommandLine.Run(
             null, "rehearse", file, "--runs", "2", "--fault", "resource-dies", "--exit-code", "--html", page);
         Assert.Equal(ExitCode.Degraded, code);
-        Assert.Contains("[no-fencing]", told, StringComparison.Ordinal);
+        Assert.Contains("(risk ID: no-fencing)", told, StringComparison.Ordinal);
         var html = await File.ReadAllTextAsync(page);
         Assert.Contains("a&lt;script&gt;b.conf", html, StringComparison.Ordinal);
         Assert.DoesNotContain("<script", html, StringComparison.Ordinal);

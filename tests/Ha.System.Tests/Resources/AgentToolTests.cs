@@ -141,8 +141,9 @@ public sealed class AgentToolTests
         "3 crm_mon: --daemonize is not supported, so ClusterMon resources do not work. To read the cluster status from a script, use 'ha status --json'.")]
     [InlineData("cibadmin -Q --xpath //nvpair[@name='rack']", "<nvpair id=\"n2-rack\" name=\"rack\" value=\"7\" />")]
     [InlineData("cibadmin -Q --xpath //node_state[@crmd='online']//nvpair[@name='none']",
-        "105 cibadmin: No such device or address. No element matches.")]
-    [InlineData("cibadmin -Q --xpath count(//node)", "105 cibadmin: No such device or address. No element matches.")]
+        "105 cibadmin: No such device or address. No element matches the XPath expression.")]
+    [InlineData("cibadmin -Q --xpath count(//node)",
+        "105 cibadmin: No such device or address. No element matches the XPath expression.")]
     [InlineData("cibadmin -Q -e --xpath //nvpair[@name='rack']",
         "/cib/configuration/nodes/node[@id='2']/instance_attributes[@id='n2']/nvpair[@id='n2-rack']")]
     [InlineData("cibadmin -Q -n -o nodes", "<nodes />")]

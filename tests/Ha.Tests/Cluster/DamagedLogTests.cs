@@ -82,7 +82,7 @@ public sealed class DamagedLogTests : IDisposable
         Commit("n1", "p", "1");
         AllHave(["n1", "n2"], "p", "1");
         Assert.Contains(
-            "cannot write the cluster state (CIB) to disk, so it does not count toward quorum",
+            "cannot write the cluster state (CIB) to disk or cannot decode a CIB update, so it does not count toward quorum",
             Assert.IsType<EpochState.Inactive>(_programs["n3"].View!.Epoch).Reason, StringComparison.Ordinal);
         Assert.Empty(_failures);
     }

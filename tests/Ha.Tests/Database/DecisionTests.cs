@@ -30,7 +30,7 @@ public sealed class DecisionTests
     [InlineData("n2 1:0/100", "7 9 n1 0 1:0/100 n2", "", "no commits did not wait")]
     [InlineData("n2 1:0/F0", "7 9 n1 0 1:0/100 n2", "", "yes commits did not wait", 16)]
     [InlineData("n2 1:0/EF", "7 9 n1 0 1:0/100 n2", "", "no n2 lacks at least 17 bytes", 16)]
-    [InlineData("n2 1:0/F0", "7 9 n1 0 2:0/100 n2", "", "no n2 lacks", 16)]
+    [InlineData("n2 1:0/F0", "7 9 n1 0 2:0/100 n2", "", "no the data of n2 is on an older timeline", 16)]
     // The first promotion.
     [InlineData("n1 1:0/100", "", "n2 1:0/90;n3 0:0/0 0", "yes this is the first promotion")]
     [InlineData("n1 1:0/100", "", "n2 1:0/90", "no this is the first promotion of this database in the cluster, and n3")]

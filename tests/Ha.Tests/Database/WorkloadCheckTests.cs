@@ -78,7 +78,7 @@ public sealed class WorkloadCheckTests
             Assert.True(Judge(attempts, rows).IsGood);
             var gone = acknowledged[random.Next(acknowledged.Count)];
             rows.RemoveAll(row => row.Writer == gone.Writer && row.Number == gone.Number);
-            Assert.StartsWith($"row {gone.Writer}/{gone.Number} ", Assert.Single(Judge(attempts, rows).Lost), StringComparison.Ordinal);
+            Assert.StartsWith($"row {gone.Number} of test writer {gone.Writer} ", Assert.Single(Judge(attempts, rows).Lost), StringComparison.Ordinal);
         }
     }
 

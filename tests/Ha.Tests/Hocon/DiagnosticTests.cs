@@ -29,7 +29,7 @@ public sealed class DiagnosticTests
     [InlineData(
         "a = 1\n\tb = ${x.y}",
         "2:6 ${x.y} is not defined",
-        "define the key, or use --allow-env to read it from an environment variable")]
+        "define a key with this name in the file, or use --allow-env to read it from an environment variable")]
     [InlineData("timeout = 1\nb = ${timout}", "2:5 ${timout} is not defined", "did you mean timeout?")]
     [InlineData("a = { b = 1\n", "1:5 this { is never closed", "add }")]
     [InlineData(

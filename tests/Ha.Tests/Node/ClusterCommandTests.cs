@@ -47,11 +47,11 @@ public sealed class ClusterCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("a=", "Use NAME=ADDRESS")]
-    [InlineData("a=10.0.0.300", "Use NAME=ADDRESS")]
+    [InlineData("a=", "Give the node's IP address as")]
+    [InlineData("a=10.0.0.300", "Give the node's IP address as")]
     [InlineData("a$=127.0.0.1", "not a valid node name")]
-    [InlineData("a=127.0.0.012", "Use NAME=ADDRESS")]
-    [InlineData("a=[::1]:5491", "Use NAME=ADDRESS")]
+    [InlineData("a=127.0.0.012", "Give the node's IP address as")]
+    [InlineData("a=[::1]:5491", "Give the node's IP address as")]
     [InlineData("a=127.0.0.1 b=10.0.0.12", "loopback address")]
     [InlineData("a=127.0.0.1 b=fd00::12", "their IP versions differ")]
     [InlineData("a=203.0.113.9", "Run the command on one of those nodes")]

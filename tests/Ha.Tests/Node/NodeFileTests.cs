@@ -78,7 +78,7 @@ public sealed class NodeFileTests
     [InlineData("metrics {\n  lisen = x\n}", "node.conf:2:3", "unknown key 'metrics.lisen'", "did you mean metrics.listen?")]
     [InlineData("metrics.listen = 9664", "node.conf:1:18", "'metrics.listen' is '9664'", "such as 127.0.0.1:9664")]
     [InlineData("metrics.listen = \"127.0.0.1\"", "node.conf:1:18", "is '127.0.0.1'", "with a port")]
-    [InlineData("metrics.listen = \"localhost:1\"", "node.conf:1:18", "is 'localhost:1'", "an address of this host")]
+    [InlineData("metrics.listen = \"localhost:1\"", "node.conf:1:18", "is 'localhost:1'", "an IP address of this host")]
     [InlineData("metrics.otlp = \"ftp://x/\"", "node.conf:1:16", "is 'ftp://x/'", "such as http://127.0.0.1:4318/v1/metrics")]
     [InlineData("metrics.otlp = \"http://a:b@x/\"", "node.conf:1:16", "'metrics.otlp' is", "a full URL")]
     [InlineData("metrics.otlp-interval = 1ms", "node.conf:1:25", "is '1ms'", "1s or more")]

@@ -109,7 +109,7 @@ public sealed class OutageAdviceTests
     }
 
     [Theory]
-    [InlineData(130, FencingState.Succeeded, "fenced 2 min ago; see 'ha fence history'")]
+    [InlineData(130, FencingState.Succeeded, "back online after it was fenced 2 min ago; see 'ha fence history'")]
     [InlineData(130, FencingState.Failed, "")]
     [InlineData(4000, FencingState.Succeeded, "")]
     public void A_node_that_has_returned_shows_its_recent_fencing(int age, FencingState state, string note)
@@ -376,7 +376,7 @@ public sealed class OutageAdviceTests
         {
             _world.Apply(new CibChange.SetAttribute("n1", LateFencing.Attribute, LateFencing.TextOf(reports), false, ""));
             return (Assert.Single(FenceView.History(_world.Cib, null).Records).State,
-                Status(Active()).Attention.Any(item => item.Text.Contains("may still reset it", StringComparison.Ordinal)));
+                Status(Active()).Attention.Any(item => item.Text.Contains("may still reset ", StringComparison.Ordinal)));
         }
 
         Assert.Equal(("pending", true), After(new LateFencing(request.Id, "n3", true, 0, "")));

@@ -65,7 +65,7 @@ public sealed class RenameTests
     {
         _world.Apply(new CibChange.SetMeta("shop", "maintenance", "true", ""));
         Assert.Equal(
-            ["Maintenance mode ends for back, because that mode was set on group shop, and in the new configuration shop no longer contains back."],
+            ["Maintenance mode ends for back, because that mode was set on group shop, and in the new configuration, shop no longer contains back."],
             Renames.Warnings(_world.Cib, Edit("[front, back]", "[front]")));
     }
 
@@ -143,7 +143,7 @@ public sealed class RenameTests
             ["Renaming lone to other restarts it when maintenance mode ends, because the cluster treats other as a new resource."],
             Renames.Warnings(_world.Cib, Edit("lone", "other")));
         Assert.Equal(
-            ["plain is unmanaged or in maintenance mode, but the cluster will still stop it immediately when it is removed from the configuration."],
+            ["plain is unmanaged or in maintenance mode, but the cluster will still stop it immediately, because this change removes it from the configuration."],
             Renames.Warnings(_world.Cib, Edit("plain", "other")));
     }
 
