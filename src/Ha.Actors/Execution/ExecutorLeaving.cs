@@ -81,7 +81,7 @@ public sealed partial class ExecutorActor
         }
 
         _lastStopPlan = (_localCib, Now, _running.Count > 0);
-        var stops = LocalStopRules.Stops(_localCib, _self, ++_serial, Now);
+        var stops = LocalStopRules.Stops(_localCib, _view.Cib.Configuration, _self, ++_serial, Now);
         if (stops.IsEmpty && _running.Count == 0 && _stopReason is not ("" or LeavingReason) && !_hasPublishedStopped)
         {
             _hasPublishedStopped = true;

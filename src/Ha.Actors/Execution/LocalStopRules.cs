@@ -76,8 +76,10 @@ public static class LocalStopRules
     }
 
     /// <summary>Returns intents for the stop and demote operations that are ready on this node, and never for any other
-    /// operation.</summary>
-    public static ValueList<OperationIntent> Stops(Cib localCib, string self, long serial, long now) =>
+    /// operation. The agents get the clone's <c>notify</c> as it is in <paramref name="configured"/>, because DRBD's
+    /// agent refuses to demote without it.</summary>
+    public static ValueList<OperationIntent> Stops(
+        Cib localCib, Configuration configured, string self, long serial, long now) =>
         PolicyEngine.Plan(localCib, now, withReasons: false).Graph.Ready()
             .Where(action => action is { Kind: ActionKind.Operation, Task: OperationName.Stop or OperationName.Demote }
                 && action.Node == self && !RunsWithoutQuorum(localCib, action.Agent, action.Parameters))
@@ -96,7 +98,9 @@ public static class LocalStopRules
                 },
                 Timeout = action.Timeout,
                 Parameters = action.Parameters,
-                Meta = action.Meta,
+                Meta = configured.Resources.OfType<Clone>().Any(clone =>
+                    clone.Id == action.TopLevelId && BooleanText.IsTrue(clone.Meta.EffectiveValue("notify")))
+                    ? action.Meta.SetItem("notify", "true") : action.Meta,
             })
             .ToValueList();
 

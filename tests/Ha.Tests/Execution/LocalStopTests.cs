@@ -23,7 +23,7 @@ public sealed class LocalStopTests
         if (LocalStopRules.MustStop(cib))
         {
             var alone = LocalStopRules.AloneWithoutQuorum(cib, "n1", stopAll: false, []);
-            while (LocalStopRules.Stops(alone, "n1", stopped.Count + 1, 100) is { IsEmpty: false } stops)
+            while (LocalStopRules.Stops(alone, cib.Configuration, "n1", stopped.Count + 1, 100) is { IsEmpty: false } stops)
             {
                 var stop = Assert.Single(stops);
                 stopped.Add(stop.ResourceId);
@@ -46,10 +46,18 @@ public sealed class LocalStopTests
             return result with { Entry = result.Entry with { LastRun = result.At } };
         });
         var alone = LocalStopRules.AloneWithoutQuorum(RunningOn("n1", "stop"), "n1", stopAll: false, results);
-        Assert.Equal([expected], LocalStopRules.Stops(alone, "n1", 1, 100).Select(stop => stop.ResourceId));
+        Assert.Equal([expected], LocalStopRules.Stops(alone, alone.Configuration, "n1", 1, 100).Select(stop => stop.ResourceId));
     }
 
-    private static Cib RunningOn(string node, string policy)
+    [Fact]
+    public void An_agent_gets_the_configured_notify_although_no_notifications_are_sent()
+    {
+        var cib = RunningOn("n1", "stop", "clones.c { of = g, meta.notify = true }");
+        var alone = LocalStopRules.AloneWithoutQuorum(cib, "n1", stopAll: false, []);
+        Assert.Equal("true", Assert.Single(LocalStopRules.Stops(alone, cib.Configuration, "n1", 1, 100)).Meta["notify"]);
+    }
+
+    private static Cib RunningOn(string node, string policy, string more = "")
     {
         var text = $$"""
             cluster { name = t, properties { no-quorum-policy = {{policy}} } }
@@ -57,6 +65,7 @@ public sealed class LocalStopTests
             fencing { power { agent = fence_lab, targets = [n1, n2, n3] } }
             resources { a { agent = "ocf:lab:a" }, b { agent = "ocf:lab:b" } }
             groups { g { members = [a, b] } }
+            {{more}}
             """;
         var read = ClusterFileReader.Read([("cluster.conf", Encoding.UTF8.GetBytes(text))]);
         return ((CibChange[])

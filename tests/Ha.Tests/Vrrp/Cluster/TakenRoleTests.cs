@@ -88,7 +88,7 @@ public sealed class TakenRoleTests
     public void Without_quorum_a_free_router_goes_on_and_others_do_not(string vipClass, bool isStopping, string first)
     {
         var alone = LocalStopRules.AloneWithoutQuorum(Running(vipClass), "n1", isStopping, []);
-        var stops = LocalStopRules.Stops(alone, "n1", 1, 100);
+        var stops = LocalStopRules.Stops(alone, alone.Configuration, "n1", 1, 100);
         Assert.Equal(first, string.Join(' ', stops.Select(stop => stop.Entry.Operation)));
     }
 
