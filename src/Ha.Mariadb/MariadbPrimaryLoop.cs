@@ -82,7 +82,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         if (_highestNumber == LogRules.WentBack)
         {
             return "the binary log was reset, so the replicas receive nothing and commits are blocked. "
-                + $"Switch over with 'ha move', then rebuild the database on {facts.Cluster.Self} with 'ha db reclone {facts.Cluster.Resource} {facts.Cluster.Self}'";
+                + $"Switch over with 'ha move', then rebuild the database on {facts.Cluster.Self} with 'ha db reclone {facts.Resource} {facts.Cluster.Self}'";
         }
 
         var lineageError = await server.Lineage.PublishLineage(record, status, cancel);
