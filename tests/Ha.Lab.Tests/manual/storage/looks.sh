@@ -46,7 +46,8 @@ rows() { wc -l < /run/acknowledged; }
 # On the observer: the nodes that have written to the shared disk, in order and without repetitions.
 writers() { uniq /run/writers | xargs; }
 
-address_of() { getent hosts "$1" | cut -d ' ' -f 1; }
+# Blocks only the switch's port, because the test's own commands come from the same address.
+block_power_switch() { ip rule add ipproto tcp dport 9000 blackhole; }
 
 # The output of ha check has no finding, except that an emulated agent was too slow to describe its parameters.
 no_findings() { ! grep -E '^(warning|error) ' "$1" | grep -v 'HA2127 .* did not return its metadata within'; }
