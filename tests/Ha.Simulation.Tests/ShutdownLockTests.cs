@@ -49,7 +49,7 @@ public sealed class ShutdownLockTests : IDisposable
     public void A_lock_ends_at_its_limit()
     {
         ShutDown("cluster.properties.shutdown-lock-limit = 100s");
-        Assert.Contains(", until ", _scene.PlanOf("vip").Text, StringComparison.Ordinal);
+        Assert.Contains("; the lock expires at ", _scene.PlanOf("vip").Text, StringComparison.Ordinal);
         _scene.Stays(() => _scene.Where("vip") == "", 90);
         _scene.Until(() => _scene.Where("server") == "n2" && !IsStored, 20);
     }

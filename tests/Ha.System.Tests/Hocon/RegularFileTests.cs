@@ -57,6 +57,6 @@ public sealed class RegularFileTests : IDisposable
         PipeAt(Path.Combine(_folder, "more.conf"));
         var document = HoconDocument.ParseAll(
             [("a.conf", "include required(\"more.conf\")"u8.ToArray())], new DirectoryHoconFiles(_folder));
-        Assert.Contains("not a regular file", Assert.Single(document.Diagnostics).Message, StringComparison.Ordinal);
+        Assert.Contains("is a readable regular file", Assert.Single(document.Diagnostics).Message, StringComparison.Ordinal);
     }
 }

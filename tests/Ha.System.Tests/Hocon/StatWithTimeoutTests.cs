@@ -60,7 +60,7 @@ public sealed class StatWithTimeoutTests : IDisposable
             files);
         RegularFileTests.EndPipe(Silent);
         Assert.Equal(
-            $"error a.conf:2:9: 'more' cannot be read because {Silent} {StatWithTimeout.NoAnswer}; keep included files on a local disk",
+            $"error a.conf:2:9: the included file 'more' cannot be read because {Silent} {StatWithTimeout.NoAnswer}; keep included files on a local disk",
             Assert.Single(document.Diagnostics).ToString());
         Assert.Equal(["more.properties", "more.json", "more.conf"], opened);
     }

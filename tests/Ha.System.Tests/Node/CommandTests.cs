@@ -311,7 +311,7 @@ public sealed class CommandTests : IAsyncLifetime
         _node.Proposed.Clear();
         var (code, _, error) = await CommandLine.Run(_node, "stop", "a");
         Assert.Equal(ExitCode.Refused, code);
-        Assert.Contains("b (together.conf:6:", error, StringComparison.Ordinal);
+        Assert.Contains("b (defined at together.conf:6:", error, StringComparison.Ordinal);
         Assert.Contains("add --allow b, or --yes", error, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
         Assert.Equal(0, await Code("stop", "a", "--allow", "b"));

@@ -40,7 +40,9 @@ public sealed class SecretStoreTests : IDisposable
     [InlineData("file://FOLDER/huge", "FOLDER/huge is larger than 65536 bytes", "")]
     [InlineData("file://FOLDER/none", "the secret referenced as file://FOLDER/none is not set on this node; FOLDER/none does not exist", "")]
     [InlineData("file://relative", "file://relative needs an absolute path, as in file:///path", "")]
-    [InlineData("secret://../good", "secret://../good is not a valid secret name; use letters, digits, dots, dashes and underscores after ://, starting with a letter or digit (at most 128 characters, no further slash)", "")]
+    [InlineData(
+        "secret://../good",
+        "secret://../good is not a valid secret name; use letters, digits, dots, dashes and underscores after ://, starting with a letter or digit (at most 128 characters, no further slash)", "")]
     [InlineData("secret://", "secret:// is not a valid secret name; use letters, digits, dots, dashes and underscores after ://, starting with a letter or digit (at most 128 characters, no further slash)", "")]
     public void A_reference_that_leads_nowhere_says_where_it_led(string reference, string error, string expected)
     {

@@ -81,7 +81,7 @@ public sealed class HeldRouteTests
     [InlineData("from 10.0.0.0/8", "the routing table is missing; write a rule such as from 192.0.2.0/24 table 100")]
     [InlineData("from 10.0.0./8 table 1", "'10.0.0./8' is neither a network, such as 10.1.0.0/16, nor a supported keyword")]
     [InlineData("from 10.0.0.0/8 table 1 l3mdev", "'l3mdev' is not a supported keyword")]
-    [InlineData("dport 90-80 table 1", "'90-80' after 'dport' is not a number or a range such as 10-20")]
+    [InlineData("dport 90-80 table 1", "'90-80' after 'dport' is not a number or a range such as 10-20, with values from 0 to 65535")]
     public void What_is_no_rule_is_said(string text, string problem) =>
         Assert.Equal((null, problem), RuleText.Read(text));
 

@@ -157,7 +157,7 @@ public sealed class KeepalivedImportTests
     [InlineData("", "1: the file contains no vrrp_instance")]
     [InlineData("vrrp_instance A { virtual_router_id 0 }", "1: virtual_router_id is '0'; use a number from 1 to 255")]
     [InlineData("vrrp_instance A { priority x }", "1: priority is 'x'; use a number from 1 to 255")]
-    [InlineData("vrrp_instance A { advert_int soon }", "1: advert_int is 'soon'; use a number of seconds")]
+    [InlineData("vrrp_instance A { advert_int soon }", "1: advert_int is 'soon'; use a number of seconds, without a unit")]
     [InlineData("vrrp_instance A {\n interface e\n}", "1: vrrp_instance A has no virtual_router_id")]
     [InlineData("vrrp_instance A {", "1: the block vrrp_instance A has no closing }")]
     [InlineData("include other.conf", "1: the import stopped, because the included file other.conf was not read; this import cannot read other files, so replace the include line with the file's content")]
