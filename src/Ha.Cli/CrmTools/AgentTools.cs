@@ -94,13 +94,14 @@ internal static class AgentTools
     {
         // If its fence-peer handler fails, DRBD keeps I/O frozen until the peer returns, and never calls the handler
         // again. One node of two can commit the handler's patch only after the other is fenced, so the patch waits for
-        // that, however long it takes. A repeated patch is harmless, because it names the revision that it changes.
+        // that, however long it takes, and also for a daemon that an overloaded host slows down. A repeated patch is
+        // harmless, because it names the revision that it changes.
         var isFromDrbd = name == "cibadmin" && options.Has("patch")
             && Environment.GetEnvironmentVariable("DRBD_RESOURCE") is { Length: > 0 };
         for (var tries = 1; ; tries++)
         {
             var (state, cib, failure) = await client.ReadCib(default);
-            while (isFromDrbd && state is { Active: false, Quorate: true })
+            while (isFromDrbd && (state is { Active: false, Quorate: true } || failure is { Code: ExitCode.TimedOut }))
             {
                 await Task.Delay(s_drbdPause, TimeProvider.System);
                 (state, cib, failure) = await client.ReadCib(default);
