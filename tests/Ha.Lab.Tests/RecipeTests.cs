@@ -14,4 +14,7 @@ public sealed class RecipeTests
 
     [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "full/storage")]
     public void With_SBD_only_one_node_writes_to_a_shared_disk() => ManualTests.Play("shared-disk");
+
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "full/storage")]
+    public void With_fence_scsi_only_one_node_writes_to_an_iSCSI_disk() => ManualTests.Play("scsi");
 }

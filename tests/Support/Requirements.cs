@@ -70,7 +70,7 @@ internal static class Requirements
         Need.GuestHosts => DebianRoot("trixie-podman_*_curl", "deploy/lab/manual guest-root"),
         Need.KernelHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
             ?? Package("qemu-system-x86 qemu-utils openssh-client", "/usr/bin/qemu-system-x86_64", "/usr/bin/qemu-img", "/usr/bin/ssh")
-            ?? DebianRoot("bookworm-linux-image-amd64_*_fence-agents", "deploy/lab/kernels root"),
+            ?? DebianRoot("bookworm-linux-image-amd64_*_open-iscsi_*", "deploy/lab/kernels root"),
         Need.Ansible => Package("ansible-core openssh-client curl", "/usr/bin/ansible-playbook", "/usr/bin/ssh")
             ?? DebianRoot("bookworm-openssh-server_*", "deploy/lab/fleet root"),
 

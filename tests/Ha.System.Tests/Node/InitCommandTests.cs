@@ -82,6 +82,23 @@ public sealed class InitCommandTests : IAsyncLifetime
         Assert.True(check.Code == 0, check.Error);
     }
 
+    [Theory]
+    [InlineData("fence_scsi", "params { devices = /dev/a }\n}")]
+    [InlineData("fence_scsi --fence-param n1:plug=a1 --fence-param n2:plug=a2", "target-map { n1 = a1, n2 = a2 }")]
+    [InlineData("fence_mpath --fence-param n1:plug=1 --fence-param n2:plug=2", "target-map { n1 = 1, n2 = 2 }")]
+    public async Task Fencing_by_reservations_comes_with_a_watchdog_and_valid_keys(string options, string expected)
+    {
+        var text = $"{TestNode.Configuration}\nnodes.w {{ id = 3, witness = true }}";
+        var configuration = Ha.InformationBase.ConfigFile.ClusterFileReader.ReadText(text).Configuration!;
+        _node.Become(_node.View.Cib with { Configuration = configuration });
+        var arguments = $"haproxy --address 10.0.0.100 --fence {options} --fence-param devices=/dev/a";
+        Assert.Equal(ExitCode.Usage, (await Init($"{arguments} --fence-param key=1")).Code);
+        Assert.Equal(0, (await Init(arguments)).Code);
+        Assert.Contains(expected, File.ReadAllText(Target).Replace("\"", ""), StringComparison.Ordinal);
+        var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
+        Assert.True(check.Code == 0, check.Error);
+    }
+
     [Fact]
     public async Task A_witness_counts_as_the_third_node_for_watchdog_fencing()
     {
@@ -139,6 +156,7 @@ public sealed class InitCommandTests : IAsyncLifetime
     [InlineData("shared-disk --param directory=/")]
     [InlineData("shared-disk --param directory=srv")]
     [InlineData("shared-disk --fence fence_sbd --fence-param n1:devices=/dev/a")]
+    [InlineData("shared-disk --fence fence_scsi --fence-param devices=/dev/a")]
     [InlineData("oracle")]
     public async Task A_bad_option_writes_nothing(string arguments)
     {

@@ -178,6 +178,12 @@ internal sealed class InitCommand
                 $"--unit '{UserText.Printable(unit)}' is not the name of a systemd unit.",
             { Fence: "watchdog" } when request.Nodes.Count + request.Witnesses < 3 =>
                 "Watchdog fencing needs at least three nodes. Add a witness (a node that only votes) with 'ha node add --witness', or choose a fence agent from 'ha agent list fence_'.",
+            { Fence: StorageFencing.ScsiAgent or StorageFencing.MultipathAgent } when request.FenceParameters.Any(
+                one => one is { Node: not null, Name: not "plug" } or { Node: null, Name: "plug" or "key" }) =>
+                "All nodes use the same disks, and each node has its own reservation key. Set a key with --fence-param NODE:plug=KEY, and all other parameters without a node.",
+            { Fence: StorageFencing.ScsiAgent or StorageFencing.MultipathAgent }
+                when request.Nodes.Count + request.Witnesses < 3 =>
+                $"{request.Fence} only cuts a node off from the disks, so it also needs watchdog fencing, and that needs at least three nodes. Add a witness (a node that only votes) with 'ha node add --witness'.",
             { Fence: SbdReport.Agent } when request.FenceParameters.Any(one => one is { Node: not null, Name: not "plug" }) =>
                 "With SBD, all nodes use the same disks, so --fence-param accepts a NODE: prefix only for the parameter 'plug' (the name of the node's SBD slot). Remove the prefix from the other parameters.",
             { Fence: "none" or "watchdog", FenceParameters.Count: > 0 } => $"--fence {request.Fence} does not take --fence-param, because it uses no fence agent.",
@@ -208,7 +214,7 @@ internal sealed class InitCommand
             + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources with those in the file."));
         if (request.Recipe.IsStorage)
         {
-            draft.Steps.Add("Run 'ha check' on every node. It reports whether the host would mount or activate the cluster's storage at boot. "
+            draft.Steps.Add("On every node, run 'ha config show --out current.conf' and 'ha check current.conf'. The check reports whether the host would mount or activate the cluster's storage at boot. "
                 + "Disable whatever it reports, because only the cluster may activate that storage.");
         }
 

@@ -21,9 +21,9 @@ internal static class RecipeFencing
                 draft.Steps.Add("Configure fencing before you store data in this cluster. Without it, a network failure can start the service on two nodes at once.");
                 return "# Fencing is disabled. This is safe only for a test cluster.\ncluster.properties.fencing-enabled = false\n";
             case "watchdog":
-                draft.Steps.Add("On every node, set 'watchdog = /dev/watchdog' in /etc/ha/node.conf and run 'systemctl restart ha'.");
-                return "# A node that loses quorum is reset by its own watchdog. The other nodes wait this long before they take over its resources.\n"
-                    + "cluster.properties.fencing-watchdog-timeout = 20s\n";
+                return Watchdog(draft);
+            case StorageFencing.ScsiAgent or StorageFencing.MultipathAgent:
+                return Reservations(request, request.Fence, draft) + Watchdog(draft);
             case SbdReport.Agent:
                 return Sbd(request, draft);
             case null:
@@ -51,18 +51,51 @@ internal static class RecipeFencing
             + (isPerNode ? PerNode(request, agent, isBmc, shared, draft) : OneDevice(request, agent, shared));
     }
 
+    private static string Watchdog(RecipeDraft draft)
+    {
+        draft.Steps.Add("On every node, set 'watchdog = /dev/watchdog' in /etc/ha/node.conf and run 'systemctl restart ha'.");
+        return "# A node that loses quorum is reset by its own watchdog. The other nodes wait this long before they take over its resources.\n"
+            + "cluster.properties.fencing-watchdog-timeout = 20s\n";
+    }
+
+    // The cluster derives the keys of fence_scsi. Those of fence_mpath must match each host's multipath.conf.
+    private static string Reservations(RecipeRequest request, string agent, RecipeDraft draft)
+    {
+        var isScsi = agent == StorageFencing.ScsiAgent;
+        draft.Steps.Add($"On every node, install fence-agents and {(isScsi ? "sg3-utils" : "multipath-tools")}, and connect the shared disks at boot.");
+        var parameters = DiskParameters(request, "the shared disks, separated by commas", draft);
+        var keys = request.Nodes.Select(node => (Node: node, Key: PlugOf(request, node)))
+            .Where(one => !isScsi || request.FenceParameters.Any(given => given.Node is not null))
+            .Select(one => $"{HoconWriter.Key(one.Node)} = {draft.Value(one.Key, $"the reservation key of {one.Node}", $"--fence-param {one.Node}:plug=KEY")}")
+            .ToList();
+        return $$"""
+            # Fencing (STONITH): the shared disks reject the writes of a failed node, and its watchdog stops the rest.
+            fencing.disks {
+              agent = {{agent}}
+              params { {{parameters}} }{{(keys.Count == 0 ? "" : $"\n  # For each node, its reservation key.\n  target-map {{ {string.Join(", ", keys)} }}")}}
+            }
+
+
+            """;
+    }
+
+    // Returns the parameters of a device that all nodes reach through shared disks.
+    private static string DiskParameters(RecipeRequest request, string disks, RecipeDraft draft)
+    {
+        var shared = request.FenceParameters.Where(one => one.Node is null).ToList();
+        return $"devices = {draft.Value(shared.FindLast(one => one.Name == "devices")?.Value, disks, "--fence-param devices=PATH")}"
+            + string.Concat(shared.Where(one => one.Name != "devices")
+                .Select(one => $", {HoconWriter.Key(one.Name)} = {draft.Value(one.Value, "", "")}"));
+    }
+
     private static string Sbd(RecipeRequest request, RecipeDraft draft)
     {
         draft.Steps.Add($"On every node, set up the sbd daemon and its watchdog as in {Recipe.Manual}/fencing.md. A node without the sbd daemon starts no resources.");
-        var shared = request.FenceParameters.Where(one => one.Node is null).ToList();
-        var disks = draft.Value(shared.FindLast(one => one.Name == "devices")?.Value, "the SBD disk", "--fence-param devices=PATH");
-        var others = shared.Where(one => one.Name != "devices")
-            .Select(one => $", {HoconWriter.Key(one.Name)} = {draft.Value(one.Value, "", "")}");
         return $$"""
             # Fencing (STONITH): a message on a shared disk makes a failed node reset itself.
             fencing.sbd {
               agent = {{SbdReport.Agent}}
-              params { devices = {{disks}}{{string.Concat(others)}} }
+              params { {{DiskParameters(request, "the SBD disk", draft)}} }
               # For each node, the name of its slot on the disk, which is its host name.
               target-map { {{string.Join(", ", request.Nodes.Select(node => Target(request, node)))}} }
             }
@@ -138,5 +171,8 @@ internal static class RecipeFencing
     }
 
     private static string Target(RecipeRequest request, string node) =>
-        $"{HoconWriter.Key(node)} = {RecipeDraft.Quoted(request.FenceParameters.LastOrDefault(one => one.Node == node && one.Name == Plug)?.Value ?? node)}";
+        $"{HoconWriter.Key(node)} = {RecipeDraft.Quoted(PlugOf(request, node) ?? node)}";
+
+    private static string? PlugOf(RecipeRequest request, string node) =>
+        request.FenceParameters.LastOrDefault(one => one.Node == node && one.Name == Plug)?.Value;
 }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Functions for drbd.txt and shared-disk.txt. Every shell on their hosts reads this file.
+# Functions for drbd.txt, shared-disk.txt and scsi.txt. Every shell on their hosts reads this file.
 
 # Patching code to count its calls more than doubles the time of an emulated command.
 export DOTNET_TC_CallCounting=0
@@ -48,6 +48,18 @@ writers() { uniq /run/writers | xargs; }
 
 # Blocks only the switch's port, because the test's own commands come from the same address.
 block_power_switch() { ip rule add ipproto tcp dport 9000 blackhole; }
+
+# The number of keys that are registered with the iSCSI disk. The first command after a fencing only reports that.
+keys() { sg_turs /dev/sda > /dev/null 2>&1 || true; sg_persist -n -i -k /dev/sda | grep -c '^ *0x'; }
+
+# The iSCSI disk refuses a write from this host. The sector is one that LVM leaves unused.
+write_is_refused() {
+  local status=0
+  sg_turs /dev/sda || true
+  sg_raw -s 512 -i /dev/zero /dev/sda 2a 00 00 00 00 00 00 00 01 00 || status=$?
+  # This is sg3_utils' exit status for a reservation conflict.
+  [ $status = 24 ]
+}
 
 # The output of ha check has no finding, except that an emulated agent was too slow to describe its parameters.
 no_findings() { ! grep -E '^(warning|error) ' "$1" | grep -v 'HA2127 .* did not return its metadata within'; }
