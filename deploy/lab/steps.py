@@ -95,7 +95,10 @@ def mistakes(commands: list[Command], steps: list[Step]) -> list[str]:
         for file in step.noted("file"):
             tool = re.sub(r"^\S+ (--engine \w+ )?", "", step.text).split()[0]
             source = (TESTS / file).read_text(encoding="utf8")
-            if not re.search(rf'Lab\.Tool\("{tool}"|Lab\.{tool.title()}\(', source):
+            if script := re.match(r"deploy/lab/(\w+)", step.text):
+                if f'"{script[1]}"' not in source:
+                    found.append(f"{step.place}: {file} does not run `{script[0]}`")
+            elif not re.search(rf'Lab\.Tool\("{tool}"|Lab\.{tool.title()}\(', source):
                 found.append(f"{step.place}: {file} does not run `lab {tool}`")
             if (engine := re.search(r"--engine (\w+)", step.text)) and f"Engine.{engine[1].title()}" not in source:
                 found.append(f"{step.place}: {file} does not run on the engine {engine[1]}")
