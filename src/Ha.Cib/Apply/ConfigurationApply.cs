@@ -87,9 +87,7 @@ internal static class ConfigurationApply
 
     public static ApplyResult SetProperty(Cib cib, CibChange.SetProperty set) =>
         set.Seen is { } seen && (cib.Configuration.Property(set.Name) ?? "") != seen
-        ? CibChanges.Refuse(cib, set.Name == "patch-lock"
-            ? "another node or another run of 'ha node patch' changed the patching status in the meantime, so this request was not applied. Check 'ha status', then try again"
-            : $"the cluster option {set.Name} was changed by another request in the meantime, so this change was not applied. Check the option's current value, then try again")
+        ? CibChanges.Refuse(cib, $"the cluster option {set.Name} was changed by another request in the meantime, so this change was not applied. Check the option's current value, then try again")
         : new ApplyResult(
         cib with
         {

@@ -20,7 +20,7 @@ internal static class RunCommand
         var config = new Option<string>("--config") { Description = $"Read this node's settings from this file (default: {NodeFile.DefaultPath}, if it exists)" };
         var name = Arguments.NameOption("--name", "Use this node name, as listed in nodes.conf or corosync.conf (default: the host name)");
         var state = new Option<string>("--state") { Description = "Store the cluster's state in this directory (default: /var/lib/ha)" };
-        var tools = new Option<string>("--tools") { Description = "Use the given directory for the symlinks that stand in for the Pacemaker tools that agents call, such as crm_attribute" };
+        var tools = new Option<string>("--tools") { Description = "Install ha's versions of the Pacemaker tools that agents call, such as crm_attribute, as symlinks in this directory" };
         var plaintext = new Option<bool>("--allow-plaintext-ring") { Description = "Start the ha daemon even if corosync's traffic is not encrypted" };
         var debug = new Option<bool>("--debug") { Description = "Enable debug logging" };
         var command = new ServiceCommand("run", "Run the ha daemon in the foreground, as ha.service does")

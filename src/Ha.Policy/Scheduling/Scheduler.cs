@@ -46,7 +46,7 @@ internal static class Scheduler
 
     /// <summary>Runs the remaining stages on an unpacked run, and returns the finished run.</summary>
     /// <param name="run">The unpacked run.</param>
-    /// <param name="unpack">Unpacks the same CIB again, if the plan has to be made anew.</param>
+    /// <param name="unpack">Unpacks the same CIB again, for a second scheduler run.</param>
     public static PolicyRun Decide(PolicyRun run, Func<PolicyRun> unpack)
     {
         if (run.Nodes.Count == 0)
