@@ -85,9 +85,15 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
     }
 
     // If the surviving nodes have no majority, resources can run only after the lost node is back. The node comes back
-    // because its fencing action, a reboot, powers it on.
+    // because its fencing action, a reboot, powers it on. Storage fencing leaves it off, so a host that the constraints
+    // cannot do without is powered on here.
     private void CheckNodeLoss(SimulatedHost host, string what)
     {
+        if (IsNeededForDatabase(host) && !StorageFencing.DevicesOf(host.View!.Cib.Configuration, host.Name).IsEmpty)
+        {
+            cluster.Scheduler.After(s_recovery, () => cluster.Boot(host.Name));
+        }
+
         cluster.PowerOff(host.Name);
         ExpectWithin(s_failover, what, isServed);
     }

@@ -34,7 +34,8 @@ public sealed partial class SimulatedCluster
             }
 
             Record(name, $"ha daemon exits{(ending.IsClean ? "" : " uncleanly")}: {ending.Text}");
-            if (ending.MayDisarm || (host.View is { } view && LeaveMachine.Remaining(view.Cib, name).Count == 0))
+            if (ending.MayDisarm || (host.View is { } view && LeaveMachine.Remaining(view.Cib, name).Count == 0
+                && !LeaveMachine.HasUnprobed(view.Cib, name, host.Truth.Definitions)))
             {
                 host.Watchdog?.Disarm();
             }

@@ -46,7 +46,8 @@ public sealed partial class SimulatedCluster
         var watchdog = host.Watchdog ??= new SimulatedWatchdog(Scheduler, time, () => Restart(host));
         return NodeWatchdog.Open(
             watchdog.Open, time, watchdog,
-            cib => LeaveMachine.Remaining(cib, host.Name).Any(host.Truth.Started.MayRun));
+            cib => LeaveMachine.HasUnprobed(cib, host.Name, host.Truth.Definitions)
+                || LeaveMachine.Remaining(cib, host.Name).Any(host.Truth.Started.MayRun));
     }
 
     private void Restart(SimulatedHost host)

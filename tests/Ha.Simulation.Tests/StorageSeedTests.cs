@@ -17,6 +17,18 @@ public sealed class StorageSeedTests
     public void The_same_holds_for_the_remaining_seeds() =>
         Assert.Empty(Problems(First + GateSeeds, Seeds - GateSeeds));
 
+    [Theory]
+    [InlineData(11350)] // A node shut down before its probes, and was not fenced.
+    [InlineData(12810)] // A daemon that exited before its probes disarmed the watchdog.
+    [InlineData(16778)]
+    [InlineData(11170)] // A start relied on a resource that the target of a failed fencing had stopped.
+    [InlineData(17565)]
+    [InlineData(13566)] // A node canceled its own fencing at a change of membership.
+    [InlineData(14723)]
+    [InlineData(14944)]
+    [InlineData(19535)] // A committed result was repeated after a cleanup.
+    public void A_seed_that_once_found_a_bug_passes(int seed) => Assert.Empty(Problems(seed, 1));
+
     /// <summary>Prints the problems of any range of seeds, each with the last lines of its trace.</summary>
     internal static int Print(int first, int count, int lines)
     {

@@ -48,6 +48,23 @@ public sealed class UnfencingTests
         scene.Until(() => scene.Where("files") == "n1");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_daemon_that_exits_before_its_probes_leaves_the_watchdog_armed(bool keepsResources)
+    {
+        using var scene = Running();
+        var boots = scene.Cluster["n1"].Truth.Boots;
+        scene.Cluster.DeviceFaults = request =>
+            Fakes.FencingFaults.None with { Delay = TimeSpan.FromSeconds(request.Action == "off" ? 0 : 300) };
+        scene.Cluster.KillDaemon("n1");
+        scene.Cluster.StartDaemon("n1");
+        scene.Until(() => scene.Cluster["n2"].View!.Cib.Status.Find("n1") is { Join: "member", History.IsEmpty: true });
+
+        scene.Cluster.Leave("n1", keepsResources, away: TimeSpan.FromHours(1));
+        scene.Until(() => scene.Cluster["n1"].Truth.Boots > boots);
+    }
+
     [Fact]
     public void A_node_without_storage_starts_nothing_and_does_not_block_the_others()
     {

@@ -229,6 +229,10 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 var isAwaited = own.Exists(operation => operation.Entry.Operation != OperationName.Monitor);
                 own.ForEach(operation => Begin(operation, isAwaited));
                 break;
+            case CibChange.RecordResult { Entry.Interval.Ticks: 0 } result when result.Node == _self:
+                // If a new epoch repeated the result after a cleanup, it would count again.
+                _results.Remove(result.Entry.TransitionKey);
+                break;
             case CibChange.ForgetHistory forget when forget.Node == _self:
                 _recurring.Cancel(recurring => recurring.Intent.ResourceId == forget.ResourceId
                     && (forget.OperationKey is null || recurring.Intent.Entry.OperationKey == forget.OperationKey));
@@ -261,7 +265,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void ProposeNodeReport()
     {
         if (_view is not { Epoch: EpochState.Active active } || _reportedEpoch == active.Number
-            || _leave is { IsClosed: true })
+            || _leave is { IsClosed: true } || AwaitsOwnFencing(_view.Cib))
         {
             return;
         }

@@ -20,7 +20,11 @@ public sealed partial class ExecutorActor
 
         var isBusy = _running.Values.Any(running => running.Entry.Operation != OperationName.Monitor)
             || (view.IsActive && (_results.Count > 0 || _mayNeedOwnProbes || _ports.IsSendingAlerts()));
-        switch (_leave.Next(new LeaveInputs(view, _localCib, isBusy, default, Context.Now, Now)))
+        var inputs = new LeaveInputs(view, _localCib, isBusy, default, Context.Now, Now)
+        {
+            IsJoining = view.Cib.Status.Find(_self)?.Incarnation != Incarnation,
+        };
+        switch (_leave.Next(inputs))
         {
             case LeaveStep.RequestShutdown:
                 Propose(new CibChange.SetAttribute(
@@ -95,7 +99,8 @@ public sealed partial class ExecutorActor
             Context.Parent.Tell(new ExecutorIdle(_view.CommitIndex)
             {
                 HasNoFailedStop = !LocalStopRules.HasFailedStop(_localCib, _self),
-                HasOnlyRouters = LocalStopRules.HasOnlyRouters(_localCib, _self, Now),
+                HasOnlyRouters = LocalStopRules.HasOnlyRouters(_localCib, _self, Now)
+                    && !LeaveMachine.HasUnprobed(_localCib, _self, _ports.Started),
             });
         }
 

@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
 
@@ -24,6 +25,9 @@ public sealed record LeaveInputs(
 {
     /// <summary>True if this shutdown has taken a <see cref="LeaveStep.ProbeAgain"/> step.</summary>
     public bool HasProbedAgain { get; init; }
+
+    /// <summary>True if the node report of this incarnation, which deletes the history, is not committed yet.</summary>
+    public bool IsJoining { get; init; }
 }
 
 /// <summary>The next step of a shutdown.</summary>
@@ -70,6 +74,8 @@ public abstract record LeaveStep
 /// <c>LeaveNode</c> would run a resource twice.</para>
 /// <para>A resource whose stop failed, or that has not been probed yet, counts as running. Unmanaged resources
 /// that are recorded as stopped are probed again, because an administrator may have started them by hand.</para>
+/// <para>The shutdown attribute is set only after every resource has been probed. A node that disappears with that
+/// attribute is fenced only if its history shows a running resource, so the history must be complete by then.</para>
 /// <para>If the timeout expires, the daemon exits without <c>LeaveNode</c>. The node is then unclean, and its resources
 /// start elsewhere only after it is fenced or the daemon has returned. The timeout counts only idle time, so a slow
 /// stop does not cause fencing.</para>
@@ -119,7 +125,8 @@ public static class LeaveMachine
         }
 
         var isTimeOver = inputs.Now - Latest(request.At, inputs.BusyAt) >= request.Timeout;
-        if (view.IsActive && inputs.LocalCib is null && !isTimeOver && ProbeOfUnmanaged(request, inputs) is { } probe)
+        if (view.IsActive && inputs.LocalCib is null && !isTimeOver
+            && (AwaitsFirstProbes(inputs) ? new LeaveStep.Wait() : ProbeOfUnmanaged(request, inputs)) is { } probe)
         {
             return probe;
         }
@@ -161,6 +168,15 @@ public static class LeaveMachine
             _ when managed.Count > 0 || HasMoreToDo(view.Cib, view.Self, inputs.Seconds) => new LeaveStep.Wait(),
             _ => new LeaveStep.ProposeLeave(),
         };
+    }
+
+    private static bool AwaitsFirstProbes(LeaveInputs inputs)
+    {
+        var (cib, self) = (inputs.View.Cib, inputs.View.Self);
+        return inputs.IsJoining || (!IsShutdownRequested(inputs.View)
+            && PolicyEngine.Plan(cib, inputs.Seconds, withReasons: false).Graph.Actions.Any(action =>
+                action is { Task: OperationName.Monitor, Interval.Ticks: 0, Agent.IsFencing: false }
+                && action.Node == self));
     }
 
     // Returns null once every unmanaged resource is known to be active here, or has been probed since the request.
@@ -228,6 +244,13 @@ public static class LeaveMachine
     /// <summary>Returns the resources that may be running on a node, according to its own history.</summary>
     public static IReadOnlyList<string> Remaining(Cib cib, string node) =>
         cib.Status.Find(node) is { } state ? [.. ActivityChecks.PossiblyRunning(state)] : [];
+
+    /// <summary>Returns true if a resource that was started on a node has no result in its history, because a daemon
+    /// restart or a cleanup has deleted that. Such a resource is probably running, but is not among the
+    /// <see cref="Remaining"/> ones.</summary>
+    public static bool HasUnprobed(Cib cib, string node, StartedDefinitions started) => started.All().Exists(
+        one => cib.Status.Find(node)?.HistoryOf(one.Key) is not { } history
+            || history.Entries.All(entry => entry.Status == OperationStatus.Pending));
 
     /// <summary>Returns true if a node that is stopping on its own is certain to run nothing: every resource has been
     /// probed and is stopped.</summary>

@@ -105,7 +105,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _definitions = new StartedDefinitionFiles(settings.DefinitionDirectory, started, Warn);
 
         // The CIB lacks the stops that a node without quorum ran on its own, but the start record has them.
-        _mayRunResources = cib => !_isAllStopped && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun);
+        _mayRunResources = cib => LeaveMachine.HasUnprobed(cib, settings.Name, _definitions)
+            || (!_isAllStopped && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun));
         _watchdog = HostWatchdog.Of(settings, started.Boot, _mayRunResources);
         _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db")) { Boot = started.Boot };
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);

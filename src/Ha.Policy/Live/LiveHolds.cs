@@ -26,6 +26,7 @@ internal sealed class LiveHolds
     private readonly List<PolicyAction> _cloneStarts = [];
     private readonly List<FailureStreak> _streaks;
     private readonly Dictionary<PolicyNode, UnfencingReport> _unfencing;
+    private readonly FailedFencings _failedFencings;
     private readonly PolicyNode? _uncleanNode;
     private readonly PolicyRun _run;
     private RelatedProbes? _related;
@@ -37,6 +38,7 @@ internal sealed class LiveHolds
     {
         _run = run;
         _unfencing = UnfenceableNodes.ReportsOf(run);
+        _failedFencings = new FailedFencings(run);
         _streaks = streaks.FindAll(streak => streak.RetryAt > run.Now && streak.Count > 1);
         _streaks.ForEach(streak => run.Recheck(streak.RetryAt, "back-off after repeated failures"));
         Migrations = LiveMigrations.Of(status.Nodes);
@@ -112,6 +114,11 @@ internal sealed class LiveHolds
         AddMigrationHolds(action, resource, node, holds);
         AddBackOff(action, resource, node, holds);
         AddUnfencingHold(action, node, holds);
+        if (_failedFencings.WaitOf(action, () => Related) is { } wait)
+        {
+            holds.Add(new Hold(wait, null));
+        }
+
         if (action.Is(Tasks.Stop) || action.Is(Tasks.Demote))
         {
             AddStopHolds(resource, node, holds);

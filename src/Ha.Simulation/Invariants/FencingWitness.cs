@@ -94,7 +94,9 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
 
     public override void FencingEnds(SimulatedHost by, int incarnation, FenceRequest request, FenceResult result)
     {
-        if (result.Succeeded && _asked.GetValueOrDefault((by.Name, request.Target)) is { } asked)
+        // Removing a key completes no request, because the wait for the watchdog follows.
+        if (result.Succeeded && !Fakes.SimulatedReservations.IsUsedBy(request)
+            && _asked.GetValueOrDefault((by.Name, request.Target)) is { } asked)
         {
             _done.Add((by.Name, incarnation, asked));
         }
