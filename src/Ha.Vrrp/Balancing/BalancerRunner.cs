@@ -46,7 +46,7 @@ internal sealed class BalancerRunner(
 
     /// <summary>Why the rules could not be installed in several consecutive attempts; otherwise empty.</summary>
     public string LastingError => _loop?.Exception?.InnerException is { } fault
-        ? $"the balancer stopped after an internal error ({fault.Message}), so its forwarding rules are no longer updated until it is restarted"
+        ? $"the balancer stopped after an internal error ({fault.Message}), and no longer updates its forwarding rules; if it does not restart automatically, restart it"
         : Volatile.Read(ref _failures) > 2 ? _error : "";
 
     /// <summary>Called after each update of <see cref="Report"/>.</summary>
@@ -244,8 +244,8 @@ internal sealed class BalancerRunner(
         {
             log(
                 server.State is "failing" or "unreachable",
-                server.State == BalancerServerReport.In ? $"Server {server.Name} is in service and gets new connections."
-                    : $"Server {server.Name} is out of service and gets no new connections: {server.Reason}.");
+                server.State == BalancerServerReport.In ? $"Backend server '{server.Name}' is in service and gets new connections."
+                    : $"Backend server '{server.Name}' gets no new connections: {server.Reason}.");
         }
     }
 

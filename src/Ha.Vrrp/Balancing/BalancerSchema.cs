@@ -7,7 +7,7 @@ internal static class BalancerSchema
 {
     public const string Key = "balancers";
 
-    public static SchemaSection Balancer { get; } = new("balancers.ID", "A load balancer. In a cluster, it runs as a cloned resource: the resource has the balancer's ID, and the clone is named ID-clone",
+    public static SchemaSection Balancer { get; } = new("balancers.ID", "A load balancer. In a cluster, ha automatically creates a resource named ID for it, in a clone named ID-clone",
     [
         Of("listen", ValueKind.Text, "", "Address, port and protocol of the service, such as \"192.0.2.100:80/tcp\" or \"[2001:db8::100]:53/udp\"; required"),
         new("forward", ValueKind.Word, "full-nat", "How packets are forwarded to the backend servers. direct: direct routing; nat: destination NAT; full-nat: destination and source NAT", ["direct", "nat", "full-nat"]),

@@ -31,13 +31,14 @@ internal static class ClusterServerRules
             var (state, reason) = StateOn(cib, node.Name, parts, balancer.ServersOf)
                 ?? (IsNeverProbed(cib, node.Name, parts)
                     ? (ServerState.Stopped, $"the load balancer's backend resource {balancer.ServersOf} is assumed to be stopped on {node.Name}, "
-                        + "because resource-discovery in a location constraint disables probing the resource there")
+                        + "because a location constraint with resource-discovery = never or exclusive keeps the cluster from checking whether it runs there")
                     : (known?.State ?? ServerState.In, known?.Reason ?? ""));
             var status = new ServerStatus(new Server(node.Name, target, 1, balancer.Check), state, reason);
             servers.Add(target is null && state == ServerState.In
                 ? status.Out(
                     ServerState.Unreachable,
-                    $"the cluster knows no unique {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address for node {node.Name}; set the node attribute {AddressAttribute} to the address that the load balancer should forward to")
+                    $"node {node.Name} has no {(balancer.IsIpv6 ? "IPv6" : "IPv4")} address that the cluster knows, or has the same one as another node; "
+                        + $"set the node attribute {AddressAttribute} to the address that the load balancer should forward to")
                 : status);
         }
 

@@ -47,7 +47,8 @@ internal static class DirectorHost
         if (balancer.Forward == Forwarding.Direct && error == 0 && devices.Count == 0
             && used.Exists(status => status.IsLocal && !IPAddress.IsLoopback(status.Server.Target!.Address)))
         {
-            problem = $"this host is a backend server with direct routing, but would drop the clients' packets because it lacks the virtual IP; add {balancer.Listen.Address} to this host's loopback interface (lo)";
+            problem = "this host is also one of the balancer's backend servers, and with direct routing a backend server needs the virtual IP even while another host holds it; "
+                + $"add {balancer.Listen.Address} to this host's loopback interface (lo)";
         }
 
         return (devices.Exists(device => device != LoopbackIndex), problem);

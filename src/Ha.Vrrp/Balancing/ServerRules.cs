@@ -101,7 +101,7 @@ internal static class ServerRules
             var fallback = Decide(
                 balancer, new ServerStatus(new Server(Balancer.FallbackName, target, 1, null)), healthOf, routeOf);
             decided.Add(fallback.State == ServerState.In && decided.Exists(status => status.State == ServerState.In)
-                ? fallback.Out(ServerState.Standby, "the load balancer uses its fallback server only while no regular backend server is available, and at least one is available now") : fallback);
+                ? fallback.Out(ServerState.Standby, "it is the spare server (setting 'fallback'), which is not needed while a regular backend server is available") : fallback);
         }
 
         return decided;

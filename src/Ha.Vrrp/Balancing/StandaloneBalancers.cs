@@ -148,7 +148,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"The VRRP process cannot save the list of drained backend servers to {_drainedFile}, so nothing was changed: {e.Message}";
+            return $"Nothing was changed, because the load balancer cannot save its list of drained backend servers ({e.Message}).";
         }
     }
 }

@@ -125,7 +125,7 @@ public sealed class RouterSightings
     {
         VrrpDecodeError.UnknownVersion => "the VRRP version is neither 2 nor 3",
         VrrpDecodeError.NotAdvertisement => "the packet type is not ADVERTISEMENT",
-        _ => "the packet is too short for its address count (it may be CARP)",
+        _ => "the packet is too short for the number of IP addresses that its header declares; the sender may be using CARP, a different protocol with the same IP protocol number as VRRP",
     };
 
     private static string AddressesOf(ReadOnlySpan<byte> payload, in VrrpAdvert advert)

@@ -104,8 +104,8 @@ internal sealed class RouterInstance : IDisposable
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "the agent refused the promotion, because the CIB does not list this promote action as pending on this node; "
-                    + "with the agent parameter class = fenced (only the node that the cluster promotes may hold the virtual IPs), that CIB entry is required, so that two nodes never hold them");
+                return (OcfExit.Failed, "the agent cannot confirm that the cluster ordered this promotion, because the CIB does not list this promote action as pending on this node; "
+                    + "with class = fenced, the agent refuses an unconfirmed promotion, so that two nodes never hold the virtual IPs");
             }
         }
 
@@ -190,8 +190,8 @@ internal sealed class RouterInstance : IDisposable
 
         if (!_isWanted)
         {
-            _log(status.Role == VirtualRouterRole.Active ? "Reconnected to the running VRRP process, whose router is active (MASTER). The virtual IPs stay on this node."
-                : "Reconnected to the running VRRP process. Its router is not active (not MASTER) on this node.");
+            _log(status.Role == VirtualRouterRole.Active ? "The ha daemon found the VRRP process already running and manages it again. This node is the VRRP master and keeps the virtual IPs."
+                : "The ha daemon found the VRRP process already running and manages it again. This node is not the VRRP master, so the resource is unpromoted here.");
             _reconciler.Adopt(_router!, status);
             _isWanted = true;
         }
@@ -210,7 +210,7 @@ internal sealed class RouterInstance : IDisposable
         }
 
         var isFault = role == VirtualRouterRole.Fault;
-        var reason = isFault ? $"the virtual router (VRRP) cannot become active and is in state {DescribeRole(role)}" : "";
+        var reason = isFault ? $"the VRRP process is running, but this node cannot hold the virtual IPs; the virtual router is in state {DescribeRole(role)}" : "";
         if (_router!.Class != "fenced")
         {
             return expected == OcfExit.RunningPromoted
@@ -222,7 +222,7 @@ internal sealed class RouterInstance : IDisposable
         {
             (_, VirtualRouterRole.Active) => (OcfExit.RunningPromoted, ""),
             (true, VirtualRouterRole.Fault) => (OcfExit.DegradedPromoted, reason),
-            (true, _) => (Ok, $"the virtual router (VRRP) is no longer active and is in state {DescribeRole(role)}"),
+            (true, _) => (Ok, $"the virtual router (VRRP) should be promoted on this node, but runs unpromoted, in state {DescribeRole(role)}"),
             (false, VirtualRouterRole.Fault) => (OcfExit.Degraded, reason),
             _ => (Ok, ""),
         };
@@ -236,7 +236,7 @@ internal sealed class RouterInstance : IDisposable
     }
 
     private string DescribeRole(VirtualRouterRole? role) =>
-        $"{role?.ToString().ToLowerInvariant() ?? "unknown"} (cause of its last state change: {DescribeCause(_process.Cause)})";
+        $"{role?.ToString().ToLowerInvariant() ?? "unknown"}; cause of its last state change: {DescribeCause(_process.Cause)}";
 
     private string DescribeCause(RoleCause cause) => cause == RoleCause.LinkDown
         ? $"the link of interface {_router!.Router.Interface} is down" : Ha.Vrrp.Notify.RoleChange.JournalText(cause);

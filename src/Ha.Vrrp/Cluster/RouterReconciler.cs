@@ -66,7 +66,7 @@ internal sealed class RouterReconciler(
     public RouterOrder BeginGrant(ClusterRouter router, ulong grantNumber)
     {
         (_grantNumber, _renewedAt) = (grantNumber, Now);
-        log($"The cluster promoted the virtual router (VRRP) on this node in CIB update {grantNumber.ToString(CultureInfo.InvariantCulture)}, so this node is now allowed to take the virtual IPs.");
+        log("The cluster promoted the virtual router (VRRP) on this node, so this node is now allowed to take the virtual IPs.");
         return new RouterOrder(RouterOrderKind.Grant, GrantNumber: grantNumber, Length: router.GrantLength);
     }
 
@@ -205,20 +205,22 @@ internal sealed class RouterReconciler(
         {
             if (await process.Send(order, cancel) is { Length: > 0 } error)
             {
-                log($"Cannot send {SubjectOf(order.Kind)} to the VRRP process, which uses it to decide whether this node holds the virtual IPs. The ha daemon retries automatically. Cause: {error}");
+                log($"The ha daemon cannot tell the VRRP process {SubjectOf(order.Kind, router)}. The daemon retries automatically. Cause: {error}");
                 _applied = null;
             }
         }
     }
 
-    private static string SubjectOf(RouterOrderKind kind) => kind switch
+    private static string SubjectOf(RouterOrderKind kind, ClusterRouter router) => kind switch
     {
-        RouterOrderKind.Rank => "this node's VRRP priority",
-        RouterOrderKind.Track => "the state of the tracked resources",
-        RouterOrderKind.Bound => "the state of the resource named in the parameter 'bound_to'",
-        RouterOrderKind.Quorum => "this node's quorum state",
-        RouterOrderKind.Grant => "the periodic renewal of this node's promotion",
-        _ => "a role change request",
+        RouterOrderKind.Rank => "this node's position in the takeover order",
+        RouterOrderKind.Track => "this node's VRRP priority and whether the resources in track_resources run here",
+        RouterOrderKind.Bound => router.BoundTo.Length > 0
+            ? $"whether the resource {router.BoundTo}, which the virtual IPs must run with, is active on this node"
+            : "that the virtual IPs depend on no other resource",
+        RouterOrderKind.Quorum => "whether this node has quorum",
+        RouterOrderKind.Grant => $"that this node is still promoted. Without that confirmation, the process releases the virtual IPs within {router.GrantLength.TotalSeconds:0.#} s (parameter grant_length)",
+        _ => "to change its role",
     };
 
     private async Task Report(ClusterRouter router, VirtualRouterRole? role, CancellationToken cancel)
@@ -232,8 +234,8 @@ internal sealed class RouterReconciler(
         var error = facts.IsPromotedHere(_id) ? "" : await facts.TakeRole(_id, why, cancel);
         _isReported = error.Length == 0;
         log(_isReported ? $"The virtual router on this node became active through VRRP election ({why}). This node now holds the virtual IPs."
-            : "The virtual router on this node became active through VRRP election and holds the virtual IPs, but the CIB does not show it in the matching role (Promoted) yet. "
-                + $"Only the CIB update is missing, and the ha daemon will retry it. Result of the last attempt to update the CIB: {error}");
+            : "This node won the VRRP election and holds the virtual IPs. VRRP does not wait for the cluster, which records the Promoted role in the CIB afterwards. "
+                + $"That CIB update is not confirmed yet, so the ha daemon will retry it. Result of the last attempt: {error}");
     }
 
     private bool IsForeign(RouterStatus? status) => status is { ActivePeer: { Length: > 0 } peer }

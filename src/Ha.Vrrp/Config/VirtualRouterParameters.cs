@@ -47,7 +47,8 @@ public static class VirtualRouterParameters
             new AgentParameter
             {
                 Name = "priority", Type = "integer", Default = "240",
-                ShortDescription = "VRRP priority (1 to 254) of the preferred node; each further node gets 10 less. Change it only to rank the nodes against routers outside the cluster",
+                ShortDescription = "VRRP priority (1 to 254) of the node that the scheduler would promote first; its second choice gets 10 less, and so on. "
+                    + "Change it only to rank the nodes against routers outside the cluster",
             },
             Select("checksum", "Checksum of VRRPv3 advertisements over IPv4: rfc5798 includes the IP pseudo-header, rfc9568 omits it, and auto uses the form that the peers use", "auto", "auto", "rfc9568", "rfc5798"),
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "Plain-text authentication password for VRRP version 2" },
@@ -57,8 +58,8 @@ public static class VirtualRouterParameters
             new AgentParameter
             {
                 Name = "grant_length", Default = "30s",
-                ShortDescription = "Longest time (1s to 120s) for which the promoted node keeps the virtual IPs after its ha daemon hangs or exits; "
-                    + "applies only if this agent's parameter 'class' is set to 'fenced' (only the node that the cluster promotes may hold them)",
+                ShortDescription = "Length (1s to 120s) of the promoted node's lease on the virtual IPs. The node's ha daemon keeps renewing the lease; "
+                    + "if the daemon hangs or exits, the node releases the virtual IPs when the lease ends. Applies only with this agent's parameter class = fenced",
             },
             new AgentParameter
             {
@@ -208,8 +209,8 @@ public static class VirtualRouterParameters
         if (router.Router.Preempt && !router.HasForeignPeers)
         {
             from.AddError(
-                "preempt", "preemption applies only with foreign = true (routers outside the cluster share the VRID); among cluster nodes, the scheduler chooses the active router",
-                "remove preempt, and use a location constraint for the Promoted role to prefer a node");
+                "preempt", "preemption applies only to routers outside the cluster, but this resource has foreign = false (no such routers); among cluster nodes, the scheduler chooses the active router",
+                "remove preempt, and use a location constraint for the Promoted role to prefer a node; or set foreign = true if routers outside the cluster share the VRID");
         }
 
         foreach (var address in router.Unicast.Where(text => !IPAddress.TryParse(text, out _)))

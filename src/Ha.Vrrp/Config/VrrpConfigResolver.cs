@@ -46,7 +46,7 @@ public static class VrrpConfigResolver
             var known = section.Routers.SelectMany(router => router.Members).Select(member => member.Node)
                 .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
             errors.Add($"this host ('{node}') is not a member of any virtual router; the hosts listed under 'members' are "
-                + $"{string.Join(", ", known)}; use the option --name to run as one of these hosts");
+                + $"{string.Join(", ", known)}; add this host to 'members', or, if it is listed under another name, give that name with the option --name");
         }
 
         CheckDuplicateVrids(routers, errors);
@@ -181,8 +181,8 @@ public static class VrrpConfigResolver
         if (router.IsUnicast && settings.IsIpv6 && member.Address.Length == 0
             && settings.Addresses.Any(address => address.IsPreferred))
         {
-            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' to that host's own IP address, because the "
-                + "transport is unicast and a virtual IP with preferred_lft forever is configured. Without 'address', the kernel could send advertisements from that virtual IP");
+            errors.Add($"{member.Origin}: member '{member.Node}' of router '{router.Id}' must set 'address' to that host's own IP address. "
+                + "Peers recognize unicast advertisements by their source address, and without 'address' the kernel could choose a virtual IP that has 'preferred_lft forever' as the source");
         }
     }
 
@@ -389,7 +389,8 @@ public static class VrrpConfigResolver
                 else if (!plan.Settings.IsOwner && here.IsHostsOwn)
                 {
                     errors.Add($"{router.PlaceOf("addresses")}: {address.Address} is a permanent address of this host on {name} and cannot "
-                        + "fail over; use an unused address, or, outside a cluster, make this host the VRRP address owner with priority = 255 in the router's 'members' block");
+                        + "fail over; use an unused address. With standalone VRRP (no cluster), you can instead set priority = 255 (address owner) for this host under 'members'; "
+                        + "a backup then takes over the address while this host is down");
                 }
             }
         }

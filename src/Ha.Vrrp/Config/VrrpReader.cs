@@ -70,7 +70,7 @@ public static class VrrpReader
         }
         else if (document.Root is { } other)
         {
-            context.Diagnostics.Error("HA2013", other.At, "the top level of the file must be an object, not a list");
+            context.Diagnostics.Error("HA2013", other.At, "the file must contain settings, such as vrrp { ... }, not a list ([...])");
         }
 
         IReadOnlyList<Diagnostic> all =
@@ -92,8 +92,8 @@ public static class VrrpReader
         {
             vrrp.Diagnostics.Warning(
                 "HA2156", new Position(router.Origin.File, router.Origin.Line, router.Origin.Column),
-                $"router '{router.Id}' has preemption disabled, so a failed check that only lowers the priority does not cause a failover",
-                "remove the weight from the checks that the router tracks, so that a failure puts the router in the fault state");
+                $"router '{router.Id}' has preemption disabled and tracks a check that has a 'weight'. When such a check fails, it only lowers the priority, which does not cause a failover without preemption",
+                "remove 'weight' from each check in this router's 'track' block, so that a failure makes the router give up the virtual IPs; or set preempt = true");
         }
 
         var ids = routers.Select(router => router.Id).ToList();

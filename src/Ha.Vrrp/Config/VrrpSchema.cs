@@ -25,7 +25,8 @@ public static class VrrpSchema
         Of("interface", ValueKind.Text, "", "Interface that must be up"),
         Of("process", ValueKind.Text, "", "Name of a process that must be running"),
         Of("file", ValueKind.Text, "",
-            "File that contains a number, where 0 means success and any other number failure. If the check has a weight, the file's number times the weight is added to the router's VRRP priority"),
+            "File that contains a number. Without 'weight', 0 means success and any other number failure. With 'weight', the router's VRRP priority changes by the number times the weight, "
+            + "so use a negative weight to lower it; only a change below -253 causes the fault state"),
         Of("tcp", ValueKind.Text, "", "Address and port that must accept a TCP connection, such as \"127.0.0.1:3306\""),
         Of("http", ValueKind.Text, "", "URL that must return a status from 200 to 299, such as \"http://127.0.0.1/healthz\"; its host must be an IP address, and a certificate is not verified"),
         Of("if-missing", ValueKind.Integer, "",
@@ -57,7 +58,8 @@ public static class VrrpSchema
         Of("preempt-delay", ValueKind.Duration, "0", "Time that a backup waits before it takes over from an active router that has a lower priority"),
         Of("startup-delay", ValueKind.Duration, "0", "Time after startup during which advertisements are neither sent nor processed"),
         Of("virtual-mac", ValueKind.Boolean, "false", "Use the VRRP virtual MAC address instead of the interface's MAC address"),
-        Of("virtual-mac-prefix", ValueKind.Boolean, "false", "With virtual-mac, add each virtual IP with its prefix length, which adds a route to its subnet; needed if the interface has no address in that subnet"),
+        Of("virtual-mac-prefix", ValueKind.Boolean, "false", "With virtual-mac, whether each virtual IP keeps its subnet prefix length (such as /24) and so gets a route to its subnet; "
+            + "with false, it is added as /32 or /128. Set to true if the interface has no other address in that subnet"),
         Of("accept", ValueKind.Boolean, "true", "Accept packets addressed to the virtual IPs; set to false on a router that only forwards; the address owner (priority 255) always accepts them"),
         new("transport", ValueKind.Word, "multicast", "Whether advertisements are sent by multicast, or by unicast to each peer", ["multicast", "unicast"]),
         Of("peers", ValueKind.List, "", "With unicast, further addresses to send advertisements to; the hosts in this router's 'members' block are peers automatically and need not be listed"),
@@ -67,23 +69,24 @@ public static class VrrpSchema
         Of("password", ValueKind.Text, "", "VRRP version 2 password, at most 8 characters; sent in plain text, so it protects only against misconfiguration"),
         Of("key", ValueKind.Text, "", "Shared key that signs advertisements, at least 16 characters; only routers that run ha support signed advertisements"),
         new("key-mode", ValueKind.Word, "enforce",
-            "Whether advertisements are signed with the shared key in the setting 'key'. receive: send them unsigned, and accept unsigned ones; permissive: sign them, and accept unsigned ones; "
-            + "enforce: sign them, and drop unsigned ones. An advertisement with a wrong signature is always dropped",
+            "How the shared key in the setting 'key' is used. receive: only verify the signed advertisements that arrive, and send unsigned ones; permissive: also sign outgoing ones; "
+            + "enforce: also drop unsigned ones that arrive. Every mode drops an advertisement with a wrong signature",
             ["receive", "permissive", "enforce"]),
         Of("members", ValueKind.Object, "", "The hosts that run this virtual router, each with its own settings, as members.NODE { priority = ... }; required"),
         Of("track", ValueKind.Object, "", "Checks and interfaces that the router tracks"),
         Of("garp", ValueKind.Object, "", "Gratuitous ARP and unsolicited neighbor advertisement settings"),
         Of("notify", ValueKind.List, "", "Script to run on each role change, with the router's name, old role, new role and priority as arguments; each run of the script waits for the previous run"),
         new("notify-form", ValueKind.Word, "ha",
-            "Argument format of the notify script; with the value keepalived, the arguments are the word INSTANCE, the router's name, the state (MASTER, BACKUP, FAULT or STOP) and the priority", ["ha", "keepalived"]),
+            "Arguments of the notify script. ha: the router's name, old role, new role and priority; "
+            + "keepalived: the word INSTANCE, the router's name, the state (MASTER, BACKUP, FAULT or STOP) and the priority", ["ha", "keepalived"]),
         Of("notify-active", ValueKind.List, "", "Script to run when the router becomes active; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-backup", ValueKind.List, "", "Script to run when the router becomes backup; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-fault", ValueKind.List, "", "Script to run when the router enters the fault state; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-stopped", ValueKind.List, "", "Script to run when the router stops; gets no added arguments, and runs before the general 'notify' script"),
         Of("notify-backup-on-stop", ValueKind.Boolean, "true", "When an active router stops, run the notify scripts twice: first for a change to backup, and then for the stop"),
         Of("notify-user", ValueKind.Text, "", "Account that runs the notify scripts; overrides the setting vrrp.script-user"),
-        Of("notify-timeout", ValueKind.Duration, "10s", "Time after which a notify script is killed; 0 means never. A router's notify scripts run one at a time, "
-            + "but with 0, each waits at most a fixed 10s for the previous one"),
+        Of("notify-timeout", ValueKind.Duration, "10s", "Time after which a notify script is killed; 0 means never. A router's notify scripts normally run one at a time. "
+            + "With 0, a script that is still running after 10 seconds is left running, and the next one starts in parallel"),
     ]);
 
     /// <summary>The schema of the per-node settings of a virtual router.</summary>

@@ -191,7 +191,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _tracks.Start();
         _control.Start();
         _log.Write(
-            LogLevel.InfoLevel, "vrrp", string.Create(CultureInfo.InvariantCulture, $"Virtual routers started: {_config.Routers.Count}"));
+            LogLevel.InfoLevel, "vrrp", string.Create(CultureInfo.InvariantCulture, $"Virtual routers started: {_config.Routers.Count} in total"));
     }
 
     // An active router that does not continue in the next configuration becomes a backup here, before it stops.
@@ -286,7 +286,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             case VrrpLinkEventKind.Note:
                 _log.Write(
                     LevelOf(what.Note), id,
-                    Describe(what.Note) + AdviceFor(what.Note, _config.Routers[what.Router].Settings.Class));
+                    JournalText(what.Note) + AdviceFor(what.Note, _config.Routers[what.Router].Settings.Class));
                 _control.Broadcast(what, id);
                 break;
             case VrrpLinkEventKind.Discarded when ShouldLog(what):
@@ -392,12 +392,18 @@ internal sealed class VrrpProcess : IAsyncDisposable
         _ => LogLevel.WarningLevel,
     };
 
+    // Scripts read Describe's text from JSON, so only the journal gets a different wording.
+    private static string JournalText(VirtualRouterNote note) => note == VirtualRouterNote.OldGrant
+        ? "Ignored an outdated request from the ha daemon to promote this router. The router has been demoted, or promoted again, since the cluster ordered that promotion. No action is needed."
+        : Describe(note);
+
     // Returns what the journal adds to a diagnostic: its consequence, and what to do.
     private static string AdviceFor(VirtualRouterNote note, VipClass vipClass) => note switch
     {
         VirtualRouterNote.SilentWithoutLeave => vipClass switch
         {
-            VipClass.Fenced => ". This node waits until the cluster promotes it, which may first require fencing the previously active node. Run 'ha status' if the wait continues.",
+            VipClass.Fenced => ". With the router's parameter class = fenced, this node must wait until the cluster promotes it. "
+                + "If the previously active node is unreachable, the cluster fences that node first. Run 'ha status' if the wait continues.",
             VipClass.Bound => ". Check that this node has quorum, and that it runs the resource named in the router's parameter 'bound_to'.",
             _ => ". This node has no quorum, and the router's parameter without_quorum = yield forbids a takeover until quorum returns.",
         },
@@ -405,6 +411,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
         VirtualRouterNote.SecondOwner => ". Only one host may have that priority; lower it on the other hosts.",
         VirtualRouterNote.DuplicateAddress => ". They are ignored, so both hosts may hold the virtual IPs. Check the network for a duplicate IP address.",
         VirtualRouterNote.ActiveBesideGrant => ". This node keeps the virtual IPs, so two hosts may hold them. Run 'ha vrrp watch' to find the other host.",
+        VirtualRouterNote.PriorityChanged => ". Run 'ha vrrp show' with the router's name to see its current priority and the result of each check.",
         VirtualRouterNote.IntervalDiffers => ". Configure the same interval on all hosts of this virtual router.",
         _ => "",
     };

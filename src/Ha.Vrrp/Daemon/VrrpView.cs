@@ -52,7 +52,7 @@ internal static class VrrpView
         var peer = router.ActivePeer.Length > 0 ? $"{router.ActivePeer} (priority {router.ActivePriority})" : "none seen";
         text.Append(CultureInfo.InvariantCulture, $"""
             {router.Id}: {router.Role} for {FormatDuration(router.Since)}
-              VRID        {router.Vrid} on {router.Interface}, VRRP version {router.Version}, {router.Family}, from {(router.Source.Length > 0 ? router.Source : "no address")}
+              VRID        {router.Vrid} on {router.Interface}, VRRP version {router.Version}, {router.Family}, own address {(router.Source.Length > 0 ? router.Source : "none")}
               priority    {router.Priority} (configured {router.ConfiguredPriority}){(router.SyncGroup.Length > 0 ? $", in sync group {router.SyncGroup}" : "")}
               interval    {router.IntervalMs} ms
               addresses   {string.Join(' ', router.Addresses)}
@@ -81,7 +81,7 @@ internal static class VrrpView
         var timing = reply.Timing;
         text.Append(CultureInfo.InvariantCulture,
             $"  timer delay (how late VRRP timers fire on this host) median {timing.LateP50Us} us, p99.9 {timing.LateP999Us} us, max {timing.LateWorstUs} us; "
-            + $"shortest safe advertisement interval {timing.FloorMs} ms{(timing.RealTime ? "" : "; the VRRP process has NO real-time priority for CPU scheduling")}\n");
+            + $"these delays allow advertisement intervals of {timing.FloorMs} ms or more{(timing.RealTime ? "" : "; the VRRP process has NO real-time priority, so high CPU load can delay its advertisements")}\n");
         return text.ToString();
     }
 

@@ -70,8 +70,8 @@ internal sealed class AddressGuard : IDisposable
             {
                 // Either the interface is gone along with the addresses, or their leases will expire.
                 _ = _sharedMemory.TryTransfer(index, AddressHolder.Guard, AddressHolder.Nobody);
-                _log($"The VRRP process has exited. The virtual IPs of router '{settings.Id}' may be unreachable until that process restarts or a backup host takes over, "
-                    + $"because the attempt to keep them on this host failed: {e.Message}");
+                _log($"The VRRP process has exited, and the ha process that supervises it cannot keep the virtual IPs of router '{settings.Id}' on this host in its place. "
+                    + $"They may be unreachable until the VRRP process restarts or a backup host takes over. Cause: {e.Message}");
             }
         }
 
@@ -216,7 +216,7 @@ internal sealed class AddressGuard : IDisposable
         }
 
         _log($"Router '{held.Router.Settings.Id}' gave up the active role, because the VRRP process is not running. "
-            + "Its virtual IPs will be removed from this host as soon as a backup host takes over, and within 3 s at the latest.");
+            + "The ha process that supervises it has told the backup hosts to take over, and removes the virtual IPs from this host as soon as one does, or after 3 s at the latest.");
     }
 
     private void Renew(Held held)

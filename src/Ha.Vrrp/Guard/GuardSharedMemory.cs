@@ -124,7 +124,8 @@ public sealed unsafe class GuardSharedMemory : IDisposable
                 || BitConverter.ToUInt64(bytes) != FingerprintOf(config))
             {
                 file.Dispose();
-                throw new LinkException("The VRRP process cannot start, because it and the ha process that supervises it have different configurations of the virtual routers, as can happen after an upgrade of ha. "
+                throw new LinkException("The VRRP process cannot start, because it and the ha process that supervises it have different configurations of the virtual routers. "
+                    + "This can happen after an upgrade, while the supervising process still runs the old version of ha. "
                     + "To restart both processes, run 'systemctl restart ha-vrrp', or in a cluster 'ha restart' with the name of the virtual router resource.");
             }
 

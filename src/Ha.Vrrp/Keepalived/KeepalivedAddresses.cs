@@ -81,8 +81,8 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
         if (isPreferred && isSourceUnset)
         {
             isPreferred = false;
-            file.LoseAt(line, $"the virtual IP {line.Name} was imported as a deprecated IPv6 address (preferred_lft 0), so that it cannot become the source address of advertisements; "
-                + "to import it with 'preferred_lft forever' instead, set unicast_src_ip in keepalived.conf and import again");
+            file.LoseAt(line, $"the virtual IP {line.Name} was imported as a deprecated IPv6 address (preferred_lft 0), so it accepts connections, but the kernel avoids it as a source address. "
+                + "This keeps advertisements from being sent from it. To keep 'preferred_lft forever', give them a fixed source with unicast_src_ip in keepalived.conf, and import again");
         }
 
         return line.Name + device + label + broadcast + (isPreferred ? " preferred_lft forever" : "");

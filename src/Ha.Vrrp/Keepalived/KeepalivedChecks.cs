@@ -67,7 +67,8 @@ internal static class KeepalivedChecks
         {
             if (statement is { Name: "process", Words.Count: > 2 })
             {
-                file.Lose(statement, "was imported without its arguments, because ha matches a process only by name; to match arguments too, use a vrrp_script with 'pgrep -f'");
+                file.LoseAt(statement, $"the line 'process {statement.Value} ...' was imported without its arguments, because ha matches a process only by name; "
+                    + "to match arguments too, use a vrrp_script with 'pgrep -f'");
             }
 
             if (statement is not { Name: "quorum", Value: "1" })
@@ -149,7 +150,7 @@ internal static class KeepalivedChecks
         var words = KeepalivedTokenizer.OfCommand(text);
         if (ProcessOf(words) is { } process)
         {
-            file.Note(statement, $"was converted to a built-in check for the process {process}, which passes while a process with that name is running");
+            file.NoteAt(statement, $"the command of this 'script' line is no longer run; it was converted to a built-in check that passes while a process named {process} is running");
             Add(check, "process", HoconWriter.Text(process));
         }
         else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))

@@ -203,7 +203,7 @@ public static class KeepalivedImport
                     break;
                 case "enable_script_security":
                     file.HasScriptSecurity = true;
-                    file.Note(statement, "is always in effect: even without this setting, ha runs a script as root only if no other user can modify the script");
+                    file.Note(statement, "is always in effect in ha, so the generated file needs no such setting; ha runs a script as root only if root alone can modify the script");
                     break;
                 case "notify_fifo" or "vrrp_notify_fifo":
                     file.Fifo = statement.Value;
@@ -214,8 +214,8 @@ public static class KeepalivedImport
                     break;
                 case "vrrp_strict":
                     file.Lose(
-                        statement, "was skipped, because ha has no strict mode. Unlike keepalived in that mode, ha uses auth_pass and accepts packets addressed to the virtual IPs; "
-                        + "remove vrrp_strict, or, to drop those packets, set accept = false on each router");
+                        statement, "was skipped, because ha has no strict mode. Unlike keepalived in that mode, ha does not ignore auth_pass, and does not drop packets addressed to the virtual IPs. "
+                        + "To drop those packets, set accept = false on each router in the generated file. If you do not need strict mode, remove vrrp_strict from keepalived.conf and import again");
                     break;
                 default:
                     file.Drop(statement);

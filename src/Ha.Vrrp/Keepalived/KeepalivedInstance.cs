@@ -296,8 +296,8 @@ internal sealed class KeepalivedInstance
 
         if (statement is { Name: "unicast_peer", Block: null })
         {
-            _file.Lose(statement, "has no braces around its address. ha sends advertisements to this peer, but keepalived ignores the peer and misreads the next lines; "
-                + "before you migrate, add braces in keepalived.conf on all hosts");
+            _file.Lose(statement, "has no braces around its address. The peer was imported, but keepalived ignores it and misreads the next lines. "
+                + "Add the braces in keepalived.conf on all hosts before you migrate, so that hosts that still run keepalived behave like those that run ha");
         }
 
         Add("transport", HoconWriter.Text("unicast"));
@@ -347,7 +347,7 @@ internal sealed class KeepalivedInstance
                 : _file.Checks.Find(check => check.Name == line.Name);
             if (known is null)
             {
-                _file.NoteAt(line, $"{subject} is not tracked, because no vrrp_script, track file or track process with this name was imported");
+                _file.NoteAt(line, $"{subject} was skipped, because the vrrp_script, track file or track process with this name is not defined, or was itself skipped by the import");
                 continue;
             }
 

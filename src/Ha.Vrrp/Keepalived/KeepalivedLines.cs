@@ -101,7 +101,7 @@ internal sealed class KeepalivedLines(KeepalivedSource source, List<string> note
         _left -= line.Length + 1;
         if (Problem.Length > 0 || _left < 0)
         {
-            Problem = $"{number}: nested variables expand to more than {MaxCharacters} characters";
+            Problem = $"{number}: with its $variables expanded, the file exceeds the limit of {MaxCharacters} characters; look for variables that refer to each other";
             return;
         }
 

@@ -44,7 +44,7 @@ internal sealed class KeepalivedNotifyScripts(KeepalivedFile file)
         if (_entries.Count > 0 && user != _user)
         {
             file.Lose(statement, $"runs as {(_user.Length > 0 ? _user : "the default account for scripts (setting script-user)")} instead of {(user.Length > 0 ? user : "the default account")}, "
-                + "because ha runs all notify scripts of a router as one user, which it takes from the router's first notify script");
+                + "because ha runs all notify scripts of a router as one user, and an earlier notify line of this router uses that account; to choose another, set notify-user in the generated file");
         }
         else
         {

@@ -57,8 +57,8 @@ internal static class KeepalivedServerCheck
         {
             file.NoteOnce(
                 service,
-                $"{service.Value} may detect a failed real_server later than with keepalived, because ha has no delay_before_retry and repeats a failed check only after delay_loop (imported as 'interval'); "
-                + "for faster detection, remove 'interval' from each server's check in the generated file, so that the default of 300ms (1s for a script) applies");
+                $"{service.Value} may detect a failed real_server later than with keepalived, because ha retries a failed check at the normal check interval (delay_loop), not after delay_before_retry. "
+                + "To detect failures sooner, check more often by lowering 'interval' in each server's check in the generated file");
         }
 
         DropOthers(file, checker);
@@ -92,7 +92,8 @@ internal static class KeepalivedServerCheck
             else if (statement.Name is "notify_up" or "notify_down")
             {
                 file.Lose(statement, "is not supported and was skipped, so its script no longer runs; ha only logs when a real_server goes up or down. "
-                    + "If the script's purpose is to move a virtual IP to another host, let that IP's virtual router track a tcp or http check in the generated file instead");
+                    + "If the script moved a virtual IP when this real_server failed, add a tcp or http check of the real_server under vrrp.checks in the generated file, "
+                    + "and list it in the router's 'track' block; the router then gives up the IP when the check fails");
             }
             else if (statement.Name is not ("weight" or "lb_kind" or "lvs_method") && !IsInherited(statement.Name))
             {

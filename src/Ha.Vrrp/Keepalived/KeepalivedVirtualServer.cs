@@ -96,7 +96,7 @@ internal static class KeepalivedVirtualServer
         {
             if (file.VirtualServerGroup(name)?.Block is not [_, ..] members)
             {
-                Skip(file, block, $"there is no virtual_server_group {name} with members");
+                Skip(file, block, $"virtual_server_group {name} is not defined or is empty");
                 return [];
             }
 

@@ -39,7 +39,8 @@ public static class RequiredSysctls
         [
             new(v4 + "arp_ignore", "1", $"{named} must answer ARP requests only for its own addresses"),
             new(v4 + "arp_announce", "2", "ARP requests must use an address of the sending interface"),
-            new(v4 + "accept_local", "0", $"after a failover, {named} could otherwise reply to the new active router's gratuitous ARP and draw traffic back to this host"),
+            new(v4 + "accept_local", "0", $"{named} must ignore ARP packets sent from its own virtual IP; "
+                + "a reply to such a packet from the new active router would draw traffic back to this host after a failover"),
             new(v4 + "rp_filter", "0", $"reverse path filtering would drop packets that arrive on {named}, since the replies leave through the underlying interface"),
             new(v4 + "promote_secondaries", "1", "deleting one address must not delete the others in its subnet"),
         ];
@@ -75,5 +76,6 @@ public static class RequiredSysctls
 
     private static KernelSetting Filter(string device, int value) => new(
         $"net/ipv4/conf/{device}/rp_filter", value.ToString(System.Globalization.CultureInfo.InvariantCulture),
-        "rp_filter must be set per interface instead of globally, so that it can be disabled on the virtual MAC device");
+        "the interface for the virtual MAC address needs rp_filter off, which the global value would override. "
+        + "To keep the other interfaces filtered, ha copies the global value to each of them when it sets up that interface");
 }

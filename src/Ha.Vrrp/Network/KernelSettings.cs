@@ -83,7 +83,7 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
         {
             if (Read(setting.Path) is { } now && now != setting.Value)
             {
-                changed.Add($"Sysctl {setting.Path} was changed to {now}. Setting it back to {setting.Value} for the virtual routers (VRRP), because {setting.Why}.");
+                changed.Add($"Sysctl {setting.Path} was changed to {now} by another program or user. Setting it back to {setting.Value} for the virtual routers (VRRP), because {setting.Why}.");
                 _ = TryWrite(setting.Path, setting.Value);
             }
         }

@@ -52,7 +52,7 @@ internal static class MailAlert
             .. to.Select(one => $"RCPT TO:<{one}>"),
             "DATA",
             $"From: {from}\r\nTo: {string.Join(", ", to)}\r\nSubject: {subject}\r\n"
-                + string.Create(CultureInfo.InvariantCulture, $"Date: {change.At:ddd, dd MMM yyyy HH:mm:ss} +0000\r\n\r\n{change}\r\n."),
+                + string.Create(CultureInfo.InvariantCulture, $"Date: {change.At:ddd, dd MMM yyyy HH:mm:ss} +0000\r\n\r\n{change.Describe()}\r\n."),
             "QUIT",
         ];
     }

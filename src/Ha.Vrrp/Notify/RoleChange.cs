@@ -52,27 +52,29 @@ public sealed record RoleChange(
         _ => "another router in its sync group changed role",
     };
 
-    /// <summary>Describes the change for the journal.</summary>
+    /// <summary>Describes the change for the journal and for alert mails.</summary>
     public string Describe() => PlainText.Line(string.Create(
         CultureInfo.InvariantCulture,
         $"router '{Router}' changed from {RoleName(From)} to {RoleName(To)} on this host (cause: {JournalText(Cause)}; this host's VRRP priority: {Priority})"));
 
-    /// <summary>Formats the change as the line that is written to the named pipe and to alert mails.</summary>
+    /// <summary>Formats the change as the line that is written to the named pipe.</summary>
     public override string ToString() => PlainText.Line(string.Create(
         CultureInfo.InvariantCulture,
         $"router \"{Router}\" {RoleName(From)} {RoleName(To)} {Priority} \"{CauseText(Cause)}\""));
 
-    // Scripts read CauseText from JSON and from the named pipe, so only the journal and the agent's exit reasons get
-    // the longer wording.
+    // Scripts read CauseText from JSON and from the named pipe, so only the journal, alert mails and the agent's exit
+    // reasons get the longer wording.
     internal static string JournalText(RoleCause cause) => cause switch
     {
-        RoleCause.GrantEnded => "the cluster demoted the router, or the router demoted itself because the ha daemon, which must regularly renew a promotion, did not do so in time (agent parameter grant_length)",
+        RoleCause.GrantEnded => "either a normal demotion by the cluster, or this node's ha daemon stopped confirming that the node may keep the virtual IPs",
         RoleCause.Started => "the router was started",
         RoleCause.Stopped => "the router was stopped",
         RoleCause.Recovered => "the problem that had kept the router in state fault is gone",
         RoleCause.NoAddress => "the router's network interface has no IP address to send advertisements from",
         RoleCause.BoundStarted => "the resource named in the router's bound_to parameter started here",
         RoleCause.BoundStopped => "the resource named in the router's bound_to parameter is no longer active here",
+        RoleCause.YieldOrdered => "'ha vrrp yield' or a demote action of the cluster told this host to let a backup take over",
+        RoleCause.TakeoverOrdered => "'ha vrrp take' or a promote action of the cluster told this host to take over",
         RoleCause.TrackerFailed => "a health check or interface that the router tracks failed",
         RoleCause.LinkDown => "the link of the router's network interface is down",
         RoleCause.LateWakeUp => "the VRRP process was stalled for so long that another host may have taken over",

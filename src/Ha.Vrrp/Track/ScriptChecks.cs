@@ -44,7 +44,7 @@ public static partial class ScriptChecks
                 if (number >= 0)
                 {
                     return $"{path}:{number + 1} starts, stops or checks keepalived, but ha has replaced keepalived, so that line no longer works as intended. "
-                        + "If the purpose of that line is a failover, remove the line, and instead let one of the router's track scripts that has no weight exit with status 1";
+                        + "To trigger a failover, use a check instead. When the script of a check that the router tracks exits with status 1, the router gives up the virtual IPs, unless the check has a 'weight'";
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or RegexMatchTimeoutException)

@@ -152,7 +152,7 @@ public sealed class TrackWatch : IAsyncDisposable
         {
             var exists = Path.Exists(check.File);
             var value = exists ? NumberOf(check.File) : check.IfMissing;
-            var reason = value is { } number ? number == 0 ? "" : $"{check.File} has the value {number}"
+            var reason = value is { } number ? number == 0 ? "" : $"{check.File} contains {number}, and only 0 means success"
                 : $"{check.File} {(exists ? "does not contain a number" : "does not exist")}";
             RecordResult(index, value == 0, value ?? 1, reason);
         }

@@ -143,7 +143,7 @@ public sealed class KeepalivedImportTests
 
     // Everything that is not carried is said, with its line.
     [Theory]
-    [InlineData("12: script was converted to a built-in check for the process haproxy")]
+    [InlineData("12: the command of this 'script' line is no longer run; it was converted to a built-in check that passes while a process named haproxy")]
     [InlineData("34: vrrp_unicast_bind is an obsolete keyword from a patched keepalived, and was imported as unicast_src_ip")]
     [InlineData("36: vrrp_unicast_peer is an obsolete keyword from a patched keepalived, and was imported as unicast_peer")]
     [InlineData("41: track_script chk_haproxy was skipped, because weighted checks do not apply to a router in a sync group")]
@@ -234,7 +234,7 @@ public sealed class KeepalivedImportTests
         text.Append($"vrrp_instance V {{\n debug $V{count - 1}\n interface eth0\n virtual_router_id 5\n virtual_ipaddress {{ 10.0.0.5/24 }}\n}}\n");
         var result = KeepalivedImport.Of(text.ToString(), "a");
         Assert.Equal(isFine, result.Text.Length > 0);
-        Assert.Equal(isFine ? [] : [$"{count + 2}: nested variables expand to more than 4194304 characters"], result.Problems);
+        Assert.Equal(isFine ? [] : [$"{count + 2}: with its $variables expanded, the file exceeds the limit of 4194304 characters; look for variables that refer to each other"], result.Problems);
     }
 
     [Fact]

@@ -81,7 +81,7 @@ public sealed class VirtualServerImportTests
     [InlineData("192.0.2.100 80", "protocol SCTP", "", "protocol SCTP is not supported")]
     [InlineData("fwmark 1", "", "", "fwmark is not supported")]
     [InlineData("192.0.2.100 0", "", "", "all ports is not supported")]
-    [InlineData("group none", "", "", "there is no virtual_server_group none")]
+    [InlineData("group none", "", "", "virtual_server_group none is not defined or is empty")]
     [InlineData("192.0.2.100 80", "lb_algo fo", "", "lb_algo fo is not supported")]
     [InlineData("192.0.2.100 80", "quorum 2", "", "quorum is not supported")]
     [InlineData("192.0.2.100 80", "ops", "", "ops is not supported")]

@@ -70,7 +70,7 @@ public sealed class TrackVerdictTests
         first.LiftReversePathFilter();
         Assert.Equal("1 2 1 0 2", Now());
         File.WriteAllText(PathOf("eth0", "arp_announce"), "0");
-        Assert.Contains("net/ipv4/conf/eth0/arp_announce was changed to 0. Setting it back to 2", Assert.Single(first.Verify()), StringComparison.Ordinal);
+        Assert.Contains("net/ipv4/conf/eth0/arp_announce was changed to 0 by another program or user. Setting it back to 2", Assert.Single(first.Verify()), StringComparison.Ordinal);
 
         // The first run crashes; the second knows what was before it.
         var second = new KernelSettings(memory, root);

@@ -137,7 +137,7 @@ public sealed class VrrpFileTests
     [InlineData("10.0.0.9/24 preferred_lft forever", "has an invalid preferred_lft")]
     [InlineData("10.0.0.9/24 dev eth0 dev eth1", "is not a valid address")]
     [InlineData("10.0.0.9/24 brd", "is not a valid address")]
-    [InlineData("fe80::9/64 preferred_lft forever", "the transport is unicast and a virtual IP with preferred_lft")]
+    [InlineData("fe80::9/64 preferred_lft forever", "could choose a virtual IP that has 'preferred_lft forever'")]
     public void A_wrong_option_of_an_address_is_refused(string address, string error) => Assert.Contains(
         Plan($"vrrp.routers.web {{ vrid = 51, interface = eth0, addresses = [\"{address}\"], members.a {{ }}\n"
             + "transport = unicast, peers = [\"fe80::2\"] }").Mistakes,
