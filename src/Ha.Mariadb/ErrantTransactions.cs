@@ -44,8 +44,8 @@ internal sealed class ErrantTransactions(MariadbServer server)
             return new Divergence($"the replica has errant transactions, which no primary wrote (GTIDs {errant})") { HasOwnWrites = true };
         }
 
-        Drifts = [new SettingDrift(DriftName, "the replica's binlog has statements that were not run on the primary. They change no data (for example, FLUSH), "
-            + "and the cluster removes them from the binlog itself, so no action is needed", true)];
+        Drifts = [new SettingDrift(DriftName, "the replica's binlog has statements that were not run on the primary. They change no data (for example, FLUSH). "
+            + "The cluster tries to remove them from the binlog automatically", true)];
         return null;
     }
 

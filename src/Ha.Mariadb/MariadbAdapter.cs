@@ -197,7 +197,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 
         await _server.External.Track(status, cancel);
         return role == ServerRole.Standby && mayChange && await _relayLog.Continue(status, cancel)
-            ? view with { Phase = ServerPhase.Silent, Problem = "the server is applying its relay log" }
+            ? view with { Phase = ServerPhase.Silent, Problem = "the replica has restarted, and is still applying the transactions left in its relay log. Wait for it to finish" }
             : await ObserveRunning(
                 view, role, status, isComplete: kind == DataKind.Marked ? _server.IsComplete : isOwn, cancel);
     }

@@ -98,7 +98,7 @@ internal sealed class MariadbDemotion(MariadbServer server)
             server.Silence > patience || patience < s_minTimeout ? s_minTimeout : patience, CancellationToken.None);
         if (error.Length > 0)
         {
-            server.Log($"killing the database server, because it does not respond: {error}");
+            server.Log($"killing the database server, because the SQL to demote it failed: {error}");
             return StopOutcome.Aborted;
         }
 

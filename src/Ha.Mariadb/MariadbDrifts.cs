@@ -57,7 +57,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
             .ToList();
         if (role == ServerRole.Standby && status.IsSchedulerOn)
         {
-            drifts.Add(new SettingDrift(EventScheduler, "event_scheduler is ON on a replica", CanRestore: true));
+            drifts.Add(new SettingDrift(EventScheduler, "event_scheduler is ON on a replica, where scheduled SQL events could change data. The cluster switches it off", CanRestore: true));
         }
 
         string[] problems = role == ServerRole.Primary ? ProblemsOfPrimary(status) : ProblemsOfReplica(status);
@@ -100,8 +100,9 @@ internal sealed class MariadbDrifts(MariadbServer server)
 
             // Removing the delay can discard the relay log, so only a primary is sure to have those transactions.
             source.Delay == TimeSpan.Zero ? ""
-                : $"the replica has {status.Dialect.Delay.Option} = {source.Delay.TotalSeconds:0}, so it cannot be promoted or follow a new primary until that many "
-                    + $"seconds have passed. While a primary is running, run '{status.Dialect.Delay.RemoveSql}' on the replica",
+                : $"the replica has {status.Dialect.Delay.Option} = {source.Delay.TotalSeconds:0}, so it applies each transaction that many seconds late, "
+                    + $"and cannot be promoted or follow a new primary until it has caught up. To remove the delay, run '{status.Dialect.Delay.RemoveSql}' on the replica. "
+                    + "If no primary is running, wait for one first, because that SQL can discard the relay log",
             !source.IsRunning ? "" : _login.Poll(async () =>
                 await MariadbInspection.LoginError(
                     server.Settings, source.Host, CancellationToken.None) is { Length: > 0 } error

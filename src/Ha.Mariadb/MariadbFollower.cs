@@ -168,7 +168,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         var error = await server.StopApplying(cancel);
         if (error.Length > 0 || await server.QueryStatus(cancel) is not { } status || !Errant.IsHarmless(status))
         {
-            return error.Length > 0 ? error : "the replica did not respond, or its binlog has changed since the cluster found those statements harmless. The cluster will check the binlog again";
+            return error.Length > 0 ? error : "the cluster could not confirm that the statements are still harmless (the replica did not respond, or its binlog has changed). It will check again";
         }
 
         // The next errant transaction can get the same GTID, so the result of the examination must not outlive these.

@@ -124,8 +124,8 @@ public static class MariadbInspection
         {
             DataKind.Marked => "",
             DataKind.Unmarked when files.Source is { UsesGtids: false } plain =>
-                $"the replica in {settings.Data} does not use GTIDs to replicate from {SafeText.Of(plain.Host)}. The cluster therefore treats the two as unrelated databases, and no server is promoted "
-                + "until you choose the primary with 'ha db adopt'. To avoid that, first run this SQL on the replica: stop slave; change master to master_use_gtid = slave_pos; start slave",
+                $"the replica in {settings.Data} does not use GTIDs to replicate from {SafeText.Of(plain.Host)}. The cluster therefore treats this replica and that server as unrelated databases, "
+                + "and no server is promoted until you choose the primary with 'ha db adopt'. To avoid that, first run this SQL on the replica: stop slave; change master to master_use_gtid = slave_pos; start slave",
             DataKind.Unmarked => files.ConfiguredSource is { } source
                 ? DataPlans.Replica(settings.Data, SafeText.Of(source))
                 : DataPlans.Filled(settings.Data, $"the databases {SafeText.Of(string.Join(", ", files.Databases.Take(5)))}"),

@@ -96,8 +96,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         [
             await SetWaiting(view, status, cancel),
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
-            lineageError.Length > 0 ? "the primary's GTID set could not be recorded in the CIB. The cluster needs it to check replicas for errant transactions, so it connects no replica "
-                + $"until a retry succeeds. Cause: {lineageError}" : "",
+            lineageError.Length > 0 ? "the primary's GTID set may be missing from the CIB. Replicas cannot connect without that set, which is used to check them for errant transactions. "
+                + $"The CIB update will be retried. Its last error: {lineageError}" : "",
             wasHolding ? "the primary's data is now being copied to a new replica. No other replica can acknowledge commits, so the primary refuses writes with an error until the copying ends"
                 : status.IsReadOnly ? "the primary was made read-only, but not by the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
@@ -202,7 +202,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
         else if (voters.Find(one => one.ReachedPoint >= stuck.Point) is { } voter)
         {
-            server.Log($"letting a waiting commit complete, because the replica {voter.Node} has received the transaction but sent no semi-sync acknowledgment");
+            server.Log($"letting a waiting commit complete, because the ha daemon on {voter.Node} reports that its replica has the transaction, "
+                + "although no semi-sync acknowledgment arrived. The commit is safely replicated");
             await server.Execute(release, cancel);
         }
     }

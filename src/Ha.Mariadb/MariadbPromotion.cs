@@ -90,7 +90,8 @@ internal sealed class MariadbPromotion(MariadbServer server)
                 sql => $"{sql.ChangeSourceSql(server.Settings, address, status)}; {server.StartSql(sql)}", cancel);
             if (error.Length > 0)
             {
-                return $"{after.Node} has newer data, but this node cannot fetch it yet: {error}";
+                return $"{after.Node} has newer data, but {server.Facts.Cluster.Self} must first apply its own relay log and connect to {after.Node} to fetch that data. "
+                    + $"On {server.Facts.Cluster.Self}, that failed: {error}";
             }
         }
 

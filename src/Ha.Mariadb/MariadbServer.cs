@@ -407,7 +407,8 @@ internal sealed class MariadbServer : DatabaseServer
         {
             CloseSession();
             _isFull = e is MySqlException { ErrorCode: MySqlErrorCode.ConnectionCountError };
-            LastError = $"the server does not accept connections: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
+            var what = session is null ? "the server does not accept connections" : "a query to the server failed";
+            LastError = $"{what}: {SafeText.Of(e.InnerException?.Message ?? e.Message)}";
             return null;
         }
     }

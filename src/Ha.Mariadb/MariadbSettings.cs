@@ -31,7 +31,8 @@ public sealed record MariadbSettings
             new AgentParameter
             {
                 Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "none"],
-                ShortDescription = "Whether a replica that has diverged from the primary is rebuilt from the primary's data automatically ('clone') or only when you run 'ha db reclone' ('none')",
+                ShortDescription = "What happens to a replica that has diverged from the primary. With 'clone', it is rebuilt automatically from a copy of the primary's data. "
+                    + "With 'none', it waits until you run 'ha db reclone'",
             },
             new AgentParameter
             {
@@ -46,8 +47,8 @@ public sealed record MariadbSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "The replication lag, as a duration such as 10s, above which a replica fails the HTTP health check /replica, "
-                    + "which ha serves to load balancers if health.listen is set in node.conf. By default there is no limit",
+                ShortDescription = "The replication lag, as a duration such as 10s, above which a replica fails the HTTP health check /replica. "
+                    + "ha serves that check to load balancers if health.listen is set in node.conf. By default there is no limit",
             },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
         ],

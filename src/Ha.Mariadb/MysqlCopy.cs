@@ -171,8 +171,8 @@ internal sealed class MysqlCopy(MariadbServer server) : IServerCopy
             && await server.Execute(
                 sql => $"set global {sql.SemiSyncPrimary} = 0; {sql.ReadOnlySql}; set global {sql.SemiSyncPrimary} = 1", s_endTimeout, cancel) is { Length: > 0 } error)
         {
-            server.Log("killing the database server, so that no client sees an unreplicated commit succeed. Before copying the data to a new replica, the cluster had to disconnect the clients and release the commits "
-                + $"that wait for a replica, by briefly switching off semi-synchronous replication on this server. That failed with this error: {error}");
+            server.Log("killing the database server, because semi-synchronous replication may have been left off, which would let commits succeed without reaching a replica. "
+                + $"To prepare a copy for a new replica, the cluster tried to switch semi-sync off, make the server read-only and switch semi-sync on again. That SQL failed: {error}");
             await server.Terminate(isClean: false, s_endTimeout);
         }
 

@@ -27,8 +27,10 @@ internal static class UnloggedWrites
 
         var identity = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
         server.DataDirectory.Write(marker with { Identity = identity });
-        var text = "the server was started outside the cluster without a binary log, and has changes that no replica can get. "
-            + $"To keep these changes, stop the server and run 'ha db adopt {server.Facts.Resource} {record.Primary}', which makes {record.Primary} the primary with its current data";
+        var text = $"the server on {record.Primary}, the last primary, was started outside the cluster without a binary log, and has changes that no replica can get. "
+            + "The cluster promotes no replica until you choose which data to keep. "
+            + $"To keep these changes, stop the server and run 'ha db adopt {server.Facts.Resource} {record.Primary}', which makes {record.Primary} the primary with its current data. "
+            + "Then rebuild the replicas with 'ha db reclone'";
         server.Log(text);
         _ = server.Facts.PublishEvent(text, CancellationToken.None);
         return true;

@@ -83,7 +83,7 @@ internal sealed class DeliveryWorker
             {
                 if (!_closed.IsCancellationRequested && !_ports.End.IsCancellationRequested)
                 {
-                    Log($"delivery failed and will be retried: {e.Message}");
+                    Log($"delivery failed and will be retried, because of an error inside the ha daemon (for example, in reading its own event history): {e.Message}");
                     await Task.Delay(s_firstDelay, _ports.Time, _closed.Token)
                         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }

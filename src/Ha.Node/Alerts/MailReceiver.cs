@@ -80,6 +80,7 @@ internal sealed class MailReceiver : IAlertReceiver
         var what = AlertText.Of(notification.Event);
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"{notification.At.ToLocalTime():yyyy-MM-dd HH:mm:ss zzz}  {what}\n\n");
+        text.Append(notification.Event.Details.IsEmpty ? "" : "Alert variables (an alert agent gets them with the prefix CRM_alert_):\n");
         foreach (var (name, value) in notification.Event.Details)
         {
             text.Append(CultureInfo.InvariantCulture, $"{name,-16} {PlainText.Line(value)}\n");

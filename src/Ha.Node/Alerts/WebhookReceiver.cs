@@ -54,7 +54,7 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
             }
             catch (Exception e) when (e is FormatException or InvalidOperationException)
             {
-                return new DeliveryResult("the header name or the secret contains characters that are not allowed in an HTTP header", IsFinal: true);
+                return new DeliveryResult("the alert's 'header' and 'secret' parameters do not form a valid HTTP header. Check both for characters that HTTP does not allow, such as line breaks", IsFinal: true);
             }
         }
 

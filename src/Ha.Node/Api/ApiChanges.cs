@@ -46,7 +46,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
-                $"This API request was refused, because it contains an internal CIB update (of type {change!.GetType().Name}) that only the ha daemon may make. Nothing was changed.");
+                $"This API request was refused, because it tries to change cluster state that only the ha daemon may write (internal update type {change!.GetType().Name}). Nothing was changed.");
             return;
         }
 

@@ -41,7 +41,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.Usage,
-                query.Error.Length > 0 ? query.Error : $"The query parameter 'runs' must be a number from 1 to {MaxRuns}, not {runs}.");
+                $"The query parameter 'runs' (how many simulations to run) must be a single number from 1 to {MaxRuns}.");
             return;
         }
 

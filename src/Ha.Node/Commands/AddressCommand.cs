@@ -85,7 +85,7 @@ internal static class AddressCommand
             {
                 return call.Fail(
                     ExitCode.Refused, $"{problem} Add the new address to a network interface of {node.Name} first, and repeat the command. Keep the old address until the change is complete. "
-                        + $"Alternatively, do all of this on {node.Name}: run 'systemctl stop ha', change the host's address, run this command, and run 'systemctl start ha'.");
+                        + $"If the host cannot have both addresses at once, take these steps on {node.Name} instead: run 'systemctl stop ha', change the host's address, run this command, and run 'systemctl start ha'.");
             }
         }
 
@@ -126,7 +126,8 @@ internal static class AddressCommand
                 !IPAddress.IsLoopback(address) && !LocalAddresses.All().Contains(address)) is { } missing
             ? $"This host does not have the address {missing}. Configure it on a network interface first."
             : !isAlone && With(newest, changed.FindAll(node => node != own)) != newest
-            ? "Nothing was changed. While ha is running on any other node, changing another node's address needs quorum, but ha on this host is stopped or has no quorum. Run the command on a node with quorum."
+            ? "Nothing was changed. ha is running on at least one other node, so changing the address of a node other than this one needs quorum. "
+                + "On this host, ha is stopped or has no quorum. Run the command on a node with quorum."
             : "";
         if (refusal.Length > 0)
         {

@@ -134,7 +134,8 @@ internal static class AgentCommands
         static string Facts(AgentParameterReply one) => string.Join(", ", new[]
         {
             one.Required ? "required" : "",
-            one.Values.Count > 0 ? string.Join(" | ", one.Values) : one.Type == "string" ? "" : one.Type,
+            one.Values.Count > 0 ? string.Join(" | ", one.Values)
+                : one.Type switch { "string" => "", "second" => "duration in seconds", _ => one.Type },
             one.Default is null ? "" : $"default: {one.Default}",
         }.Where(fact => fact.Length > 0));
         var rows = agent.Parameters.Select(one =>

@@ -31,7 +31,7 @@ internal static class BackupCommands
             var (backup, error) = BackupFile.Read(ClusterFileInput.ReadBounded(stream, path, MaxBytes));
             if (backup is null)
             {
-                call.Fail(ExitCode.BadData, $"{path} {error}. It cannot be restored.");
+                call.Fail(ExitCode.BadData, $"{path} {error}. This backup cannot be restored.");
             }
             else if (backup.Node is null)
             {
@@ -111,7 +111,7 @@ internal static class BackupCommands
             call.Print(
                 new BackupReply { File = Path.GetFullPath(path), Revision = cib.Revision },
                 ReplyJson.Default.BackupReply,
-                reply => $"Saved configuration revision {reply.Revision} and the local ha files (such as node.conf) and secrets of {state.Node} to {path}.\n");
+                reply => $"Saved configuration revision {reply.Revision} to {path}, with the cluster-wide secrets and {state.Node}'s own secrets and ha files (such as node.conf).\n");
             return ExitCode.Ok;
         });
         return command;
@@ -229,7 +229,7 @@ internal static class BackupCommands
         {
             return call.Fail(
                 ExitCode.Refused, $"The backup was made on {node}, but this host is {settings.Name}. "
-                    + $"The restored files belong to node {node}, and two hosts must never have the same node name. If this host replaces {node}, add --yes.");
+                    + $"Nothing was restored, because the backup's files would make this host act as node {node}, and two hosts must never have the same node name. If this host replaces {node}, add --yes.");
         }
 
         var places = backup.Files.Select(file => (File: file, Path: PathOf(settings, config, file)))

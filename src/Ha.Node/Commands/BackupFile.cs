@@ -147,7 +147,7 @@ internal static class BackupFile
                 out var error)
             && change is CibChange.SetConfiguration configuration
                 ? (new Backup(configuration, files, node), "")
-                : (null, $"has a configuration that cannot be read ({error})");
+                : (null, $"has a configuration that cannot be read (the parser's error for the archive's file '{ConfigurationEntry}' is: {error})");
     }
 
     // The last line covers the node's name. The others can be checked with sha256sum -c.

@@ -50,7 +50,7 @@ internal static class ClusterRestoreCommand
                 return call.Fail(ExitCode.Refused, refusal);
             }
 
-            var effect = $"This creates a new cluster of {SetupSteps.Describe(list.Nodes)} in maintenance mode, with this host as {self}. "
+            var effect = $"The restore will create a new cluster of {SetupSteps.Describe(list.Nodes)} in maintenance mode, with this host as {self}. "
                 + "All hosts of the old cluster must be powered off or reinstalled, because the new cluster does not fence them.";
             return parsed.GetValue(dryRun) ? ClusterCommands.Unchanged(call, list, effect)
                 : parsed.GetValue(yes) || SetupSteps.IsConfirmed(call, effect)
@@ -139,8 +139,9 @@ internal static class ClusterRestoreCommand
         if (files.Exists(file => file is { Place: BackupLocation.Host, Name: "cluster.conf" }
             && System.Text.Encoding.UTF8.GetString(file.Bytes) != backup.Change.SourceText))
         {
-            call.Note("The restored cluster uses the configuration that was active when the backup was made. The cluster.conf file in the backup differs from that configuration. "
-                + "Before you edit /etc/ha/cluster.conf, update it with 'ha config show --out /etc/ha/cluster.conf'.");
+            call.Note("The restored cluster uses the configuration that was active when the backup was made. The backup's copy of cluster.conf differs from that configuration. "
+                + "That copy was restored too, unless this host already had a cluster.conf. "
+                + "Before you edit /etc/ha/cluster.conf, save any unapplied edits in it, and overwrite it with the active configuration by running 'ha config show --out /etc/ha/cluster.conf'.");
         }
 
         call.Note("Run the join commands on the other hosts, and restore the data of your services. On those hosts, also recreate node.conf and any secrets that were set with 'ha secret set --local'. "

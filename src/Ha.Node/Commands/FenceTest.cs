@@ -156,10 +156,11 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         findings.AddRange(probes
             .Where(probe => probe.State == "off" && online.Contains(probe.Node, StringComparer.Ordinal))
             .Select(probe => StorageFencing.DevicesOf(configuration, probe.Node).Any(one => one.Id == probe.Device)
-                ? $"{probe.Node} is running, but is not registered with {probe.Device}, so it cannot write to the shared storage. Run 'ha status' to see why it is not unfenced."
-                : $"{probe.Device} reports that {probe.Node} is off, but the node is running. "
+                ? $"{probe.Node} is running, but its reservation key is not registered on the disks of fence device '{probe.Device}', so it cannot write to them. "
+                    + "Unfencing registers the key. Run 'ha status' to see what prevents that."
+                : $"Fence device {probe.Device} reports that {probe.Node} is off, but the node is running. "
                     + $"The device is therefore checking another machine, and would fence that machine instead of {probe.Node}. "
-                    + $"In cluster.conf, correct the device's address, or the plug (outlet or virtual machine name) that it uses for {probe.Node}. The plug is now '{probe.Plug}'."));
+                    + $"In cluster.conf, correct the device's address, or the plug (outlet or virtual machine name) that it uses for {probe.Node}. The configured plug is '{probe.Plug}'."));
         return findings;
     }
 }

@@ -103,8 +103,9 @@ internal static class LeaveCommand
             var failed = answers.First(answer => answer.State == HostAnswer.Failed);
             return call.Fail(
                 ExitCode.Refused,
-                $"{settings.Name} has not finished leaving the cluster, because {failed.Node} reported an error ({(failed.Text.Length > 0 ? failed.Text : failed.Problem()).TrimEnd('.')}). "
-                    + "ha is now stopped on this host, which keeps its cluster key and data. To leave, fix the error and repeat the command. To stay, if the other nodes still list this node, run 'systemctl start ha'.");
+                $"This host ({settings.Name}) has not finished leaving the cluster, because {failed.Node} could not remove it from the node list "
+                    + $"({(failed.Text.Length > 0 ? failed.Text : failed.Problem()).TrimEnd('.')}). "
+                    + "ha is now stopped on this host, and its cluster files are unchanged. To leave, fix the error and repeat the command. To stay, if the other nodes still list this host, run 'systemctl start ha'.");
         }
 
         var (directory, error) = ClusterState.MoveAside(settings, "left");
@@ -135,7 +136,8 @@ internal static class LeaveCommand
         var problem = error?.Text ?? HostRequests.Problems(answers!);
 
         // The daemon closes its socket before it closes the log, so wait for the process.
-        return problem.Length > 0 ? $"{problem} This host has not left the cluster. Once the error is fixed, run 'systemctl stop ha', then repeat the command."
+        return problem.Length > 0
+            ? $"This host ({settings.Name}) has not left the cluster, because the request to stop its ha daemon failed. {problem} Once the error is fixed, run 'systemctl stop ha', then repeat the command."
             : await SetupSteps.WaitUntil(() => Task.FromResult(HasExited(process)), s_stopTimeout, cancel)
                 && !await SetupSteps.IsDaemonRunning(call, settings, cancel) ? ""
             : "The ha daemon on this host was asked to stop but is still running, so the host has not left the cluster. Check 'ha status' for resources that are still stopping, then repeat the command.";

@@ -47,7 +47,7 @@ internal static class MembershipCommands
             return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
                 ? $"Would remove {node}."
                 : $"Removed {node}. Delete any mention of it from cluster.conf before the next 'ha apply'. "
-                    + "If the node's host ever joined, its copy of the cluster key stays valid until you run 'ha cluster rotate-key'.");
+                    + $"If {node} ever joined, it may still have the cluster key, with which nodes authenticate to each other. To invalidate that copy, run 'ha cluster rotate-key'.");
         });
     }
 
@@ -95,8 +95,8 @@ internal static class MembershipCommands
                     : session.Done($"Would remove the old host of node {name}, and add a new host as {SetupSteps.Describe([node])}. The new host has no quorum vote until it has joined.");
             }
 
-            session.Call.Note($"Removed the old host of node {name}, and with it the node's attributes. Resources can move to the new host as soon as it joins. "
-                + $"Before the new host joins, update the fence device of {name} in cluster.conf to control the new host, and run 'ha apply'. That also restores the node attributes that cluster.conf sets.");
+            session.Call.Note($"Removed the old host of node {name}, and with it the node's attributes. {name} is now added again for the new host, which can get resources as soon as it joins. "
+                + $"Before the new host joins, update the fence device of {name} in cluster.conf to control the new host, and run 'ha apply'. 'ha apply' also restores the node attributes that cluster.conf sets.");
             return await AddLearner(session, node, old.WantedVotes ?? old.Votes, wasWitness);
         }));
     }
@@ -262,7 +262,7 @@ internal static class MembershipCommands
             : new MemberDecision(null, $"Cannot set the quorum votes of {name}, because {name} is no longer a node of the cluster."));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would set the votes of {name} to {votes}."
-            : $"The quorum votes of {name} are being set to {votes}.{(votes == 0 ? "" : " If the node is offline, an increase takes effect once it is online.")}");
+            : $"The cluster accepted the request to set the quorum votes of {name} to {votes}, and applies it in the background.{(votes == 0 ? "" : " An increase waits until the node is online.")}");
     }
 
     // Works without quorum too, because the invited node may be the one that is needed for it.

@@ -100,7 +100,7 @@ public sealed class FenceCommandTests : IDisposable
     [Theory]
     // what the devices answer: device:node=on|off|failed; what is found
     [InlineData("p:n1=on p:n2=on", "good")]
-    [InlineData("p:n1=on p:n2=off", "p reports that n2 is off, but the node is running")]
+    [InlineData("p:n1=on p:n2=off", "Fence device p reports that n2 is off, but the node is running")]
     [InlineData("p:n1=on p:n2=failed", "No working fence device targets n2")]
     [InlineData("p:=failed p:n1=on p:n2=on", "No working fence device targets n1|No working fence device targets n2")]
     public async Task A_test_finds_a_device_that_fails_or_means_another_machine(string answers, string expected)

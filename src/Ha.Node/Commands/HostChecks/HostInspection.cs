@@ -66,7 +66,8 @@ internal static partial class HostInspection
         host.Read(file).Split('\n').Index().Where(line => DeviceSection().IsMatch(line.Item)).Take(1)
             .Select(line => new Diagnostic(
                 Severity.Warning, "HA2196", new Position(file, line.Index + 1, 1),
-                "the ha daemon does not count the vote of corosync's quorum device, so if half of the nodes fail, the rest can continue only after a fence device has fenced the failed ones",
+                "the ha daemon does not count the vote of corosync's quorum device, so that vote cannot break a tie. "
+                    + "If exactly half of the nodes fail, the rest run resources only after they have fenced the failed ones with a fence device",
                 "replace the quorum device with a third corosync node that runs ha, and set nodes.NAME.witness = true in cluster.conf, so that the third node only votes"))
             .ToList();
 

@@ -180,7 +180,8 @@ internal sealed class InitCommand
                 "Watchdog fencing needs at least three nodes. Add a witness (a node that only votes) with 'ha node add --witness', or choose a fence agent from 'ha agent list fence_'.",
             { Fence: StorageFencing.ScsiAgent or StorageFencing.MultipathAgent } when request.FenceParameters.Any(
                 one => one is { Node: not null, Name: not "plug" } or { Node: null, Name: "plug" or "key" }) =>
-                "All nodes use the same disks, and each node has its own reservation key. Set a key with --fence-param NODE:plug=KEY, and all other parameters without a node.",
+                $"A --fence-param has the wrong form for {request.Fence}. Give each node's reservation key as NODE:plug=KEY (the agent's 'plug' parameter holds the key). "
+                    + "Give every other parameter as NAME=VALUE, without NODE:, because all nodes use the same disks.",
             { Fence: StorageFencing.ScsiAgent or StorageFencing.MultipathAgent }
                 when request.Nodes.Count + request.Witnesses < 3 =>
                 $"{request.Fence} only cuts a node off from the disks, so it also needs watchdog fencing, and that needs at least three nodes. Add a witness (a node that only votes) with 'ha node add --witness'.",
@@ -207,15 +208,16 @@ internal sealed class InitCommand
         var (text, isDryRun) = (RecipeFile.Of(request, draft), parsed.GetValue(_dryRun));
         var secrets = settings.OpenSecrets();
         draft.Steps.AddRange(draft.Secrets.Where(name => secrets.Find($"secret://{name}", out _).Length > 0)
-            .Select(name => $"Run 'ha secret set {name}' to store the password that the file calls secret://{name}."));
+            .Select(name => $"Run 'ha secret set {name}' to store a password. In {path}, the parameter that is set to secret://{name} uses that password."));
         var argument = path == ClusterFileInput.DefaultPath ? "" : $" {path}";
         var test = request.Recipe.Test.Replace("ADDRESS", request.Address?.Split('/')[0] ?? "ADDRESS", StringComparison.Ordinal);
         draft.Steps.Add($"Run 'ha apply{argument}'. It checks the file and shows the changes."
             + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources with those in the file."));
         if (request.Recipe.IsStorage)
         {
-            draft.Steps.Add("On every node, run 'ha config show --out current.conf' and 'ha check current.conf'. The check reports whether the host would mount or activate the cluster's storage at boot. "
-                + "Disable whatever it reports, because only the cluster may activate that storage.");
+            draft.Steps.Add("On every node, get a copy of the applied configuration with 'ha config show --out current.conf', and run 'ha check current.conf'. "
+                + "The check reports whether the host would mount or activate the cluster's storage at boot. "
+                + "Disable each such mount or activation, because only the cluster may activate that storage.");
         }
 
         if (request.Fence is not ("none" or "watchdog"))
@@ -224,7 +226,7 @@ internal sealed class InitCommand
         }
 
         draft.Steps.Add(request is { Recipe.Name: "drbd" or "shared-disk", Address: null }
-            ? "Run 'ha move storage --yes --wait', and check that the file system is mounted on the other node."
+            ? "To test a switchover, move the resource named 'storage' with 'ha move storage --yes --wait', and check that the file system is mounted on the other node."
             : $"Run 'ha test failover {test}' to measure the outage of a failover. "
                 + $"While it runs, power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}, or put that node in standby with 'ha node drain'.");
         string? old = null;

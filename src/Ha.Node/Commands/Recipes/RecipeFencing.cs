@@ -42,7 +42,8 @@ internal static class RecipeFencing
         var isPerNode = isBmc || request.FenceParameters.Any(one => one is { Node: not null, Name: not Plug });
         if (!isPerNode && !request.Nodes.All(node => request.FenceParameters.Any(one => one.Node == node)))
         {
-            draft.Steps.Add("Check target-map (node name to plug or virtual machine name) in the generated file. The map assumes that the fence device knows each host by its node name.");
+            draft.Steps.Add("Check target-map (Pacemaker's pcmk_host_map) in the generated file. It assumes that the fence device knows each host by its node name. "
+                + "If not, set each node's value to its outlet number or virtual machine name.");
         }
 
         var shared = Shared(request, agent, isBmc, isPerNode, draft);
@@ -69,7 +70,7 @@ internal static class RecipeFencing
             .Select(one => $"{HoconWriter.Key(one.Node)} = {draft.Value(one.Key, $"the reservation key of {one.Node}", $"--fence-param {one.Node}:plug=KEY")}")
             .ToList();
         return $$"""
-            # Fencing (STONITH): the shared disks reject the writes of a failed node, and its watchdog stops the rest.
+            # Fencing (STONITH): the shared disks reject the writes of a failed node, and the node's watchdog resets it.
             fencing.disks {
               agent = {{agent}}
               params { {{parameters}} }{{(keys.Count == 0 ? "" : $"\n  # For each node, its reservation key.\n  target-map {{ {string.Join(", ", keys)} }}")}}
@@ -103,7 +104,8 @@ internal static class RecipeFencing
             """ + (request.Nodes.Count + request.Witnesses != 2 ? "" : """
 
             # In a network partition, each node tries to fence the other. Fencing of the node that runs more resources
-            # is delayed by 15s, so that node survives. The default priority of 1 makes each resource count.
+            # is delayed by 15s, which lets it survive. Nodes are compared by the sum of their resources' priorities,
+            # so every resource gets a default priority of 1.
             cluster.properties.priority-fencing-delay = 15s
             rsc-defaults.priority = 1
 

@@ -20,7 +20,7 @@ internal static class RecipeFile
             _ => Database(request, draft),
         };
         var threshold = recipe.Name is "postgresql" or "mariadb" or "redis"
-            ? "# Do not set migration-threshold. When the agent refuses to promote a replica, that counts as a failure, so a threshold could stop a healthy replica."
+            ? "# Do not set migration-threshold. The agent refuses to promote a healthy replica that may lack the latest writes. Each refusal counts as a failure, so a threshold could stop that replica."
             : "migration-threshold = 3     # Move to another node after three failures.";
         var fencing = RecipeFencing.Of(request, draft);
         draft.Steps.AddRange(recipe.Steps.Select(step => step.Replace("UNIT", unit ?? "UNIT", StringComparison.Ordinal)));
@@ -182,7 +182,7 @@ internal static class RecipeFile
             "redis" =>
             [
                 ("password", "secret://redis", "Refers to the password that you store with 'ha secret set redis'. It must match requirepass in redis.conf."),
-                ("accept_loss", "true", "A failover can lose writes that the client did not confirm with the Redis command WAIT."),
+                ("accept_loss", "true", "Only silences the warning that a failover can lose writes that the client did not confirm with the Redis command WAIT."),
             ],
             "postgresql" => [("pgdata", null, ""), ("replication_password", "secret://replicator", "Refers to the password that you store with 'ha secret set replicator'.")],
             _ => [("replication_password", "secret://replicator", "Refers to the password that you store with 'ha secret set replicator'.")],
