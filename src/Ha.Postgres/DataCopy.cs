@@ -66,7 +66,7 @@ internal sealed class DataCopy
                 name => name is not (FreshName or LogName or StartLogName)) is { } unexpected)
         {
             throw new IOException(
-                $"{data} has no PG_VERSION, but is not empty ({SafeText.Of(unexpected)}). Empty it, or correct the resource's 'pgdata' parameter");
+                $"{data} has no PG_VERSION, but is not empty: it contains '{SafeText.Of(unexpected)}'. Empty the directory, or correct the resource's 'pgdata' parameter");
         }
 
         foreach (var directory in copy.IsComplete ? [] : tablespaces.Append(data).Concat(log is null ? [] : [log]))

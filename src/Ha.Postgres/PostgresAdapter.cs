@@ -20,7 +20,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private const string SynchronousCommit = "synchronous_commit";
 
     private const string ForeignServerError =
-        "the running server's data belongs to a different database than the one that the cluster manages (their system identifiers differ)";
+        "the running server's data is from a different PostgreSQL instance than the one that the cluster manages (their system identifiers differ)";
 
     // A new backend is forked for each client that reconnects after a promotion.
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
@@ -173,7 +173,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             OwnLog = server.OwnLog,
             MissingData = MissingData,
             Failure = !isLeading ? "" : IsForeign(status) ? ForeignServerError
-                : hasRegressed ? "the primary was restarted outside the cluster's control, and now has older data than before"
+                : hasRegressed ? "the primary was restarted outside the cluster's control, and now has older data (its WAL position went backwards, as after a restore), so it may lack recent commits"
                 : hasStalled && ReadinessRules.FailoverRisk(server.Facts.View(null)).Length == 0 ? stall : "",
             SkipsReplicas = isLeading && server.Facts.Record is { } record
                 && !(CommitChecks.WaitsForStandbys(status.Commit) && SyncList.Parse(status.SyncNames).Keeps(record)),
@@ -359,7 +359,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         if (role == ServerRole.Primary && _primaryLoop.HasLostList(status))
         {
             yield return new SettingDrift(
-                "synchronous_standby_names", "synchronous_standby_names no longer has the value that ha set", CanRestore: true);
+                "synchronous_standby_names",
+                $"synchronous_standby_names is '{SafeText.Of(status.SyncNames)}' instead of '{_primaryLoop.AppliedNames}', which ha set, so commits may not wait for the right standbys. The cluster normally corrects it",
+                CanRestore: true);
         }
 
         if (role == ServerRole.Primary && isSynchronous && overrides.Length > 0)

@@ -28,7 +28,7 @@ internal static class SecretText
         }
         else if (isLocal && !request.IsLocal && answers.Count == 1)
         {
-            yield return "The other nodes are unchanged, because the command applied only to this node's own value of the secret (as set with --local). "
+            yield return "The other nodes are unchanged, because this secret was set on this node with --local earlier, so the command affected only that local value. "
                 + $"To {(request.Value is null ? "remove" : "set")} the secret on all nodes, run '{command} --all-nodes'.";
         }
 

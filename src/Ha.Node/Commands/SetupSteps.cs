@@ -30,7 +30,7 @@ internal static class SetupSteps
 
     /// <summary>Returns the error for a command that was not confirmed.</summary>
     public static int NotConfirmed(Invocation call, string effect) =>
-        call.Fail(Ha.Api.ExitCode.Refused, $"Nothing was changed. If confirmed, the command has the following effect. {effect} To confirm, add --yes.");
+        call.Fail(Ha.Api.ExitCode.Refused, $"Nothing was changed yet, because the command needs confirmation. {effect} To confirm, add --yes.");
 
     /// <summary>True if this host's daemon accepts connections.</summary>
     public static Task<bool> IsDaemonRunning(Invocation call, NodeSettings settings, CancellationToken cancel) =>

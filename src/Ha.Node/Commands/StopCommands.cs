@@ -56,8 +56,8 @@ internal static class StopCommands
                     return session.Call.Fail(session.IsActive ? ExitCode.Refused : ExitCode.NoQuorum, refusal);
                 }
 
-                var effect = $"This stops {(ShutdownRules.Active(session.Cib) is { Count: > 0 } active ? $"all resources ({string.Join(", ", active)}), and then " : "")}"
-                    + $"ha on {string.Join(", ", nodes)}."
+                var effect = $"The command will stop {(ShutdownRules.Active(session.Cib) is { Count: > 0 } active ? $"all resources ({string.Join(", ", active)}), and then stop " : "")}"
+                    + $"the ha daemon on {string.Join(", ", nodes)}."
                     + (isDissolving ? " Each host then disables ha.service and moves its cluster key, node list and state to a backup directory." : "");
                 if (session.IsDryRun)
                 {
@@ -121,8 +121,8 @@ internal static class StopCommands
         var before = session.Cib.Configuration.Property(StopAll);
         var isOurs = before == OwnValue || !BooleanText.IsTrue(before);
         var reason = session.Reason.Length > 0 ? session.Reason : "the cluster is stopping";
-        Task<int> SetOption(string? value) => isOurs
-            ? session.Commit(() => new MemberDecision(new CibChange.SetProperty(StopAll, value, reason), ""))
+        Task<int> SetOption(string? value, string why) => isOurs
+            ? session.Commit(() => new MemberDecision(new CibChange.SetProperty(StopAll, value, session.Reason.Length > 0 ? reason : why), ""))
             : Task.FromResult(ExitCode.Ok);
         bool IsStopped() => ShutdownRules.Active(session.Cib).Count == 0;
 
@@ -130,7 +130,7 @@ internal static class StopCommands
         var isMarked = false;
         try
         {
-            code = await SetOption(OwnValue);
+            code = await SetOption(OwnValue, reason);
             if (code != ExitCode.Ok)
             {
                 return code;
@@ -153,7 +153,7 @@ internal static class StopCommands
             isMarked = true;
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
             var marked = await Mark(session, nodes, now, reason);
-            return code = marked == ExitCode.Ok ? await SetOption(null) : marked;
+            return code = marked == ExitCode.Ok ? await SetOption(null, "no longer needed, because all nodes are now shutting down and start no resources") : marked;
         }
         finally
         {
@@ -161,7 +161,7 @@ internal static class StopCommands
             {
                 session.BeginCleanup();
                 var isUndone = (!isMarked || await Mark(session, nodes, null, reason) == ExitCode.Ok)
-                    && await SetOption(null) == ExitCode.Ok;
+                    && await SetOption(null, "'ha cluster stop' was canceled") == ExitCode.Ok;
                 session.Call.Note(isUndone
                     ? "The cluster stop was canceled, and stopped resources are starting again."
                     : "The cluster stop is incomplete, and resources may stay stopped. Check that the cluster has quorum. "
@@ -194,7 +194,7 @@ internal static class StopCommands
             return call.Fail(
                 ExitCode.NotAchieved,
                 $"All resources are stopped, but this node cannot stop ha on {string.Join(", ", nodes.Except(ready))} remotely. {HostRequests.Problems(pings)} "
-                    + $"The ha daemon was therefore not stopped on any node. Run 'systemctl stop ha' on {string.Join(", ", nodes)}. No resource moves or starts while you stop the daemons.");
+                    + $"This command stops the ha daemons only all together, so it stopped none. Run 'systemctl stop ha' on {string.Join(", ", nodes)}. No resource moves or starts while you stop the daemons.");
         }
 
         var answers = await session.Ask(
@@ -202,7 +202,7 @@ internal static class StopCommands
         var advice = isDissolving ? "To finish dissolving the cluster, run 'ha cluster leave' on each node where ha did not stop." : "Run 'systemctl stop ha' on each node where ha did not stop.";
         if (HostRequests.Problems(answers) is { Length: > 0 } problems)
         {
-            return call.Fail(ExitCode.NotAchieved, $"The ha daemon did not stop on every node. {problems} {advice}");
+            return call.Fail(ExitCode.NotAchieved, $"At least one node did not stop its ha daemon. {problems} {advice}");
         }
 
         List<string> running = [];

@@ -265,7 +265,7 @@ internal sealed class EventLog
             }],
         CibChange.RecordResult result when IsReportable(result) => [OfResult(result)],
         CibChange.TakeRole take =>
-            [New("op", $"{take.ResourceId} became active on {take.Node} through VRRP: {take.Reason}") with
+            [New("op", $"virtual router {take.ResourceId} became active on {take.Node} through a VRRP election: {take.Reason}") with
             {
                 Node = take.Node,
                 Resource = take.ResourceId,
@@ -288,9 +288,9 @@ internal sealed class EventLog
         ("maintenance", _) => $"put {set.Node} into maintenance mode",
         (Ha.Policy.Live.ShutdownLocks.Attribute, null) => $"released the shutdown locks of {set.Node}",
         (Ha.Policy.Live.ShutdownLocks.Attribute, { } locks) =>
-            $"locked {string.Join(", ", locks.Split(' ').Skip(1))} to {set.Node}, which was shut down",
+            $"recorded a shutdown-lock for {string.Join(", ", locks.Split(' ').Skip(1))}, which will not start on another node while {set.Node} is shut down and the lock lasts",
         (_, null) => $"removed the attribute {set.Name} of {set.Node}",
-        _ => $"set {set.Name} of {set.Node} to {Shown(set.Name, set.Value)}",
+        _ => $"set the node attribute {set.Name} of {set.Node} to {Shown(set.Name, set.Value)}",
     };
 
     private static string? Shown(string name, string? value) =>

@@ -91,7 +91,7 @@ internal static class HistoryProcess
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            return new HistoryWriteResult("the ha daemon is exiting; retries end when it exits, and events that are unsaved then may be missing from the history", "");
+            return new HistoryWriteResult("the write was interrupted because the ha daemon is exiting, so the latest events may be missing from the history", "");
         }
         catch (OperationCanceledException)
         {

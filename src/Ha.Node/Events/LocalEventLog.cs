@@ -2,6 +2,7 @@ using Ha.Actors.Replication;
 using Ha.Api.Alerts;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 
@@ -43,7 +44,7 @@ internal sealed class LocalEventLog : IDisposable
         (_view, _receiver, _propose, _time, _warn) = (view, receiver, propose, time, warn);
         _file = new(
             Path.Combine(directory, "local-events.json"), LocalJson.Default.ListPendingRecord, warn,
-            "events that were still waiting to be recorded for 'ha events' or sent as alerts");
+            "queue of this node's pending alerts and 'ha events' entries");
         _pending = _file.Load();
         _hasInheritedOutage = _pending.Select(one => one.Details.GetValueOrDefault("desc"))
             .LastOrDefault(state => state is OutageEvents.QuorumLost or OutageEvents.QuorumRegained)
@@ -209,7 +210,7 @@ internal sealed class LocalEventLog : IDisposable
             }
             catch (Exception e) when (!_end.IsCancellationRequested)
             {
-                _warn($"Recording an event or sending its alert failed and will be retried: {e.Message}");
+                _warn($"Could not {(key.Length == 0 ? "record" : "send an alert for")} the event '{PlainText.Line(next.Record.Text)}', and will retry: {e.Message}");
             }
 
             if (isDone)

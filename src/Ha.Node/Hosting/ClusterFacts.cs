@@ -75,6 +75,6 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
         {
             ChangeOutcome.Ok => "",
             ChangeOutcome.Fail fail => fail.Reason,
-            _ => "the cluster did not confirm the CIB update in time, so the update may or may not take effect",
+            _ => "the CIB update timed out while waiting for the cluster's confirmation",
         };
 }

@@ -78,9 +78,12 @@ internal static class HostWatchdog
             }
             catch (IOException e)
             {
+                const int deviceBusy = 16; // EBUSY; .NET reports the errno as the HResult.
                 throw new IOException(
                     e is FileNotFoundException or DirectoryNotFoundException
                         ? $"The watchdog device {device} does not exist. Load its driver (for example, with 'modprobe softdog'), or correct the 'watchdog' setting in node.conf."
+                        : e.HResult == deviceBusy
+                            ? $"The watchdog device {device} is in use by another process, such as sbd, watchdog or systemd (RuntimeWatchdogSec). Free the device, or set 'watchdog' in node.conf to another one."
                         : $"{e.Message.TrimEnd('.')}. Correct the 'watchdog' or 'watchdog-timeout' setting in node.conf.",
                     e);
             }

@@ -124,7 +124,7 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
         {
             ChangeOutcome.Ok => "",
             ChangeOutcome.Fail fail => fail.Reason,
-            _ => "the cluster did not confirm the CIB update in time, so the update may or may not take effect",
+            _ => "the CIB update timed out while waiting for the cluster's confirmation",
         };
 
     private sealed record Orders(ValueMap<ValueList<string>> Of, Cib Source);

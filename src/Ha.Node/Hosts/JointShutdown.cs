@@ -31,7 +31,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
         var isDissolving = request.Kind == HostRequestKind.Dissolve;
         if (isDissolving && LeaveMachine.Remaining(node.View.Cib, settings.Name).Count > 0)
         {
-            return new HostAnswer(settings.Name, HostAnswer.Failed, $"{settings.Name} cannot leave the cluster until its resources have stopped. Check 'ha status' for those that still run.");
+            return new HostAnswer(settings.Name, HostAnswer.Failed, "The node cannot leave the cluster until its resources have stopped. Run 'ha status' to see which resources still run.");
         }
 
         if (Interlocked.Exchange(ref _together, request.Nodes) is not null)

@@ -56,7 +56,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
                 if (HostRequests.Problems(answers) is { Length: > 0 } problems)
                 {
                     return new HostAnswer(settings.Name, HostAnswer.Failed, step == Check
-                        ? $"{problems} The cluster key was not changed. A key rotation needs an up-to-date ha daemon running on every node, and is not available in a cluster that uses corosync."
+                        ? $"{problems} The key rotation was not started, because every node must be able to take part."
                         : $"{problems.TrimEnd('.')}. The key rotation is incomplete, but the nodes can still communicate. Fix the error, then run 'ha cluster rotate-key' again to complete the rotation.");
                 }
             }
@@ -83,7 +83,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
                 return new HostAnswer(
                     settings.Name, HostAnswer.Failed,
                     $"The cluster key in {settings.KeyFile} on {settings.Name} differs from the key on the node where you ran 'ha cluster rotate-key'. "
-                        + "Compare that file on all nodes, and replace the copy that was modified with an unmodified one.");
+                        + "The file must be the same on all nodes. Compare the copies, and replace the one that differs from the others.");
             }
 
             var error = next.SequenceEqual(keys) ? "" : PrivateFile.Write(settings.KeyFile, ClusterKey.Heading + text);

@@ -26,7 +26,7 @@ internal sealed class PatchWatcher(NodeSettings settings, INodeGateway node, Act
             }
             catch (Exception e) when (!cancel.IsCancellationRequested)
             {
-                warn($"A step of the host update started by 'ha node patch' failed and will be retried: {e.Message}");
+                warn($"The ha daemon on {settings.Name} could not check or record the progress of 'ha node patch', and will retry in {s_retryDelay.TotalSeconds:0} s: {e.Message}");
                 await Task.Delay(s_retryDelay, TimeProvider.System, cancel);
             }
         }

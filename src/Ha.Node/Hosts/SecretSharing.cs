@@ -118,7 +118,8 @@ internal sealed class SecretSharing(
         if (before is null && _file.All().Length >= SharedSecretFile.MaxSecrets)
         {
             return [new HostAnswer(settings.Name, HostAnswer.Failed,
-                $"The limit of {SharedSecretFile.MaxSecrets} cluster-wide secrets is reached. Reuse the name of an existing secret, or add --local to store the new secret on this node only.")];
+                $"The limit of {SharedSecretFile.MaxSecrets} cluster-wide secret names is reached (removed secrets still count). "
+                    + "Reuse a name that you no longer need, or add --local to store the secret on this node only.")];
         }
 
         if (!isChanged || request.IsDryRun)

@@ -34,7 +34,7 @@ internal static class ClusterMetrics
     public static readonly Metric ResourceWanted = new("ha.resource.wanted", "1 if the resource should be running");
 
     public static readonly Metric ResourceNotRunning = new(
-        "ha.resource.not_running", "1 if the resource is stopped, unmanaged or otherwise not running normally, with the cause as a label (see 'ha why')");
+        "ha.resource.not_running", "1 if a resource that should run is stopped, has another problem, or is unmanaged (even if it still runs). The 'code' label is the cause (see 'ha why')");
 
     public static readonly Metric FailCount = new("ha.resource.fail_count", "Fail count of a resource on a node");
     public static readonly Metric Failures = new("ha.resource.failures", "Number of failed resource operations", IsCounter: true);
@@ -44,13 +44,13 @@ internal static class ClusterMetrics
     public static readonly Metric DatabaseKept = new("ha.database.kept_copies", "Number of old data directories kept on disk after a replica was rebuilt from the primary");
 
     public static readonly Metric BalancerServer = new(
-        "ha.balancer.server_in", "1 if the load balancer sends new connections to this backend server, otherwise 0. The 'state' label is the server's current state, such as in (gets new connections) or drained");
+        "ha.balancer.server_in", "1 if the load balancer sends new connections to this backend server, otherwise 0. The 'state' label is the server's state, for example 'in' (in service) or 'drained'");
 
     public static readonly Metric Operations = new(
         "ha.operations", "Number of completed resource operations (a monitor counts only when its result changes)", IsCounter: true);
 
     public static readonly Metric TimeoutRatio = new(
-        "ha.operation.timeout_ratio", "Duration of the last resource operation divided by its timeout; reported for one day after the operation");
+        "ha.operation.timeout_ratio", "Duration of the latest run of an operation ('op' label) of a resource, divided by its timeout. The series disappears one day after that run");
 
     public static readonly Metric Moves = new(
         "ha.moves", "Number of times that a resource, or a clone's promoted role, moved to another node", IsCounter: true);

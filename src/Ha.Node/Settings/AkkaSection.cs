@@ -17,7 +17,7 @@ internal static partial class AkkaSection
         ("stdout-loglevel", "to log more, write 'log-level = debug' outside the akka section"),
         ("scheduler", "remove this setting from node.conf; the ha daemon works only with the built-in value"),
         ("actor.provider", "remove this setting from node.conf; the ha daemon works only with the built-in value"),
-        ("actor.guardian-supervisor-strategy", "remove this setting from node.conf; the ha daemon needs the built-in value, so that the daemon exits after an internal error"),
+        ("actor.guardian-supervisor-strategy", "remove this setting from node.conf; with another value, the ha daemon could keep running in a faulty state after an internal error"),
         ("actor.default-mailbox.mailbox-type", "remove this setting from node.conf; the ha daemon works only with the built-in value"),
         ("coordinated-shutdown.exit-clr", "remove this setting from node.conf; the ha daemon needs the built-in value to shut down correctly"),
         ("coordinated-shutdown.run-by-clr-shutdown-hook", "remove this setting from node.conf; the ha daemon needs the built-in value to shut down correctly"),
@@ -86,7 +86,7 @@ internal static partial class AkkaSection
         var isRight = s_switches.Contains(usual, StringComparer.Ordinal) ? isSwitch
             : Number().IsMatch(usual) ? Number().IsMatch(text) || (isSwitch && name == "log-dead-letters")
             : !IsDuration(usual) || IsDuration(text);
-        return isRight ? null : $"'{text}', which is not valid; write a value such as {usual}";
+        return isRight ? null : $"'{text}', which is not valid; write {(Number().IsMatch(usual) ? "a number" : IsDuration(usual) ? "a duration" : "a value")} such as {usual}";
     }
 
     private static bool IsDuration(string text) => text == "infinite" || Duration().IsMatch(text);

@@ -62,7 +62,7 @@ internal static class NodeFile
         new("log-level", "The log level: info or debug",
             "info", Kind.LogLevel,
             (settings, value) => settings with { Debug = value == "debug" }),
-        new("leave-timeout", "How long the ha daemon waits at shutdown for this node's resources to stop or move. The timer pauses while a resource operation is running",
+        new("leave-timeout", "How long the ha daemon waits at shutdown for this node's resources to stop or move while no operation is running. It then exits anyway, which leaves the node unclean",
             "2m", Kind.Duration,
             (settings, value) => settings with { LeaveTimeout = DurationOf(value) }),
         new("akka", "Tuning of Akka.NET, a library inside the ha daemon. Normally left empty. The keys are those in the Akka.NET documentation, such as akka.actor.default-dispatcher.throughput",

@@ -56,7 +56,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status403Forbidden, ExitCode.NotPermitted,
-                $"The request was refused, because it did not come from the web UI. Other programs should use the ha daemon's Unix socket, or send the header '{CsrfHeader}: 1'.");
+                $"The request was refused as a possible cross-site request forgery, because it lacks the header '{CsrfHeader}: 1' or came from another website. Send that header, or use the ha daemon's Unix socket.");
         }
         else if (path == SessionPath)
         {

@@ -102,7 +102,7 @@ internal sealed class LiveHolds
         else if (action.IntervalMs > 0 && !action.Is(Tasks.Cancel)
             && _recurring.Contains((ActionTable.Key(resource.HistoryId, action.Task, action.IntervalMs), node.Name)))
         {
-            holds.Add(new Hold(new Why(Cause.Running, $"its recurring monitor is being started on {node.Name}"), []));
+            holds.Add(new Hold(new Why(Cause.Running, $"this recurring monitor of {resource.Id} was already requested on {node.Name}, and its first result is still pending"), []));
         }
 
         if (!action.Is(Tasks.Monitor) && !action.Is(Tasks.Cancel) && _reprobed.TryGetValue(
@@ -249,7 +249,8 @@ internal sealed class LiveHolds
                 is [var first, ..] earlier)
         {
             var other = first.Node!.Name;
-            var text = $"{resource.Id} must be probed on {other} first. The ha daemon there started more recently, and a live migration from before that start could still move {resource.Id} to {node.Name}";
+            var text = $"{resource.Id} must be probed on {other} first, in case {other} is still live-migrating it to {node.Name}. "
+                + $"The ha daemon on {other} started later than the one on {node.Name}, so it may have lost track of such a migration";
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, text), earlier));
         }
     }

@@ -64,7 +64,7 @@ public static class ResumeProbes
                     Inputs = Enumerable.Range(first, probes.Count - first).ToValueList(),
                     Id = probes.Count, Hold = "", HoldCode = Cause.None, HoldEndsAfter = null,
                     TargetExitCode = expected, Meta = action.Meta.SetItem("op_target_rc", $"{expected}"),
-                    Reason = "maintenance mode has ended",
+                    Reason = "probe, because the resource's state may have changed during maintenance mode",
                 });
             }
         }

@@ -71,7 +71,7 @@ public sealed class DataCopyTests : IDisposable
     {
         Write("data/15/main/PG_VERSION", "15");
         var error = Assert.Throws<IOException>(() => DataCopy.Begin(Data, []));
-        Assert.Contains("but is not empty (15)", error.Message, StringComparison.Ordinal);
+        Assert.Contains("but is not empty: it contains '15'", error.Message, StringComparison.Ordinal);
         Assert.True(File.Exists($"{Data}/15/main/PG_VERSION"));
     }
 

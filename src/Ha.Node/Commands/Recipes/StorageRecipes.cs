@@ -102,7 +102,7 @@ internal static class StorageRecipes
             op {
               start { timeout = 240s }
               stop { timeout = 120s }
-              promote { timeout = 240s }   # Without its peer, DRBD first waits for the fence-peer handler.
+              promote { timeout = 240s }   # Allows time for DRBD to fence an unreachable peer first.
               demote { timeout = 120s }
               notify { timeout = 90s }
               monitor { interval = 31s, timeout = 60s, role = Unpromoted }
@@ -112,7 +112,7 @@ internal static class StorageRecipes
         """;
 
     private static string DrbdRoles(RecipeRequest request) => $$"""
-        # DRBD runs on two nodes, and one of them is promoted to primary. The agent needs the notifications.
+        # DRBD runs on two nodes, and one of them is promoted to primary. The DRBD agent requires notify = true.
         clones.drbd-clone {
           of = drbd
           meta {
@@ -161,10 +161,10 @@ internal static class StorageRecipes
           nfs-server {
             agent = "ocf:heartbeat:nfsserver"
             params {
-              # Clients can reclaim their locks, because the list of clients and the server's name move too.
+              # The next two settings let NFS clients reclaim their locks on the new node after a failover.
               nfs_shared_infodir = {{Below(directory, "nfsinfo")}}
               nfs_server_scope = {{RecipeDraft.Quoted("nfs-" + string.Concat((request.Address?.Split('/')[0] ?? request.Cluster).Select(one => char.IsAsciiLetterOrDigit(one) ? one : '-')).TrimEnd('-'))}}
-              nfs_no_notify = true   # Only NFS 3 needs notifications.
+              nfs_no_notify = true   # Do not run sm-notify, which only NFS 3 clients need.
             }
             op { start { timeout = 120s }, stop { timeout = 120s }, monitor { interval = 30s, timeout = 90s } }
           }

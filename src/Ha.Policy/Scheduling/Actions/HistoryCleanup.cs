@@ -45,7 +45,7 @@ internal static class HistoryCleanup
                 continue;
             }
 
-            var clear = ClearFailures(run, resource, node, "it is removed");
+            var clear = ClearFailures(run, resource, node, "the resource was removed from the configuration");
             ActionTable.Order(
                 run, resource, null, clear, resource, ActionTable.Key(resource.Id, Tasks.Stop, 0), null,
                 OrderKind.Ordered);

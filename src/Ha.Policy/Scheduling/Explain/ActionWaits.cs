@@ -135,18 +135,20 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
                 Cause.WaitsFor, $"it is waiting for the {busy.Entry.Operation} operation of {first.Resource!.Id} on {busy.Node.Name}", origin);
         }
 
-        var what = first.Task switch
+        var other = $"{first.Resource!.Id}{relation}";
+        var waits = $"its planned {(then.Resource is { IsPrimitive: true } ? then.Task : "action")} must wait for";
+        var text = first.Task switch
         {
-            Tasks.Start or Tasks.Started => "cannot start",
-            Tasks.Promote or Tasks.Promoted => "cannot be promoted",
-            Tasks.Stop or Tasks.Stopped => "cannot be stopped",
-            Tasks.Demote or Tasks.Demoted => "cannot be demoted",
-            Tasks.MigrateTo or Tasks.MigrateFrom => "cannot be migrated",
-            var task => $"cannot run its {task} action",
+            Tasks.Start or Tasks.Started => $"it is ordered after {other}, which cannot start",
+            Tasks.Promote or Tasks.Promoted => $"it is ordered after {other}, which cannot be promoted",
+            Tasks.Stop or Tasks.Stopped => $"{waits} the stop of {other}, which cannot be stopped",
+            Tasks.Demote or Tasks.Demoted => $"{waits} the demotion of {other}, which cannot be demoted",
+            Tasks.MigrateTo or Tasks.MigrateFrom => $"{waits} the migration of {other}, which cannot be migrated",
+            var task => $"{waits} the planned {task} action of {other}, and that action cannot run",
         };
         return first.Is(Tasks.Monitor)
             ? new Why(Cause.WaitsForProbe, $"it must wait for a probe of {first.Resource!.Id} on {first.Node?.Name}, and that probe cannot run", origin)
-            : new Why(Cause.PartnerCannotStart, $"it is ordered after {first.Resource!.Id}{relation}, which {what}", origin);
+            : new Why(Cause.PartnerCannotStart, text, origin);
     }
 
     private Why? OfNode(PolicyAction action)
@@ -162,7 +164,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         }
 
         return node.IsPending || (node.State is { IsMember: true } && !node.IsOnline)
-            ? new Why(Cause.NodePending, $"its {action.Task} action must wait, because {(node.IsRemoteKind ? "" : "the ha daemon on ")}{node.Name} has not joined the cluster yet")
+            ? new Why(Cause.NodePending, $"its planned {action.Task} must wait until {(node.IsRemoteKind ? "" : "the ha daemon on ")}{node.Name} has joined the cluster")
             : !node.IsOnline && !node.IsGuest
                 ? new Why(Cause.NodeOffline, $"{node.Name} is offline")
                 : null;
@@ -364,7 +366,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
             Tasks.MigrateTo or Tasks.MigrateFrom => "migrated",
             Tasks.ReloadAgent => "reloaded",
             Tasks.Monitor => "monitored",
-            var task => $"finished with its {task} operation",
+            var task => $"done with the planned {task} action",
         };
         var where = (input.Is(Tasks.Start) && input.Node != asked.Node) || isOwn ? $" on {node}" : "";
         var turn = isOwn ? $"{mustBe}{done}{where}" : $"it is waiting for the planned {input.Task} of {resource.Id} on {node}";

@@ -90,7 +90,14 @@ internal static class BlockedCauses
             && whole.MultipleActive == MultipleActive.Block
             ? whole.Children.Find(other => other != resource && other.ActiveOn.Count > 1)
             : null;
-        var cause = member is null ? $"a failure has blocked {resource.Id}{(resource.Parent is { } parent ? $" or its parent {parent.Id}" : "")} (see the failures in 'ha status')"
+        var kind = resource.Parent?.Kind switch
+        {
+            ResourceKind.Group => "group",
+            ResourceKind.Bundle => "bundle",
+            _ => "clone",
+        };
+        var cause = member is null
+            ? $"a failure has blocked {resource.Id}{(resource.Parent is { } parent ? $" or the {kind} '{parent.Id}' that contains it" : "")} (see the failures in 'ha status')"
             : $"{member.Id}, another member of {(resource.Parent!.Kind == ResourceKind.Group ? "group" : "bundle")} {resource.Parent!.Id}, is active on several nodes and multiple-active is block";
         return new Why(Cause.OnFailBlock, $"{cause}, so the cluster does not start or stop {resource.Id}");
     }

@@ -51,7 +51,7 @@ internal static class FailureTexts
             // in, or a secret is missing, which gives a reason that starts with "parameter".
             (OperationStatus.NotInstalled, _) when exitReason.Length > 0
                 && (isBuiltIn || entry.ExitReason.StartsWith(ParameterPrefix, StringComparison.Ordinal)) =>
-                (Cause.HostUnfit, $"something that the resource needs is missing there{exitReason}"),
+                (Cause.HostUnfit, $"something that the resource needs is missing or unusable there{exitReason}"),
             (OperationStatus.NotInstalled, _) => (Cause.AgentMissing, exitReason.Length > 0
                 ? $"its agent or service is not installed{exitReason}" : "its agent is not installed"),
             (_, 2) => (Cause.BadConfiguration, $"its agent rejected the parameters and returned exit code 2{exitReason}"),

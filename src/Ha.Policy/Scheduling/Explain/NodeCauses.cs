@@ -68,7 +68,7 @@ internal static class NodeCauses
             : !run.HasFencingDevice && !run.Options.HasWatchdog ? "no fence device is configured"
             : !run.CanFence(node) ? "there is no quorum"
             : run.Options.IsInMaintenance ? "the cluster is in maintenance mode ('ha resume' ends that mode)"
-            : "every resource in the cluster is unmanaged or in maintenance mode";
+            : "the cluster manages no resource at all (each one is unmanaged or in maintenance mode)";
         return $"{reason}; it cannot be fenced while {whyNot}";
     }
 
@@ -115,7 +115,7 @@ internal static class NodeCauses
         var reason when reason.EndsWith(PacemakerReasons.ThoughtActiveSuffix, StringComparison.Ordinal) =>
             $"it went offline while {reason[..^PacemakerReasons.ThoughtActiveSuffix.Length]} was still recorded as active there",
         var reason when reason.EndsWith(PacemakerReasons.RevocableSuffix, StringComparison.Ordinal) =>
-            $"its remote connection is down and {reason[..^PacemakerReasons.RevocableSuffix.Length]} is active there (fencing is not needed if another node can restore the connection)",
+            $"its remote connection is down and {reason[..^PacemakerReasons.RevocableSuffix.Length]} is active there (it is fenced only if no cluster node can restore the connection)",
         var reason when reason.EndsWith(FenceLoopGuard.FailureMarker, StringComparison.Ordinal)
             => FailedText(run, node, reason),
         var reason => reason,

@@ -20,7 +20,7 @@ internal static class PromotionCauses
     public static Why OfDemotion(PolicyRun run, PolicyResource resource) =>
         resource.NextRoleReason.StartsWith("no-quorum-policy=", StringComparison.Ordinal) ? ActionWaits.QuorumWhy(run)
         : Of(run, resource) is { Code.Length: > 0 } why ? why
-        : new Why(Cause.PromotedMax, "another instance of the clone is promoted instead");
+        : new Why(Cause.PromotedMax, "it loses the promoted role, because another instance of the clone was chosen for that role");
 
     /// <summary>Returns why an instance is not promoted. The cause code is empty if it is promoted, or if promoted-max
     /// other instances are.</summary>
@@ -59,7 +59,8 @@ internal static class PromotionCauses
             < 0 => new Why(
                 Cause.PromotionScoreNegative, $"its promotion score on {node!.Name} is {Scores.Text(score.Value)}, and a negative score prevents promotion"),
             _ => new Why(
-                Cause.PromotedMax, $"{node!.Name} is not eligible, although its promotion score is {Scores.Text(score.Value)}. Check the state of {node.Name}, promoted-node-max and the promoted role's constraints"),
+                Cause.PromotedMax,
+                $"it cannot be promoted on {node!.Name} despite a promotion score of {Scores.Text(score.Value)}. Possible causes are the state of {node.Name}, promoted-node-max, or a constraint on the promoted role"),
         };
     }
 

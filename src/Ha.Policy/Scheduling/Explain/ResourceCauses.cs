@@ -64,7 +64,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             Tasks.Monitor when action.IntervalMs == 0 => new Why(
                 Cause.WaitsForProbe, "the resource has not been probed on the node yet"),
-            Tasks.Cancel => new Why(Cause.None, "only a recurring monitor is cancelled, because it is no longer needed on the node"),
+            Tasks.Cancel => new Why(Cause.None, "a recurring monitor is no longer needed on the node; canceling the monitor does not stop the resource"),
             Tasks.ClearFailCount => ClearWhy(action),
             Tasks.Delete or Tasks.LrmDelete => resource.IsRemoved
                 ? new Why(Cause.Removed, "the resource was removed from the configuration")
@@ -197,7 +197,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         if (resource.NextRoleReason is PacemakerReasons.RemoteShutdown or PacemakerReasons.RemoteReset)
         {
             return new Why(Cause.NodeOffline, resource.NextRoleReason == PacemakerReasons.RemoteReset
-                ? "the connection to the remote node failed, and the cluster waits for reconnect_interval before it connects again"
+                ? "this connection to a remote node failed, and the cluster reconnects only after the time set in the resource's reconnect_interval parameter"
                 : "the remote node that it connects to is being shut down");
         }
 

@@ -85,13 +85,13 @@ internal static class ScoreParts
         var isAllowed = resource.Allowed.Has(node.Index);
         if (isAllowed && run.Options.IsSymmetric && node.Configured is { Score.Value: not 0 } configured)
         {
-            Add(Cause.NodeScore, configured.Score.Value, "the node's entry in the CIB has a score attribute, which is added to every resource's score on that node", configured.Origin);
+            Add(Cause.NodeScore, configured.Score.Value, "the node has a 'score' setting in the configuration, which is added to every resource's score on that node", configured.Origin);
         }
 
         var score = resource.Allowed[node.Index];
         if (score >= Scores.Infinity && node.RemoteResource?.Launcher is { } own && RunsIn(resource, own))
         {
-            Add(Cause.InContainer, score, $"it runs inside {own.Id}", resource.Source.Origin);
+            Add(Cause.InContainer, score, $"it must run inside container {own.Id}", resource.Source.Origin);
         }
 
         if (score > Scores.MinusInfinity

@@ -117,7 +117,7 @@ internal static class ColocationTexts
             run.PromotionReasons is null ? "" : $"in the {(colocation.DependentRole == Role.Unpromoted ? "unpromoted" : "promoted")} role, "
                 + Describe(instance, colocation.Primary, colocation)
                 + (score > Scores.MinusInfinity ? ""
-                    : colocation.DependentRole == Role.Unpromoted ? $", and {colocation.Primary.Id} is placed with this instance, so the instance must stay unpromoted"
+                    : colocation.DependentRole == Role.Unpromoted ? $". {colocation.Primary.Id} is placed on this instance's node, so this instance must stay unpromoted"
                     : $", and {colocation.Primary.Id} is {(colocation.Score < 0 ? "" : "not ")}placed with this instance"),
             colocation.Origin);
 

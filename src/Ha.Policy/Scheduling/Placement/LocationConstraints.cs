@@ -237,7 +237,7 @@ internal static class LocationConstraints
         {
             <= Scores.MinusInfinity => "bans it",
             < 0 => "avoids the node",
-            0 => "allows the node",
+            0 => "allows it on the node, without a preference (score 0)",
             _ => "prefers the node",
         };
         return location.Code switch

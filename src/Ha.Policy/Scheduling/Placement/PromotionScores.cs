@@ -30,7 +30,7 @@ internal static class PromotionScores
                 if (score > 0)
                 {
                     instance.Allowed.Add(node.Index, score);
-                    run.Explain(instance, node, Cause.PromotionScore, score, "the resource agent set the promotion score", default);
+                    run.Explain(instance, node, Cause.PromotionScore, score, "the agent's promotion score is added", default);
                 }
 
                 instance.Priority = Math.Max(instance.Priority, score);

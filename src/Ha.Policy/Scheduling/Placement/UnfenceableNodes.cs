@@ -48,8 +48,8 @@ internal static class UnfenceableNodes
         foreach (var node in run.Nodes.Where(node => reports.Count > 0 && node.IsOnline))
         {
             var report = reports.GetValueOrDefault(node);
-            var text = report is null ? "no fence device for shared storage has that node as a target, and a fence_scsi or fence_mpath device can run only on such a target"
-                : $"the node is not unfenced and cannot use the shared storage because {report.Problem}";
+            var text = report is null ? "a fence_scsi or fence_mpath device runs only on nodes that a storage fence device can fence, and none lists that node (see pcmk_host_list or pcmk_host_map)"
+                : $"the node has no access to the shared storage until it is unfenced ({report.Problem})";
             foreach (var resource in run.All().Where(resource => resource.IsPrimitive && report?.State switch
             {
                 null => resource.Source is Primitive device && StorageFencing.UsesKeys(device),
