@@ -17,16 +17,16 @@ public static class ReferenceText
         var text = new StringBuilder();
         text.Append("""
             # The keys of cluster.conf, with their defaults. This file is generated from the source of HaCluster.
-            # Durations need a unit (ns us ms s m h d, or Pacemaker's spellings), or use ISO 8601. Booleans are
-            # true, false, yes, no, on or off. Scores are whole numbers, INFINITY or -INFINITY.
+            # Durations need a unit (ns us ms s m h d, or usec msec sec min hr), or use ISO 8601, such as PT30S.
+            # Booleans are true, false, yes, no, on or off. Scores are whole numbers, INFINITY or -INFINITY.
 
 
             """);
         text.Append("cluster {\n  properties {\n");
         Keys(text, [.. PropertyCatalog.Cluster.Where(SupportChecks.IsSupported)], "    ", isComment: false);
-        text.Append("  }\n}\n\n# The quorum and totem sections are a copy of settings in corosync.conf.\n"
+        text.Append("  }\n}\n\n# If the cluster uses corosync, copy the quorum and totem settings of corosync.conf here by hand.\n"
             + "# They are used only by 'ha rehearse' (failure simulation) and 'ha check'.\n"
-            + "# They do not configure corosync, and are not needed unless the cluster uses corosync.\nquorum {\n");
+            + "# They do not configure corosync.\nquorum {\n");
         Keys(text, PropertyCatalog.Quorum, "  ", isComment: false);
         text.Append("}\n\ntotem {\n");
         Keys(text, PropertyCatalog.Totem, "  ", isComment: false);

@@ -106,7 +106,7 @@ internal static class ResourceReader
                 "HA2025", at, $"'{name}' is not a known agent action",
                 Suggestion.Nearest(name, Actions) is { } meant
                     ? $"did you mean {meant}?"
-                    : $"set the key 'name' in {operation.Path} to one of: {string.Join(", ", Actions)}");
+                    : $"to use your own label for an operation, put its action in the key 'name' of {operation.Path}; the actions are {string.Join(", ", Actions)}");
         }
     }
 

@@ -17,7 +17,7 @@ public static class SchemaCatalog
 {
     /// <summary>The top-level keys of the file.</summary>
     public static SchemaSection Root { get; } =
-        new("", "The top-level sections of the file. Any other top-level key, such as a variable for ${...} substitutions, must start with an underscore (_)",
+        new("", "The top level of the file, outside all braces. Your own variables here must start with an underscore: define _ip = 10.0.0.1, and use it elsewhere as ${_ip}",
     [
         Object("cluster", "Name and options of the cluster"),
         Object("nodes", "Attributes of the cluster's nodes, listed under each node's name; optional"),
@@ -33,7 +33,8 @@ public static class SchemaCatalog
         Object("clones", "Resources that run on several nodes, each listed under its id"),
         Object("bundles", "Pacemaker's container bundles; not supported"),
         Object("fencing", "Fence devices, each listed under its id"),
-        Object("fencing-levels", "Fencing topology. With n1 = [[ipmi], [pdu1, pdu2]], n1 is fenced by ipmi or, if that fails, by both pdu1 and pdu2. Each key selects nodes: a name, \"/PATTERN/\" or \"ATTRIBUTE=VALUE\""),
+        Object("fencing-levels", "Fencing topology. With n1 = [[ipmi], [pdu1, pdu2]], n1 is fenced by ipmi or, if that fails, by both pdu1 and pdu2. "
+            + "To select several nodes, replace n1 with \"/REGEX/\" (a regular expression for node names) or \"ATTRIBUTE=VALUE\" (a node attribute)"),
         Object("constraints", "Location, colocation, ordering and ticket constraints"),
         Object("alerts", "Notifications about cluster events, each listed under its id"),
         Object("tags", "Named lists of resource ids, for use in constraints"),
@@ -55,9 +56,10 @@ public static class SchemaCatalog
     [
         Text("id", "The node's numeric ID (default: its ID in the member list /etc/ha/nodes.conf, or in corosync.conf if you use corosync)"),
         List("addresses", "The node's addresses for cluster communication, one for each network (default: those in the member list /etc/ha/nodes.conf)"),
-        new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. Editing this key does not change the votes of an existing node. "
-            + "To change them, run 'ha node add NAME --votes N', which updates a node that already exists"),
-        new("witness", ValueKind.Boolean, "false", "Make the node a witness, which only votes. It runs no resources and is never fenced. A node added with 'ha node add --witness' is already a witness"),
+        new("votes", ValueKind.Integer, "1", "The node's quorum votes, 0 to 255. This key sets them only in the first configuration applied to a new cluster. "
+            + "To change them later, run 'ha node add NAME --votes N', which also updates an existing node"),
+        new("witness", ValueKind.Boolean, "false", "Turn an existing node into a witness, which only votes. It runs no resources and is never fenced. "
+            + "A node added with 'ha node add --witness' does not need this key"),
         Object("attributes", "Node attributes that rules can test, such as site = east"),
         Object("attributes-sets", "Named sets of node attributes. Each set applies only while its rule matches"),
         Object("utilization", "The node's capacity, such as cpu = 8. See placement-strategy"),
@@ -71,11 +73,11 @@ public static class SchemaCatalog
             "The resource agent, such as \"ocf:PROVIDER:TYPE\", \"systemd:UNIT\" or \"ha:vip\"; required unless the template sets it"),
         Text("template", "The id of a template (from the 'templates' section) that supplies the settings that this resource does not set"),
         .. BlocksOf("params", "Parameters of the agent"),
-        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. The keys are listed under rsc-defaults"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. Accepts the same keys as rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
         Object("limits", "Limits on the memory and the number of processes that the resource may use. Changes take effect at the resource's next start"),
         Object("op", "Operations, by action, such as monitor { interval = 10s }. To define an action twice, choose your own key for the second, "
-            + "such as my-check { name = monitor, interval = 60s }. The settings are listed under op-defaults"),
+            + "such as my-check { name = monitor, interval = 60s }. Each operation accepts the same keys as op-defaults"),
     ]);
 
     /// <summary>The schema of the limits for a resource's processes.</summary>
@@ -87,14 +89,14 @@ public static class SchemaCatalog
         new("groups.ID", "Resources that run on the same node, start in order and stop in reverse order",
     [
         List("members", "The ids of the resources, in start order; required"),
-        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the group. The keys are listed under rsc-defaults"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the group. Accepts the same keys as rsc-defaults"),
     ]);
 
     /// <summary>The schema of a clone.</summary>
     public static SchemaSection Clone { get; } = new("clones.ID", "A resource or group that runs on several nodes",
     [
         Text("of", "The id of the resource or group to clone; required"),
-        .. BlocksOf("meta", "Meta attributes, such as clone-max and promotable. The keys are listed under rsc-defaults"),
+        .. BlocksOf("meta", "Meta attributes, such as clone-max and promotable. Accepts the same keys as rsc-defaults"),
     ]);
 
     /// <summary>The schema of a fence device.</summary>
@@ -106,13 +108,14 @@ public static class SchemaCatalog
         new("delay-base", ValueKind.Duration, "0", "Fixed delay before fencing, so that two nodes do not fence each other at the same time"),
         new("delay-max", ValueKind.Duration, "0", "Upper limit of a random delay before fencing, so that two nodes do not fence each other at the same time"),
         .. BlocksOf("params", "Parameters of the agent"),
-        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the device. The keys are listed under rsc-defaults"),
+        .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the device. Accepts the same keys as rsc-defaults"),
         Object("op", "Operations, such as monitor { interval = 60s } to check the device regularly"),
     ]);
 
     /// <summary>The schema of an attribute set with a rule or a score.</summary>
     public static SchemaSection AttributeBlock { get; } = new("PLACE-sets.ID",
-        "A named set of settings that apply only while a rule matches. PLACE-sets is a placeholder for any key that ends in -sets, such as params-sets, meta-sets or properties-sets",
+        "A named set of settings that apply only while a rule matches. PLACE stands for a key such as params, meta or properties. "
+            + "Write the set next to that key, such as params-sets.night next to a resource's params",
     [
         Object("rule", "The rule that must match for this attribute set (an entry of params-sets, meta-sets or another -sets key) to apply (default: the set always applies)"),
         new("score", ValueKind.Score, "0", "The priority of this attribute set (an entry of params-sets, meta-sets or another -sets key). "

@@ -24,9 +24,10 @@ internal static class SiteChecks
         if (sites.Where(site => site.Sum(node => node.Votes) * 2 >= total).Select(site => site.Key).ToList()
             is [_, ..] essential)
         {
+            var votes = string.Join(", ", sites.Select(site => $"{site.Key} has {site.Sum(node => node.Votes)}"));
             diagnostics.Warning(
-                "HA2193", at, $"if the site {string.Join(" or ", essential)} is lost, the other nodes have no majority of the {total} votes, so they lose quorum and no resource fails over",
-                "give each site the same number of votes, and add a witness (a node that only votes) at a third site with 'ha node add NAME=ADDRESS --witness'");
+                "HA2193", at, $"if the site {string.Join(" or ", essential)} is lost, the other nodes have no majority of the {total} votes ({votes}), so they lose quorum and no resource fails over",
+                "add nodes or votes until all sites have equally many votes, and add a witness (a node that only votes) at a third site with 'ha node add NAME=ADDRESS --witness'");
         }
         else if (configuration.IsFencingEnabled && !WatchdogPromise.IsUsable(configuration))
         {

@@ -8,7 +8,8 @@ namespace Ha.InformationBase.ConfigFile;
 internal static class StorageFencingChecks
 {
     private const string WatchdogFix =
-        "set up watchdog fencing (fencing-watchdog-timeout, which needs at least three voting nodes), or put a power fence device in the same fencing level";
+        "set up watchdog fencing so that the node also resets itself (fencing-watchdog-timeout; needs at least three voting nodes), "
+        + "or list this device together with a power fence device in one level of fencing-levels";
 
     private const int MaxKeyDigits = 16;
 

@@ -58,7 +58,7 @@ internal static class SupportChecks
         {
             Warn(
                 location is { ResourceDiscovery: "never", Score: { } score } && !score.StartsWith('-'), location.Origin,
-                $"'{location.Id}': resource-discovery = never requires a negative score, so on this location constraint it", diagnostics);
+                $"'{location.Id}': unless the constraint's score is negative, its setting resource-discovery = never", diagnostics);
         }
 
         CheckNames(

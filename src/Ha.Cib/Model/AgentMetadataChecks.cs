@@ -22,7 +22,7 @@ public static class AgentMetadataChecks
             diagnostics.Warning(
                 "HA2120", PlaceOf(primitive.Origin),
                 $"'{primitive.Id}': its agent {primitive.Agent} is not installed on this host{where}",
-                "install the agent on every node that may run the resource");
+                "install the agent on every node that may run the resource; ignore this warning if this host will never run it");
             return diagnostics.Items;
         }
 
@@ -83,16 +83,16 @@ public static class AgentMetadataChecks
             return;
         }
 
-        var wrong = $"'{primitive.Id}': {pair.Name} is '{(parameter.IsPrivate ? "*****" : pair.Value)}'; {error}";
+        var given = $"'{primitive.Id}': {pair.Name} is '{(parameter.IsPrivate ? "*****" : pair.Value)}'";
         if (parameter.Type == "boolean")
         {
             // Only a warning, because some agents accept a third value for a boolean, such as force_unmount = safe.
-            diagnostics.Warning("HA2124", at, $"{wrong}, because the agent's metadata declares a boolean; keep your value only if you know that the agent also accepts it", length: pair.Name.Length);
+            diagnostics.Warning("HA2124", at, $"{given}, but the agent's metadata declares a boolean; {error}, unless the agent's documentation allows this value", length: pair.Name.Length);
         }
         else
         {
             diagnostics.Error(
-                "HA2124", at, wrong, Suggestion.For(pair.Value!, parameter.Words), length: pair.Name.Length);
+                "HA2124", at, $"{given}; {error}", Suggestion.For(pair.Value!, parameter.Words), length: pair.Name.Length);
         }
     }
 

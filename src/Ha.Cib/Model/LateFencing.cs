@@ -48,7 +48,7 @@ public sealed record LateFencing(string RequestId, string Target, bool IsImminen
             { IsImminent: true } => record with { State = FencingState.Pending, Error = "", CompletedAt = 0 },
             _ => record with
             {
-                Error = "canceled, because the node rejoined the cluster. Run 'ha events' to see whether the fence device reset the node anyway.",
+                Error = "canceled, because the node rejoined the cluster. A canceled fencing is listed as failed. Run 'ha events' to see whether the fence device reset the node anyway.",
             },
         };
 

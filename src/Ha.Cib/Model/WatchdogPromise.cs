@@ -86,7 +86,8 @@ public static class WatchdogPromise
         why = PolicyConflict(cib.Configuration)
             ?? (!ToleratesOneFailure(VotesOf(cib)) ? "watchdog fencing needs at least three voting nodes, so that quorum survives the failure of any one" : null)
             ?? (time < watchdog + MinHeadroom
-                ? $"{Option} is {HoconUnits.Show(time)}, but this node's watchdog requires a value of at least {HoconUnits.Show(watchdog + MinHeadroom)} (the watchdog's timeout plus a safety margin)" : "");
+                ? $"{Option} is {HoconUnits.Show(time)}, but must be at least {HoconUnits.Show(watchdog + MinHeadroom)} "
+                    + $"(the watchdog's timeout of {HoconUnits.Show(watchdog)} plus a safety margin of {HoconUnits.Show(MinHeadroom)})" : "");
         return why.Length == 0 ? time : null;
     }
 

@@ -62,7 +62,7 @@ internal static class AccessXml
         if (kind == Kind.Viewer && rules.Exists(rule => rule["kind"] == "write"))
         {
             scope.Warning("HA4004", role, "this ACL role is imported as read-only, because write access to parts of the CIB is not supported",
-                "list the users who may move, start and stop resources in the cluster option access-operators");
+                "if users of this role must still move, start and stop resources, add their names to the cluster option access-operators");
         }
 
         return kind;

@@ -83,7 +83,7 @@ internal static class CibSizeChecks
             if (pairs > MaxPairs || matches > MaxMatches)
             {
                 return Refuse(diagnostics, constraint.Origin, $"constraint '{constraint.Id}'", pairs > MaxPairs
-                    ? $"the resource sets are too large: their constraints expand to more than the limit of {MaxPairs} pairs of resources"
+                    ? $"the resource sets are too large: pairing each resource of a set with each of the next set exceeds the limit of {MaxPairs} pairs for all constraints together"
                     : $"the number of rsc-pattern constraints times the number of resources exceeds the limit of {MaxMatches}",
                     pairs <= MaxPairs ? "use fewer rsc-pattern constraints, for example by combining their patterns"
                     : "use groups instead of large resource sets, or put a set with a single resource (such as a Dummy) between two large sets");

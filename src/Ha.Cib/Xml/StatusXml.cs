@@ -173,7 +173,7 @@ internal static class StatusXml
             return (OperationStatus)number;
         }
 
-        scope.Warning("HA4050", element, $"its op-status {number} is unknown");
+        scope.Warning("HA4050", element, $"its op-status {number} is unknown, so the scheduler ignores this operation's result");
         return OperationStatus.Unknown;
     }
 

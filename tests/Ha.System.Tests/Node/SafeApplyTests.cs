@@ -31,7 +31,7 @@ public sealed class SafeApplyTests : IAsyncLifetime
     public async Task The_log_position_is_shown_only_on_request()
     {
         Assert.Equal("Node n1 is draining.\n", (await Run("node", "drain", "n1")).Out);
-        Assert.Equal("Node n1 can run resources again. (epoch 3, log index 7)\n", (await Run("node", "undrain", "n1", "--verbose")).Out);
+        Assert.Equal("Node n1 can run resources again. (membership epoch 3, entry 7 in the cluster's log of changes)\n", (await Run("node", "undrain", "n1", "--verbose")).Out);
     }
 
     [Fact]

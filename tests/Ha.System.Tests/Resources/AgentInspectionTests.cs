@@ -86,7 +86,7 @@ public sealed class AgentInspectionTests : IDisposable
     [InlineData("templates.t { agent = \"ocf:test:a\" }, resources.r { template = t }",
         "refused: error HA2121 'r' lacks the parameter ip, which ocf:test:a requires (write params { ip = ... })")]
     [InlineData("resources.r { agent = \"ocf:test:none\" }",
-        "usable: warning HA2120 'r': its agent ocf:test:none is not installed on this host (install the agent on every node that may run the resource)")]
+        "usable: warning HA2120 'r': its agent ocf:test:none is not installed on this host (install the agent on every node that may run the resource; ignore this warning if this host will never run it)")]
     [InlineData("resources.r { agent = \"ocf:test:mute\" }",
         "usable: warning HA2127 the parameters of 'r' cannot be checked: the metadata action of PATH exited with status 1")]
     [InlineData("nodes.n1 { id = 1 }, fencing.f { agent = fence_a, targets = [n1], params { ip = x } }", "usable")]

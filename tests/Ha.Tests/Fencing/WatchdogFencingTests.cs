@@ -61,7 +61,7 @@ public sealed class WatchdogFencingTests
     [InlineData("20s", null, 3, 10, "20000")]
     [InlineData("-1", "stop", 3, 10, "20000")]        // twice the watchdog's time
     [InlineData("13s", null, 3, 10, "13000")]
-    [InlineData("12s", null, 3, 10, "watchdog requires a value of at least 13s")]
+    [InlineData("12s", null, 3, 10, "must be at least 13s")]
     [InlineData("20s", "freeze", 3, 10, "keeps running its resources")]
     [InlineData("20s", null, 2, 10, "three voting nodes")] // each loss would be everybody's
     [InlineData("0", null, 3, 10, "")]

@@ -41,7 +41,7 @@ public sealed class AgentMetadataTests
     [InlineData("params { ip = 10.0.0.1, cidr_netmask = 5s }", "")]
     [InlineData(
         "params { ip = 10.0.0.1, arp_bg = maybe }",
-        "warning 2:41 'vip': arp_bg is 'maybe'; write true or false, because the agent's metadata declares a boolean; keep your value only if you know that the agent also accepts it")]
+        "warning 2:41 'vip': arp_bg is 'maybe', but the agent's metadata declares a boolean; write true or false, unless the agent's documentation allows this value")]
     [InlineData("params { ip = 10.0.0.1, mode = fats }",
         "error 2:41 'vip': mode is 'fats'; write one of: fast, slow; did you mean fast?")]
     [InlineData(

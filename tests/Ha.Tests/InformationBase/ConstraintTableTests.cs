@@ -77,7 +77,7 @@ public sealed class ConstraintTableTests
     [InlineData("rsc='web' score='x'", "7:5 <rsc_limit id=\"few\">: its score 'x' is not a score and is treated as 0; write a whole number, INFINITY or -INFINITY",
         "constraint 'few' is not imported: 'x' is not a valid score")]
     [InlineData("rsc='web' reach='all'", "", "constraint 'few' is not imported: 'all' is not a valid reach")]
-    [InlineData("rsc='wep'", "7:5 constraint 'few': there is no resource 'wep', so the constraint has no effect (if 'wep' is in a resource set, only that member is skipped); did you mean web?",
+    [InlineData("rsc='wep'", "7:5 constraint 'few': there is no resource 'wep', so the constraint has no effect; did you mean web?",
         "constraint 'few' is not imported: there is no resource 'wep'")]
     [InlineData("", "7:5 constraint 'few' names no resource and is ignored", "constraint 'few' is not imported: the constraint names no resource")]
     public void So_have_those_in_XML(string attributes, string expected, string note)

@@ -141,7 +141,7 @@ public sealed class CibImportTests
     [Fact]
     public void What_cannot_be_carried_over_is_said_with_its_place() => Assert.Equal(
         [
-            "warning cib.xml:15:7: node 'r' is not imported because it is neither a cluster member nor a remote node with a connection resource",
+            "warning cib.xml:15:7: node 'r' is not imported because it is a remote node without a connection resource (ocf:pacemaker:remote)",
             "warning cib.xml:19:9: these targets of fence device 'f' are not cluster nodes and were removed from its list of targets: gamma",
             "warning cib.xml:19:9: fence device 'f' was moved out of 'fencing' into the fencing section of the imported file, because a fence device cannot be in a group or clone",
             "warning cib.xml:35:7: bundle 'web' is not imported because bundles are not supported",

@@ -136,7 +136,7 @@ public sealed class HostileXmlTests
     [InlineData("members", "<group id=\"g\">: the group has 20000 members, but the limit is 1000", 4)]
     [InlineData("places", "<primitive id=\"r12500\">: with this resource, the number of resources times the number of nodes exceeds the limit of 250000", 4)]
     [InlineData("all", "<primitive id=\"r219998\">: the configuration is too large: with this element, the configuration exceeds the limit of 220000 elements", 4)]
-    [InlineData("sets", "constraint 's': the resource sets are too large: their constraints expand to more than the limit of 100000 pairs of resources", 6)]
+    [InlineData("sets", "constraint 's': the resource sets are too large: pairing each resource of a set with each of the next set exceeds the limit of 100000 pairs for all constraints together", 6)]
     [InlineData("patterns", "constraint 'l100': the number of rsc-pattern constraints times the number of resources exceeds the limit of 1000000", 6)]
     public void What_no_plan_could_end_is_refused_at_once(string what, string expected, int line)
     {

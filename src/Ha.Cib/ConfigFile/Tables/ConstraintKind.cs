@@ -24,6 +24,9 @@ internal abstract class ConstraintKind(string name, string element, string meani
     /// <summary>Returns the IDs of the resources that the constraint refers to.</summary>
     public abstract IEnumerable<string> NamesIn(Constraint constraint);
 
+    /// <summary>Returns the IDs of the resources in the constraint's resource sets.</summary>
+    public abstract IEnumerable<string> SetMembersIn(Constraint constraint);
+
     public abstract IEnumerable<Rule> RulesIn(Constraint constraint);
 
     /// <summary>True if the constraint omits a resource key that it needs, such as rsc or with-rsc, and has no resource
@@ -82,8 +85,10 @@ internal sealed class ConstraintKind<T>(
 
     public override IEnumerable<string> NamesIn(Constraint constraint) =>
         _targets.Select(target => target.Key.ValueIn((T)constraint)).OfType<string>()
-            .Concat(_sets.SelectMany(key => (ValueList<ResourceSet>)key.ValueIn((T)constraint)!)
-                .SelectMany(set => set.Members));
+            .Concat(SetMembersIn(constraint));
+
+    public override IEnumerable<string> SetMembersIn(Constraint constraint) =>
+        _sets.SelectMany(key => (ValueList<ResourceSet>)key.ValueIn((T)constraint)!).SelectMany(set => set.Members);
 
     public override IEnumerable<Rule> RulesIn(Constraint constraint) =>
         _rules.SelectMany(key => (ValueList<Rule>)key.ValueIn((T)constraint)!);

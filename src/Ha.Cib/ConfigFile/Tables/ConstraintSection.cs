@@ -90,8 +90,10 @@ internal sealed class ConstraintSection(IReadOnlyList<ConstraintKind> kinds)
                 // Computing a spelling suggestion is expensive, so skip it once the diagnostic limit is reached.
                 if (!known.Contains(name) && ++unknown <= Diagnostic.Limit)
                 {
+                    var effect = kind.SetMembersIn(constraint).Contains(name)
+                        ? "that member of the resource set is skipped" : "the constraint has no effect";
                     diagnostics.Warning("HA4061", at,
-                        $"constraint '{constraint.Id}': there is no resource '{name}', so the constraint has no effect (if '{name}' is in a resource set, only that member is skipped)",
+                        $"constraint '{constraint.Id}': there is no resource '{name}', so {effect}",
                         Suggestion.For(name, known));
                 }
             }

@@ -33,7 +33,7 @@ internal static class ConstraintTables
             .Key("kind", new WordForm(s_kinds, "kind"), "In an ordering constraint, how strict the order among the set's members is. The values mean the same as for the constraint's own 'kind'",
                 one => one.Kind, (one, kind) => one with { Kind = kind })
             .Key("ordering", new WordForm(["group", "listed"], "ordering"),
-                "In a colocation constraint, whether the placement of each member of the set depends on the previous member, as in a resource group (value 'group'), or on the next member (value 'listed')",
+                "In a colocation constraint, which member of the set follows which. For members = [a, b], 'group' colocates b with a, as in a resource group, and 'listed' colocates a with b",
                 one => one.Ordering, (one, ordering) => one with { Ordering = ordering }, "group", before: "action");
 
     private static readonly SetsForm s_sets = new(ResourceSet);
@@ -51,7 +51,7 @@ internal static class ConstraintTables
             .Key("node", new NodeForm(), "The node that the resource prefers or avoids", one => one.Node, (one, node) => one with { Node = node })
             .Key("score", s_score, "Preference for the node. Positive scores attract the resource, negative ones repel it, and -INFINITY bans it",
                 one => one.Score, (one, score) => one with { Score = score }, "0")
-            .Key("role", s_role, "Apply the constraint only to this role of the resource, such as Promoted",
+            .Key("role", s_role, "With Promoted, the constraint affects only where the resource is promoted. With Started or Unpromoted, it applies to all instances, including promoted ones",
                 one => one.Role, (one, role) => one with { Role = role }, "Started", before: "node")
             .Key("resource-discovery", new WordForm(["always", "never", "exclusive"]),
                 "Whether to probe the resource on the node. 'never' works only with a negative score. With 'exclusive', the resource is probed and run only on nodes for which it has such an 'exclusive' constraint",

@@ -49,7 +49,7 @@ internal sealed class RulesForm(string child, string single = "") : ValueForm<Va
         ValueList<Rule> value, string owner, ImportedNames names) =>
         value.All(ImportedRules.IsSupported)
             ? (value.Select(ImportedRules.Normalize).ToValueList(), "")
-            : (default, "its rule is invalid or unsupported");
+            : (default, "its rule has an invalid score, role or comparison, or a missing or incomplete expression");
 }
 
 /// <summary>Reads and writes a rule's boolean-op. The value is true for "or" and false for "and".</summary>

@@ -10,7 +10,8 @@ internal static class RuleTables
 
     /// <summary>The keys of a rule. Its expressions are read and written separately.</summary>
     public static ElementTable<Rule> Rule { get; } =
-        new ElementTable<Rule>("rule", "A condition on node attributes, the time, the agent or the operation")
+        new ElementTable<Rule>("rule", "A condition that limits when or where a constraint or a set of settings applies. It can test node attributes and the time, "
+            + "and for defaults also which agent a resource uses or which operation is run")
             .SchemaOnly("id", "An optional id")
             .Key("boolean-op", new BooleanOpForm(), "Whether all expressions must match (and), or at least one (or)",
                 one => one.IsOr, (one, isOr) => one with { IsOr = isOr }, "and")
@@ -19,7 +20,7 @@ internal static class RuleTables
             .Key("score-attribute", s_text, "The name of a node attribute whose value is used as each node's score; an alternative to the key 'score'",
                 one => one.ScoreAttribute, (one, name) => one with { ScoreAttribute = name })
             .Key("role", new RoleForm(), "Apply the rule only to this role of the resource, such as Promoted", one => one.Role, (one, role) => one with { Role = role })
-            .SchemaOnly("expressions", "The rule's conditions: tests of a node attribute, the time, the agent or the operation, or nested rules; required",
+            .SchemaOnly("expressions", "The rule's conditions: tests of a node attribute, the time, a resource's agent or an operation's name, or nested rules; required",
                 ValueKind.List);
 
     /// <summary>The keys of a node attribute expression.</summary>
@@ -27,7 +28,7 @@ internal static class RuleTables
         new ElementTable<AttributeExpression>("expressions[] with attribute", "A rule condition that tests a node attribute")
             .SchemaOnly("id", "An optional id")
             .Key("attribute", new RequiredForm("set the key 'attribute' to the name of the node attribute to test"),
-                "The name of a node attribute, or a built-in one such as #uname (the node's name) or #kind",
+                "The name of a node attribute, or a built-in one such as #uname (the node's name) or #kind (the node's type, which is 'cluster' for a cluster node)",
                 one => one.Attribute, (one, name) => one with { Attribute = name ?? "" })
             .Key("operation", new ComparisonForm(), "How the node attribute is compared with the key 'value'. 'defined' and 'not_defined' test only whether the node has the attribute",
                 one => one.Operation, (one, operation) => one with { Operation = operation ?? "" })

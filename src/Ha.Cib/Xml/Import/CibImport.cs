@@ -109,7 +109,8 @@ public static class CibImport
         {
             if (node.Kind != NodeKind.Member)
             {
-                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is not imported because it is neither a cluster member nor a remote node with a connection resource");
+                notes.Add("HA4101", node.Origin, $"node '{node.Name}' is not imported because " + (node.Kind == NodeKind.Remote
+                    ? "it is a remote node without a connection resource (ocf:pacemaker:remote)" : "its type, ping, is not supported"));
                 continue;
             }
 
@@ -122,8 +123,8 @@ public static class CibImport
             if (!areNumbers)
             {
                 notes.Add("HA4102", node.Origin,
-                    $"node '{node.Name}' was given the id {nodes.Count + 1} because not all node IDs in the CIB are positive integers; in the imported file, replace this id with the node's ID in "
-                        + "/etc/ha/nodes.conf (ha's member list), or in corosync.conf if you use corosync");
+                    $"node '{node.Name}' was given the id {nodes.Count + 1} because all nodes are renumbered if any ID in the CIB is not a positive integer; "
+                        + "remove the node's key 'id' from the imported file, so that the cluster uses the node's real ID");
             }
 
             nodes.Add(node with
@@ -173,14 +174,15 @@ public static class CibImport
             var hasComplete = imported.FencingLevels.Any(other =>
                 FencingTarget.Of(other) == FencingTarget.Of(level) && other.Devices.All(names.IsDevice));
             var target = level.Target is null ? null : names.NodeOf(level.Target);
+            var hasTarget = target is not null || level.TargetPattern is not null || level.TargetAttribute is not null;
             if (missing.Count > 0 && missing.Count < level.Devices.Count)
             {
                 notes.Add("HA4104", level.Origin,
-                    $"fencing level '{level.Id}' {(hasComplete ? "is not imported" : "cannot work")}, because its device {missing[0]} is not among the imported fence devices");
+                    $"fencing level '{level.Id}' {(hasComplete || !hasTarget ? "is not imported" : "is imported but cannot work")}, because its device {missing[0]} is not among the imported fence devices; "
+                        + $"to use the level, define {missing[0]} in the imported file's fencing section and check its fencing-levels section");
             }
 
-            if (missing.Count == level.Devices.Count
-                || (target is null && level.TargetPattern is null && level.TargetAttribute is null))
+            if (missing.Count == level.Devices.Count || !hasTarget)
             {
                 notes.Add("HA4104", level.Origin,
                     $"fencing level '{level.Id}' is not imported: " + (missing.Count == level.Devices.Count

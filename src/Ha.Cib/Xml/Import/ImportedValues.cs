@@ -24,7 +24,7 @@ internal static class ImportedValues
         {
             if (set.Rule is { } rule && !ImportedRules.IsSupported(rule))
             {
-                notes.Add("HA4105", set.Origin, $"{owner}: the attribute set '{set.Id}' is not imported because its rule is invalid or unsupported");
+                notes.Add("HA4105", set.Origin, $"the attribute set '{set.Id}' of {owner} is not imported because its rule has an invalid score, role or comparison, or a missing or incomplete expression");
                 continue;
             }
 

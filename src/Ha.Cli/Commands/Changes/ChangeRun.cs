@@ -145,7 +145,7 @@ internal static class ChangeRun
                 call.Print(dryRun.Plan, ReplyJson.Default.PlanReply, PreviewText.Of);
                 if (dryRun.WhyUnreachable is { } why && !call.Json)
                 {
-                    call.Note($"Without --yes, the command would be refused. {why}.");
+                    call.Note($"Without --yes, the command would be refused. {why}. Adding --yes skips this check, but does not solve the problem.");
                 }
 
                 return ExitCode.Ok;
@@ -158,7 +158,8 @@ internal static class ChangeRun
             case GuardVerdict.Unreachable unreachable:
                 return call.Fail(
                     ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Nothing was changed. "
-                    + "To store the request anyway, repeat your original command with --yes. The request cannot take effect while this obstacle remains.");
+                    + "To skip this check, repeat your original command with --yes. That does not solve the problem."
+                    + (request.Change is CibChange.RequestMove ? " The cluster drops a move that it cannot carry out, and does not retry it later." : ""));
             default:
                 return null;
         }
@@ -173,7 +174,7 @@ internal static class ChangeRun
         if (!call.Json && !call.Quiet)
         {
             call.Out.WriteLine(PlainText.Line(reply.Text)
-                + (call.Verbose ? $" (epoch {reply.Epoch}, log index {reply.Index})" : ""));
+                + (call.Verbose ? $" (membership epoch {reply.Epoch}, entry {reply.Index} in the cluster's log of changes)" : ""));
         }
 
         var (idle, error) = wait is { } limit ? await WaitUntilIdle(call, reply.Index, limit, cancel) : (null, null);

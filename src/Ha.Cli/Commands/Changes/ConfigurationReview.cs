@@ -90,7 +90,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
                 && after.Digest != UnfencingReport.Of(cib, node.Name).Digest)
             .Select(node => node.Name).ToList();
         return nodes.Count == 0 ? []
-            : [$"The unfencing settings change, because a fence device that controls storage or network access (such as fence_scsi) is new or changed. All resources on {string.Join(", ", nodes)} may therefore "
-                + "be stopped and started again. A node avoids this restart if its SCSI reservation key is already registered on all disks of those devices, which this preview cannot check."];
+            : [$"This configuration adds or changes a fence device that provides unfencing (such as fence_scsi). All resources on {string.Join(", ", nodes)} may therefore "
+                + "be stopped and started again. Expect this restart unless the node's SCSI reservation key is already registered on all of the device's disks, which this preview cannot check."];
     }
 }

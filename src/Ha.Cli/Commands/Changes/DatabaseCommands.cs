@@ -42,11 +42,11 @@ internal static class DatabaseCommands
         database.Cib.Status.Find(node) is not { IsMember: true } ? $"{node} is not online."
         : request == DatabaseNames.PurgeRequest ? null
         : MaintenanceRules.IsUnmanaged(database.Cib, database.Id, node) ? Paused(database, node)
-        : database.Primary is not { } primary ? $"{database.Id} has no primary to copy from. The server on {node} is not rebuilt, because it may have the most recent data. Run 'ha why {database.Id}' for details."
-        : primary == node ? $"{node} is the primary of {database.Id}, and this command works only on a replica. Run 'ha move {database.CloneId}' to switch over first."
+        : database.Primary is not { } primary ? $"{database.Id} has no primary to copy from. Refusing to rebuild the server on {node}, because it may have the most recent data. Run 'ha why {database.Id}' for details."
+        : primary == node ? $"{node} is the primary of {database.Id}, and this command works only on a replica. First promote another node by moving the database's clone with 'ha move {database.CloneId}'."
         : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
         : request == DatabaseNames.RecloneRequest && database.HasFailedOn(node) ? null
-        : $"{database.Id} is not running on {node}, and this command needs a running replica there. Run 'ha why {database.Id}' for details.";
+        : $"{database.Id} is not running on {node}, and has no recorded failure there. Only a running or failed replica can be rebuilt. Run 'ha why {database.Id}' to see what keeps it stopped.";
 
     /// <summary>Returns the refusal for a node on which the agent changes nothing.</summary>
     public static string Paused(DatabaseView database, string node) =>
@@ -75,7 +75,8 @@ internal static class DatabaseCommands
             if (request == DatabaseNames.RecloneRequest && !parsed.GetValue(flags.Yes) && database.WaitsFor(node))
             {
                 return call.Fail(
-                    ExitCode.Refused, $"Commits on {database.Id} wait for the synchronous replica on {node}, so they would be blocked until the rebuild has finished. To rebuild the replica anyway, add --yes.");
+                    ExitCode.Refused, $"The rebuild would block all commits on {database.Id} until it has finished, because the primary needs the synchronous replica on {node} to confirm them. "
+                        + "To rebuild the replica anyway, add --yes.");
             }
 
             var isPurge = request == DatabaseNames.PurgeRequest;
@@ -130,7 +131,8 @@ internal static class DatabaseCommands
             if (database.Primary is not null || (database.Record is null && node is null))
             {
                 return call.Fail(ExitCode.Refused, database.Primary is { } primary
-                    ? $"{database.Id} has a primary on {primary}. This command is only for a database without a primary. To replace the primary's data, for example with a backup, run 'ha stop {database.CloneId}' first."
+                    ? $"{database.Id} has a primary on {primary}. 'ha db {verb}' is only for a database without a primary. "
+                        + $"Before you replace the primary's data, for example with a backup, stop the database's clone with 'ha stop {database.CloneId}'."
                     : $"{database.Id} has never had a primary, so you must choose the first one. Run 'ha db adopt {database.Id} NODE' instead, which promotes the server on NODE with the data that it has now.");
             }
 

@@ -27,7 +27,8 @@ internal static class DisruptionPrompt
         {
             if (TimeProvider.System.GetElapsedTime(began).TotalSeconds >= PolicyEngine.DaemonGraceSeconds)
             {
-                return $"This command would get {node} fenced, because ha is not running there. Run 'systemctl start ha' on that host first, or repeat your original command with --yes to proceed anyway.";
+                return $"This command would get {node} fenced, because ha is not running there, so the cluster could not monitor or stop that node's resources when it manages them again. "
+                    + "Run 'systemctl start ha' on that host first, or repeat your original command with --yes to proceed anyway.";
             }
 
             await Task.Delay(s_pollInterval, TimeProvider.System, cancel);

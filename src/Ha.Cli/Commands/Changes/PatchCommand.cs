@@ -54,21 +54,22 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             var run = new PatchCommand(call, client, limit, cancel);
             return !await run.Refresh() ? call.Fail(run._error!)
                 : parsed.GetValue(unlock) ? await run.Unlock(parsed.GetValue(dryRun))
-                : parsed.GetValue(dryRun) ? run.Preview(parsed.GetValue(reboot))
+                : parsed.GetValue(dryRun) ? run.Preview(program, parsed.GetValue(reboot))
                 : await run.Patch(program, parsed.GetValue(reboot));
         });
         return command;
     }
 
-    private int Preview(bool reboots)
+    private int Preview(string[] program, bool reboots)
     {
         var obstacle = Held is { } held
             ? $"an earlier 'ha node patch' {(held.Phase == PatchPhase.Failed ? "has failed" : "has not finished yet")} on {held.Node}"
             : WhyNotReady(reboots);
+        var running = program.Length > 0 ? $", run '{string.Join(' ', program)}'" : "";
         return Done(
             (obstacle is null ? "" : $"'ha node patch' cannot begin now, because {obstacle}. ")
-                + $"{(obstacle is null ? "Would" : "Once that is resolved, 'ha node patch' would")} drain {Self} (standby), "
-                + $"run your command (if any){(reboots ? $", reboot {Self}" : "")} and take {Self} out of standby. Nothing was changed.",
+                + $"{(obstacle is null ? "Would" : "Once that is resolved, 'ha node patch' would")} drain {Self} (standby)"
+                + $"{running}{(reboots ? $", reboot {Self}" : "")} and take {Self} out of standby. Nothing was changed.",
             isChanged: false);
     }
 
@@ -123,7 +124,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             error ??= probing;
         }
 
-        error ??= await HandOver(reboots);
+        error ??= await HandOver(program.Length > 0, reboots);
         if (error is null && reboots)
         {
             error = await Execute(["systemctl", "reboot"]);
@@ -135,7 +136,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
                 ? held.Fail(_cib, error) : null);
             var failed = new PatchLock(Self, PatchPhase.Failed, 0, error);
             return call.Fail(ExitCode.Failed, Held?.Node == Self ? $"{failed.FailureText} {failed.Advice}"
-                : $"Patching of {Self} failed: {error}. {Self} no longer holds the lock that keeps other nodes from being patched. If {Self} is still in standby, run 'ha node undrain {Self}'.");
+                : $"Patching of {Self} failed: {error}. {Self} no longer holds the lock that keeps other nodes from being patched. "
+                    + $"Unless someone has already taken {Self} out of standby, run 'ha node undrain {Self}'.");
         }
 
         return reboots ? Done($"Rebooting. After the reboot, the ha daemon takes {Self} out of standby automatically. Other nodes can run 'ha node patch' once the cluster is healthy.")
@@ -178,9 +180,11 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
             if (_error is { Code: ExitCode.NotPermitted } || Now - freeSince >= s_readyTimeout.TotalSeconds)
             {
-                return obstacle is null ? call.Fail(_error!)
-                    : call.Fail(ExitCode.Refused, _error is not null ? $"'ha node patch' did not start on {Self}. {_error.Text}"
-                        : $"'ha node patch' did not start on {Self}, because {obstacle}. Run 'ha status' for details.");
+                var need = _status.State == "HEALTHY" ? "" : "Patching requires a cluster without problems such as offline nodes or failed resources. ";
+                return obstacle is null
+                    ? call.Fail(_error! with { Text = $"'ha node patch' did not drain or patch {Self}, because its request for the cluster-wide patch lock failed. {_error!.Text}" })
+                    : call.Fail(ExitCode.Refused, _error is not null ? $"'ha node patch' did not start on {Self}, because it cannot read the cluster's state. {_error.Text}"
+                        : $"'ha node patch' did not start on {Self}, because {obstacle}. {need}Run 'ha status' for details.");
             }
         }
     }
@@ -235,16 +239,17 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var services = _cib.Configuration.Resources.Where(one => one is not Primitive { IsFencingDevice: true });
         foreach (var resource in services)
         {
-            if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "ha node patch")))
+            if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "automatic re-probe by 'ha node patch'")))
             {
-                return $"your command has run, but the cluster did not accept the request to re-probe {resource.Id}, so it is unknown whether your command started or stopped that resource";
+                return $"your command has run, but the cluster did not accept the request to re-probe {resource.Id} ('ha status' may show why). "
+                    + "The probe is needed because a package upgrade can start a service outside the cluster's control";
             }
         }
 
         return null;
     }
 
-    private async Task<string?> HandOver(bool reboots)
+    private async Task<string?> HandOver(bool hasRun, bool reboots)
     {
         try
         {
@@ -261,7 +266,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var phase = reboots ? PatchPhase.Rebooting : PatchPhase.Returning;
         return await Commit(() => IsRunningHere
             ? PatchLock.Replace(_cib, Held! with { Phase = phase }, $"ran the command given to 'ha node patch' on {Self}") : null)
-            ? null : $"your command (if any) succeeded, but {Self} was not {(reboots ? "rebooted" : "taken out of standby")}, because {WhyNotHandedOver()}";
+            ? null : $"{(hasRun ? "your command succeeded, but " : "")}'ha node patch' did not {(reboots ? $"reboot {Self}" : $"take {Self} out of standby")}, because {WhyNotHandedOver()}";
     }
 
     private string WhyNotHandedOver() => Held switch

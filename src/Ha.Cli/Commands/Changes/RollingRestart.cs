@@ -67,7 +67,8 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
         if (replicas is [var only])
         {
-            _call.Note($"Warning: {only} is the only replica. Commits block during each restart, unless the resource has the parameter when_alone = go-on, which lets the primary commit without a replica.");
+            _call.Note($"Warning: {only} is the only replica. By default, commits block while the database restarts on {only}, and again while it restarts on {primary}. "
+                + "They continue only if you have set the resource parameter when_alone = go-on.");
         }
 
         if (parsed.GetValue(flags.DryRun))
@@ -83,7 +84,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
         if (code == ExitCode.Ok)
         {
-            _call.Note($"Switching over from {primary}.");
+            _call.Note($"Switching over from {primary}: the cluster demotes {database.Id} there and promotes one of the replicas.");
             code = await SwitchOver(database, Silent, cancel);
         }
 
@@ -99,8 +100,8 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
         if (pending is not null)
         {
             _call.Note(pending.Count == 0 ? "The rolling restart is complete."
-                : $"All servers were restarted, but a restart is still pending on {string.Join(", ", pending.Select(server => server.Node))} "
-                    + $"({pending[0].RestartPending}). This can happen after you lower max_connections or a similar limit, "
+                : $"All servers were restarted, but changed settings are still not in effect on {string.Join(", ", pending.Select(server => server.Node))}: "
+                    + $"{pending[0].RestartPending}. This can happen after you lower max_connections or a similar limit, "
                 + "because a PostgreSQL standby needs at least its primary's value. To lower such a limit, follow the steps in /usr/share/doc/ha/docs/postgresql.md.");
         }
 

@@ -104,7 +104,7 @@ internal static class ConfigCommands
         };
         var form = new Option<string>("--as")
         {
-            Description = "Use this format: cib (Pacemaker XML) or conf (cluster.conf without comments)",
+            Description = "Choose the format: 'conf' for cluster.conf without comments, or 'cib' for Pacemaker XML",
             DefaultValueFactory = _ => "cib",
         };
         form.HelpName = "FORMAT";

@@ -54,7 +54,7 @@ internal static class HistoryCommands
 
             if (reply.Trouble is { } historyError && !call.Json)
             {
-                call.Note($"Older configuration revisions are missing from this list, because the history cannot be read: {historyError}");
+                call.Note($"Older configuration revisions are missing from this list, because this node cannot read its history. Try 'ha history' on another node. The error was: {historyError}");
             }
 
             call.Print(reply, ReplyJson.Default.RevisionsReply, RevisionsText.Of);
@@ -150,6 +150,6 @@ internal static class HistoryCommands
         var answer = await client.Get(path, ReplyJson.Default.ConfigurationReply, cancel);
         return answer.Value is not { } reply ? (null, answer.Error)
             : CibCodec.TryDecode(reply.Cib, out Cib? cib, out var bad) ? (cib, null)
-            : (null, new ErrorReply { Code = ExitCode.Failed, Text = $"Cannot read revision {revision}: {bad}" });
+            : (null, new ErrorReply { Code = ExitCode.Failed, Text = $"Cannot read revision {revision} of the configuration: {bad}. Run 'ha version' to compare the nodes' versions, or try another node." });
     }
 }

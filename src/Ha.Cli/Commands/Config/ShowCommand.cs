@@ -44,8 +44,8 @@ internal static class ShowCommand
         var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
         if (cib.SourceText.Length == 0)
         {
-            call.Note("The configuration is shown without its original comments and layout, because the cluster has no copy of the file that was given to 'ha apply', or your user lacks the admin role. "
-                + "If you are not an admin, any secrets in this output are hidden.");
+            call.Note("The configuration is shown without its original comments and layout. If you have the admin role, the reason is that the cluster has no copy of the file given to 'ha apply'. "
+                + "Other users never see the original file, and secrets are hidden from them.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))
         {

@@ -23,7 +23,7 @@ internal sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then
         }
         catch (OperationCanceledException)
         {
-            call.Note("The --run command was not run, because the test ended before the --run-after delay had passed.");
+            call.Note($"The command given with --run never started, because the test ended before its delay of {After.TotalSeconds:0.###} s had passed. Shorten the delay (--run-after) or lengthen the test (--for).");
             return null;
         }
 
@@ -32,7 +32,7 @@ internal sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then
         await process.WaitForExitAsync(CancellationToken.None);
         if (process.ExitCode != 0)
         {
-            call.Note($"The --run command failed with exit status {process.ExitCode}. The test continues, but the command may not have caused a failover.");
+            call.Note($"The command given with --run failed with exit status {process.ExitCode}. The test continues, but the command may not have caused a failover.");
         }
 
         if (Then is { } rest)

@@ -36,12 +36,12 @@ internal sealed class TestCommand(CommandRoot root)
     private readonly Option<string> _length = Arguments.DurationOption("--for", "Run the test for this long (default: 30s)");
     private readonly Option<int> _writers = Clients("--writers", "The number of concurrent database clients that write rows", s_default.Writers, 1);
     private readonly Option<int> _readers = Clients("--readers", "The number of concurrent database clients that read rows", s_default.Readers, 0);
-    private readonly Option<string> _pause = Arguments.DurationOption("--pause", "Make each test client pause this long between its requests to the service (default: 1ms for a database, otherwise 50ms)");
+    private readonly Option<string> _pause = Arguments.DurationOption("--pause", "Wait this long between the requests that the test sends on each connection (default: 1ms for a database, otherwise 50ms)");
     private readonly Option<string> _attempt = Arguments.DurationOption("--attempt", "Count a request as failed after this long (default: 1s)");
     private readonly Option<string> _settle = Arguments.DurationOption("--settle", "At the end, wait at most this long for the service to recover (default: 60s)");
     private readonly Option<string> _run = new("--run") { Description = "Run this shell command during the test to cause the failover", HelpName = "COMMAND" };
     private readonly Option<string> _after = Arguments.DurationOption("--run-after", "Start the command given with --run this long after the test begins (default: a third of the test's duration, which --for sets)");
-    private readonly Option<string> _then = Arguments.DurationOption("--then", "End the test early, this long after the command given with --run exits. This never extends the test's duration, which --for sets");
+    private readonly Option<string> _then = Arguments.DurationOption("--then", "Continue the test for only this long after the command given with --run exits. The time limit set by --for still applies");
     private readonly Option<bool> _keep = new("--keep") { Description = "Keep the table that the test writes to (ha_test_failover), instead of dropping it at the end" };
 
     // This is a property, not a field, so that the agents are loaded only when this command runs and not on every start

@@ -40,7 +40,7 @@ internal static class CommandManual
         ("106", "This node has no quorum"),
         ("107", "The command was refused, because it is unsafe or was not confirmed"),
         ("108", "The object to be created already exists in the CIB (only from the Pacemaker-compatible cibadmin)"),
-        ("113", "The scheduler predicts that the state that the command requests cannot be reached, so nothing was changed"),
+        ("113", "Nothing was changed, because the scheduler predicts that the command would not have the requested effect"),
         ("114", "The cluster has quorum, but no coordinator (DC) yet. Try again shortly"),
         ("124", "The command timed out while waiting for the cluster. If the command requested a change, that change may still take effect"),
     ];
@@ -60,22 +60,23 @@ internal static class CommandManual
             ("Write a configuration for nginx with a virtual IP", "ha init service --unit nginx --address 10.0.0.100"),
             ("Show the state of the cluster", "ha status")),
         new("cluster", Setup, """
-            Manages the cluster as a whole. Run 'ha cluster make' on the first host. It creates the cluster key, starts
-            the ha daemon, and prints a join command for each of the other hosts.
+            Manages the cluster as a whole. To create a cluster, run 'ha cluster make' on any one of its hosts. It
+            creates the cluster key (the secret with which the nodes authenticate each other), starts the ha daemon, and
+            prints a join command for each of the other hosts.
             """,
             ("Create a cluster of two nodes", "ha cluster make n1=10.0.0.11 n2=10.0.0.12"),
-            ("Join the second host to the cluster, with the token that 'ha cluster make' printed", "ha cluster join TOKEN"),
+            ("On each other host, run the join command that 'ha cluster make' printed for it, which has this form", "ha cluster join TOKEN"),
             ("Stop all resources and then the ha daemon on every node, for example before a planned power outage", "ha cluster stop"),
             ("Replace the cluster key, with which the nodes authenticate each other", "ha cluster rotate-key")),
         new("init", Setup, """
             Writes a commented cluster.conf with this cluster's node names, and lists the steps that remain. It does not
-            change the cluster. An existing file is saved as cluster.conf.old1, or with the next free number.
+            change the cluster. An existing file is saved as cluster.conf.old1 (or .old2 and so on, if that exists).
 
-            A value that was not given as an option appears as ${FILL_IN}. The file cannot be applied until all of them
-            are replaced.
+            The new file has the placeholder ${FILL_IN} for each value that you did not give as an option. Replace every
+            placeholder before you run 'ha apply'.
             """,
-            ("List the configuration templates (recipes)", "ha init"),
-            ("Write a configuration for nginx with a virtual IP, and with IPMI fencing for the nodes n1 and n2",
+            ("Without arguments, list the recipes (kinds of configuration) that 'ha init' can write", "ha init"),
+            ("Use the recipe 'service' for nginx with a virtual IP. Fencing uses IPMI by default, and the prefix n1: sets a parameter for node n1 only",
                 "ha init service --unit nginx --address 10.0.0.100 --fence-param username=admin --fence-param n1:ip=10.9.0.11 --fence-param n2:ip=10.9.0.12"),
             ("Preview the configuration for a PostgreSQL cluster on libvirt guests", "ha init postgresql --address 10.0.0.200 --fence fence_virsh --dry-run")),
         new("agent", Setup, """
@@ -83,13 +84,14 @@ internal static class CommandManual
             units (systemd:UNIT) and fence agents (fence_NAME). An agent must be installed on every node that may use
             it.
             """,
-            ("List the fence agents", "ha agent list fence_"),
+            ("List the fence agents (all agents whose name contains 'fence_')", "ha agent list fence_"),
             ("Show the parameters of an agent, and an example", "ha agent describe ocf:heartbeat:Filesystem")),
         new("secret", Setup, """
             Stores passwords outside the configuration. In cluster.conf, write "secret://NAME" in place of the password.
-            The value is read from standard input, so that it does not appear in the shell history.
+            'ha secret set' reads the password from standard input, so that it does not appear in the shell history.
 
-            Without corosync, a secret is set once and reaches all nodes. With corosync, set it on each node.
+            By default, the nodes use ha's own cluster communication, which copies a secret to all nodes. If the cluster
+            uses corosync instead, secrets are not copied, so set them on each node.
             """,
             ("Store a password under the name 'fence', for use as \"secret://fence\" in cluster.conf", "ha secret set fence"),
             ("List the names of the secrets", "ha secret list")),
