@@ -21,8 +21,8 @@ internal static class CleanupTarget
             .Select(pair => pair.Name["fail-count-".Length..].Split('#')[0]).Distinct().ToList();
         return !failed.Remove(resource) ? (resource, unknown)
             : failed.Count == 0 ? (null, unknownNode)
-            : (resource, $"{resource} has been removed from the configuration, so it can be cleaned up only together with the other failed resources ({string.Join(", ", failed)}). "
-                + $"To clean up all of them, run 'ha cleanup --allow {resource}'. The option '--allow {resource}' permits the cluster to stop {resource} if it is still running.");
+            : (resource, $"{resource} is no longer in the configuration, so 'ha cleanup' cannot select it by name. A cleanup without a resource name covers it, but also cleans up {string.Join(", ", failed)}. "
+                + $"To do that, run 'ha cleanup --allow {resource}'. The option --allow selects nothing, and only permits the cluster to stop {resource} if it is still running.");
     }
 
     /// <summary>Returns a cleanup for each resource that a probe found not to be installed on a node. Such a probe

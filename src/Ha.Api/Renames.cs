@@ -53,8 +53,8 @@ internal static class Renames
             if (FileValueOf(edited, "target-role") is { } role && role != FileValueOf(old, "target-role")
                 && OverrideOf(edited, "target-role") is { } other && !other.Equals(role, StringComparison.OrdinalIgnoreCase))
             {
-                yield return $"target-role = {role} has no effect on {edited.Id}, because an earlier 'ha start' or 'ha stop' set a runtime override ({other}), which takes precedence over the file. "
-                    + $"To remove only that override and keep the file's setting, run '/run/ha/tools/crm_resource --resource {edited.Id} --meta --delete-parameter target-role'.";
+                yield return $"target-role = {role} has no effect on {edited.Id}, because an earlier command set target-role = {other} as a runtime override, which takes precedence over the file. "
+                    + $"To remove the override so that the file's setting applies, run '/run/ha/tools/crm_resource --resource {edited.Id} --meta --delete-parameter target-role'.";
             }
         }
 
@@ -78,7 +78,7 @@ internal static class Renames
         foreach (var (old, added) in ChangedPairs(cib, after))
         {
             yield return $"If you rename {old} to {added} and also change its settings during maintenance mode, the service may go down when that mode ends. "
-                + $"The cluster stops the service under its old name, and may not start it again until the next monitor of {added} finds it stopped. "
+                + $"The cluster can find the service running under both names, and then stops {old}. That also stops {added}, which stays down until its next monitor notices. "
                 + "To avoid this, apply the rename and the new settings separately.";
         }
 

@@ -33,7 +33,8 @@ public sealed partial class ExecutorActor
                 break;
             case LeaveStep.EnterMaintenance:
                 Propose(new CibChange.SetAttribute(
-                    _self, "maintenance", "true", IsPermanent: false, "ha is stopping on this node, and leaves its unmanaged resources (and the resources that they depend on) running"));
+                    _self, "maintenance", "true", IsPermanent: false,
+                    "set automatically while ha is stopped on this node, so that its unmanaged resources (and those that they depend on) keep running; ends when ha rejoins the cluster"));
                 break;
             case LeaveStep.ProbeAgain again:
                 Propose(new CibChange.ForgetHistory(_self, again.ResourceId, OperationKey: null));

@@ -23,7 +23,7 @@ public static class ResultRules
 {
     /// <summary>The result of a start or a promotion on a witness, which only an older release would request.</summary>
     public static readonly AgentResult OnWitness =
-        new(OperationStatus.Done, OcfExit.NotInstalled, "this node is a witness, and runs no resources", TimeSpan.Zero);
+        new(OperationStatus.Done, OcfExit.NotInstalled, "the agent was not run, because this node is a witness, which only votes and runs no resources", TimeSpan.Zero);
 
     /// <summary>Returns the change that records an agent's result.</summary>
     /// <param name="intent">The operation that ran.</param>

@@ -214,6 +214,6 @@ public sealed partial class FencerActor
         work.WaitedForBoot ? "because that node was already fenced a moment ago and may still be booting"
         : !work.IsInRace ? "because of priority-fencing-delay"
         : FenceRaceRules.Loses(view.Cib, _self, work.Target)
-            ? "to avoid a fence race, because the node to be fenced runs at least as many resources as this node"
+            ? "so that the two nodes do not fence each other at the same time. The node that runs more resources (in a tie, the one whose name sorts first) may fence first, and that is the other node"
         : "to avoid a fence race, because this node's network links are down, so the fault is probably on this node";
 }

@@ -103,7 +103,7 @@ public static class UnfencingRules
         var where = call.Parameters.GetValueOrDefault(StorageFencing.DisksParameter) ?? $"the disks of fence device {call.DeviceId}";
         return call.Action != Status || result.Text != "off" ? null
             : call.Target == self ? known with { State = UnfencingState.CutOff, Problem = $"its SCSI reservation key is not registered with {where}" }
-            : Failed(known, $"{call.Target} runs resources and its SCSI reservation key is not registered with {where}, so a SCSI reservation by this node would block the writes of {call.Target}");
+            : Failed(known, $"unfencing it now would block the disk writes of {call.Target}, which already runs resources but has not registered its own SCSI reservation key with {where}");
     }
 
     /// <summary>Returns the report of a node whose key may be about to be removed.</summary>

@@ -159,6 +159,6 @@ public static class MembershipRules
         var added =
             configuration with { Nodes = configuration.Nodes.Add(new Node { Name = member.Name, Id = member.Name }) };
         var completed = new ClusterNodes(configuration, list, IsCommitted: true).Complete(added);
-        return SetVotes(cib with { Configuration = completed }, member.Name, votes, $"node {member.Name} has joined");
+        return SetVotes(cib with { Configuration = completed }, member.Name, votes, $"automatic change that adds node {member.Name} to the configuration, because it has joined the cluster");
     }
 }

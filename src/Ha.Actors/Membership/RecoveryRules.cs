@@ -41,7 +41,7 @@ public static class RecoveryRules
             var absent = cib.Status.Nodes.Select(state => state.Name == lost ? state with { IsMember = false } : state);
             cib = CibChanges.Apply(
                 cib with { Status = cib.Status with { Nodes = absent.ToValueList() } },
-                new CibChange.ConfirmOff(lost, person, "confirmed by running 'ha cluster recover', which removed the node from the cluster", now)).Cib;
+                new CibChange.ConfirmOff(lost, person, $"'ha cluster recover' declared {lost} to be powered off and removed it from the cluster", now)).Cib;
         }
 
         cib = CibChanges.Apply(cib, members.Replacing(cib.Configuration, "")).Cib;

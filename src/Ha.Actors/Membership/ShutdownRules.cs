@@ -66,6 +66,7 @@ public static class ShutdownRules
     // The time does not matter, because the coordinator removes expired failures from the CIB.
     private static string BlockedRefusal(Cib cib, ValueList<string> nodes) => PolicyEngine.Plan(cib, now: 0).Resources
         .FirstOrDefault(one => one.IsBlocked && one.ActiveOn.Any(nodes.Contains)) is { } blocked
-            ? $"{blocked.Id} is blocked, so the cluster cannot stop it. Stop it by hand on {string.Join(", ", blocked.ActiveOn.Where(nodes.Contains))}, run 'ha cleanup {blocked.Id}', and then repeat this command."
+            ? $"{blocked.Id} is blocked (for example after a failed stop), so the cluster cannot stop it. 'ha why {blocked.Id}' shows the cause. "
+                + $"Stop it by hand on {string.Join(", ", blocked.ActiveOn.Where(nodes.Contains))}, run 'ha cleanup {blocked.Id}', and then repeat this command."
             : "";
 }

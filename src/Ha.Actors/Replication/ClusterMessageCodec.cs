@@ -206,7 +206,7 @@ public static class ClusterMessageCodec
         var disk = from.Kind();
         if (disk > (byte)DiskState.Failed)
         {
-            from.Fail("unknown disk state");
+            from.Fail("the field that reports the health of the sender's disk has an unknown value");
         }
 
         return (DiskState)disk;

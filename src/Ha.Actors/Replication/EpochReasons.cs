@@ -43,7 +43,7 @@ internal static class EpochReasons
         {
             var away = VoteChecks.Missing(state, present, []);
             return $"No quorum. To continue without {(away.IsEmpty ? "the unreachable nodes" : string.Join(", ", away))}, the cluster needs a manual power-off confirmation. "
-                + $"A confirmation on this node is not enough, because {names} may have a newer cluster state (CIB). "
+                + $"It must be given on {names} (still reachable), which may have a newer cluster state (CIB) than this node. "
                 + $"On {names}, run 'ha node confirm-off NODE' for each unreachable node that you have verified is powered off.";
         }
 

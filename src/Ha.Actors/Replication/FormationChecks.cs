@@ -81,7 +81,7 @@ internal static class FormationChecks
             : BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
                 || (isHostUp && MaintenanceRules.IsNodeInMaintenance(cib, node))
                 ? "maintenance mode is on"
-            : isHostUp && RunsOnlyUnmanaged(cib, node) ? $"it would stop the resources on {node}, which are all unmanaged" : "";
+            : isHostUp && RunsOnlyUnmanaged(cib, node) ? $"the cluster must not stop the resources on {node}, which are all unmanaged" : "";
     }
 
     private static bool RunsOnlyUnmanaged(Cib cib, string node) => cib.Status.Find(node) is { } known

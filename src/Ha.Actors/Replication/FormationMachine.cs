@@ -293,7 +293,7 @@ internal static class FormationMachine
         };
         if (!FormationChecks.MayClose(state, promising))
         {
-            step.Log(LogLevel.WarningLevel, "The cluster cannot reach quorum, because too few nodes responded. It retries automatically.");
+            step.Log(LogLevel.WarningLevel, "Too few nodes accepted the new cluster membership to reach quorum. The cluster retries automatically. Run 'ha status' to see which nodes are missing.");
             return Gather(step, state, promising.View);
         }
 

@@ -258,7 +258,7 @@ public static class ReplicaMachine
 
     private static ReplicaState OnStoreFailed(StepContext step, ReplicaState state, ReplicaInput.StoreFailed failed)
     {
-        step.Log(LogLevel.WarningLevel, $"This node cannot write the cluster state (CIB) to disk ({failed.Reason}). It does not count toward quorum until that problem is fixed.");
+        step.Log(LogLevel.WarningLevel, $"This node cannot write the cluster state (CIB) to disk, and does not count toward quorum until it can. Cause: {failed.Reason}");
         if (state.Phase.CurrentView is { IsQuorate: true } view)
         {
             // Report the failure, so that the other members form an epoch without this node.

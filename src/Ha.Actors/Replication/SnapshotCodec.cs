@@ -61,7 +61,7 @@ public static class SnapshotCodec
 
         if (requests is null || requests.Any(static mark => mark?.RequestId is null))
         {
-            error = "a request ID is missing";
+            error = "the snapshot's list of recent changes is incomplete";
             return false;
         }
 

@@ -91,7 +91,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            return new LogOpening.Unusable($"{reason}; replacing the damaged file with an empty one failed: {e.Message}");
+            return new LogOpening.Unusable($"{path} is damaged ({reason}), and replacing it with an empty file failed: {e.Message}");
         }
     }
 
@@ -205,7 +205,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
     public void Dispose() => Close();
 
     private SqliteConnection Connection =>
-        _connection ?? throw new InvalidOperationException("the file that stores the cluster state is not open");
+        _connection ?? throw new InvalidOperationException($"ha could not open {path}. Check that its file system is writable and not full");
 
     private LogOpening Read()
     {

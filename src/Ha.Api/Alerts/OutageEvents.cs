@@ -42,7 +42,7 @@ internal static class OutageEvents
             OfNode(problem.Node, CodeOf(problem.Kind), problem.Text),
         LocalEvent.PeerProblemChanged { Problem: var problem } => OfNode(
             problem.Node, $"{CodeOf(problem.Kind)}-resolved",
-            $"the problem with {problem.Node}{(problem.Address.Length > 0 ? $" at its address {problem.Address}" : "")} that was reported as '{CodeOf(problem.Kind)}' is resolved"),
+            $"{view.Self} no longer detects the problem '{CodeOf(problem.Kind)}' for {problem.Node}{(problem.Address.Length > 0 ? $" (address {problem.Address})" : "")}"),
         _ => throw new ArgumentOutOfRangeException(nameof(observed)),
     };
 
@@ -69,6 +69,6 @@ internal static class OutageEvents
         var outcome = result.Failure is null ? "ok" : $"failed: {alert.Details["desc"]}";
         return new OutageEvent(
             "op", result.Node, result.ResourceId,
-            $"{result.Entry.Operation} {result.ResourceId} on {result.Node} {outcome}, without quorum", alert);
+            $"{result.Entry.Operation} {result.ResourceId} on {result.Node} {outcome} ({result.Node} had no quorum at the time)", alert);
     }
 }

@@ -75,7 +75,7 @@ internal sealed record HostAnswer(string Node, string State, string Text = "")
     public string Problem() => Text.Length > 0 ? $"{Node}: {Text}" : State switch
     {
         Unreachable => $"The ha daemon on {Node} is unreachable.",
-        Unsupported => $"{Node} does not support this request, because it uses corosync or an older version of ha.",
+        Unsupported => $"{Node} does not support this request. Clusters that use corosync cannot pass it between nodes. If yours does not use corosync, run 'ha version' to check for an older ha on {Node}.",
         NotMember => $"{Node} does not list this node as a member.",
         _ => $"The request failed on {Node}. Run 'journalctl -u ha' there to look for the cause.",
     };

@@ -50,13 +50,14 @@ internal static class BalancerView
         var problems = reports.Where(report => report.Problem.Length > 0).ToList();
         var where = shown.Active ? $"{shown.Node} has that IP address" : on is null ? "That IP address is not assigned to any node that runs the balancer" : $"{on} does not have that IP address";
         var targets = $"backend {(names.Count == 1 ? "server" : "servers")} {CauseText.Join(names)}";
-        var serving = names.Count == 0 ? "no backend server is in service"
+        var serving = names.Count == 0 ? "The balancer cannot serve connections, because none of its backend servers is in service"
             : shown.Active ? $"new connections go to {targets}"
             : $"the balancer gets no traffic{(on is null ? "" : " on that node")}. Once {on ?? "one of the balancer's nodes"} has the address, new connections will go to {targets}";
         return reply with
         {
             Answer = string.Join(
-                ' ', [reply.Answer, $"The load balancer's listen address is {shown.Listen}. {where}, and {serving}.", .. reasons, .. problems.Select(Problem)]),
+                ' ', [reply.Answer, $"The load balancer's listen address is {shown.Listen}. {where}{(names.Count == 0 ? "." : ", and")} {serving}.",
+                    .. reasons, .. problems.Select(Problem)]),
             Causes =
             [
                 .. reply.Causes,
@@ -66,7 +67,7 @@ internal static class BalancerView
             Next =
             [
                 .. servers[false].Where(server => IsDrained(cib, id, server.Name))
-                    .Select(server => $"ha balancer undrain {id} {server.Name}"),
+                    .Select(server => $"ha balancer undrain {id} {server.Name}     to send new connections to backend server {server.Name} again"),
                 .. reply.Next.Where(next => !next.StartsWith("ha move ", StringComparison.Ordinal)),
             ],
         };

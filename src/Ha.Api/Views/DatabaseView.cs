@@ -63,7 +63,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
                 ? $"{node} rejects replication connections from {Primary}, so writes could be blocked after a switchover"
             : score > 0 ? ServerOn(node).LagSeconds is >= MaxSwitchoverLagSeconds and var lag
                 ? $"the replica on {node} is {lag} s behind, and writes would be blocked until it has caught up" : null
-            : score == PromotionScoreRules.Excluded ? $"{node} is marked {ExcludingMarks(node)} (set with 'ha db mark'), which excludes it from promotion"
+            : score == PromotionScoreRules.Excluded ? $"{node} was excluded from promotion with 'ha db mark' (it is marked {ExcludingMarks(node)})"
             : $"the database server on {node} is not ready to be promoted";
     }
 

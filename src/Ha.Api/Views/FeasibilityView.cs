@@ -35,7 +35,7 @@ internal static class FeasibilityView
             .SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .FirstOrDefault(part => !MaintenanceRules.IsUnmanaged(after, part.Id, "")) is { } managed
             ? $"{managed.Id} would stay managed, because its own setting maintenance = false overrides the maintenance mode of {pause.ResourceId}, which contains it. "
-                + $"Remove that setting, or override it with 'ha pause {managed.Id}' and then repeat this command"
+                + $"Remove that setting, or override it with 'ha pause {managed.Id}'. Then run 'ha pause {pause.ResourceId}' again"
             : null;
 
     // Maintenance mode would keep the remaining steps of a live migration from running.
@@ -54,7 +54,7 @@ internal static class FeasibilityView
         && PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now).Nodes.FirstOrDefault(node => node.IsUnclean)
             is { } lost
         && PreviewView.Of(cib, change, now).Stops
-            ? $"Resources that this command stops cannot start again until {lost.Name} is fenced. For details, run 'ha why {lost.Name}'"
+            ? $"This command would stop resources, and they cannot start again until {lost.Name} is fenced, because {lost.Name} is unclean. For details, run 'ha why {lost.Name}'"
             : null;
 
     /// <summary>Returns the command that ends a node's standby after a failure with on-fail=standby.</summary>
@@ -121,7 +121,7 @@ internal static class FeasibilityView
         cib = PolicyEngine.BaseOfPreview(cib, move);
         var before = PolicyEngine.Plan(cib, now);
         var after = PolicyEngine.Plan(CibChanges.Apply(cib, move).Cib, now);
-        string Loss(string id) => before.Resources.Any(one => one.Id == id && one.NeedsPromotion) ? $"{id} without a promoted instance" : $"{id} stopped";
+        string Loss(string id) => before.Resources.Any(one => one.Id == id && one.NeedsPromotion) ? $"{id} without a promoted instance" : $"{id} with no node to run on";
 
         return Served(before).Except(Served(after)).ToList() is [var first, ..] lost
             ? $"Moving {move.ResourceId} would leave {CauseText.Join(lost.Select(Loss))}. For details, run 'ha why {first}'"

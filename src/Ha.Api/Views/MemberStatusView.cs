@@ -37,8 +37,8 @@ internal static class MemberStatusView
             if (!view.LinkMembers.Contains(member.Name) && !member.IsLeaving && (member.IsLearner || !hasJoined))
             {
                 attention.Add(new AttentionReply(
-                    $"{member.Name} has not joined the cluster yet. Run its join command on {member.Name}, or remove the node with 'ha node remove {member.Name}'.",
-                    $"ha node add {member.Name}  (run this on a cluster member to print the join command for {member.Name})"));
+                    $"{member.Name} has not joined the cluster yet. Run 'ha cluster join' on {member.Name} with its join token, or remove the node with 'ha node remove {member.Name}'.",
+                    $"ha node add {member.Name}  (run this on a cluster member; for a node that was already added, it prints the full join command with a new token)"));
             }
         }
 
@@ -123,7 +123,7 @@ internal static class MemberStatusView
         return view.IsActive || view.EngineNodes.IsEmpty || unknown.Count == 0 ? [] :
         [
             new AttentionReply(
-                $"The cluster configuration counts on the quorum vote of {string.Join(" and of ", unknown)}, but the node list for cluster communication (nodes.conf or corosync.conf) has only "
+                $"This node has no quorum. The cluster configuration includes {string.Join(", ", unknown)}, but the node list in nodes.conf (or in corosync.conf, if you use corosync) has only "
                 + $"{string.Join(", ", view.EngineNodes.Select(node => node.Name))}. If the missing nodes still exist, add them to that list. "
                 + "If they are permanently lost, run 'ha cluster recover' on one node, which makes it the cluster's only node, and then add the other surviving nodes again.",
                 "ha cluster recover --help"),

@@ -70,7 +70,7 @@ internal static class NodeExplanations
         }
 
         return Has(view, node.Name, PeerProblemKind.LogUnwritable) ? "it cannot write the cluster state (CIB) to disk"
-            : node.Name == view.Self && view.Epoch is EpochState.Inactive { HasVotes: false } ? "it has no quorum"
+            : node.Name == view.Self && view.Epoch is EpochState.Inactive { HasVotes: false } ? "it has no quorum, and must wait for more nodes before it can start resources"
             : !IsConnected(view, node.Name) && view.Hosts.Contains(node.Name) ? OfReachableHost(view, node.Name)
             : null;
     }

@@ -85,7 +85,7 @@ internal static class PreviewView
             action is { Kind: ActionKind.Event, NeedsNewPlan: true }
             && InstanceId.ResourceOf(action.ResourceId) == one.Id))
         .Select(one => one.Id).ToList() is [_, ..] ids
-        ? $" The cluster first clears the recorded failures or operation history of {string.Join(", ", ids)}. In a later transition, which is not shown here, it tries again to start {string.Join(", ", ids)}." : "";
+        ? $" However, this preview covers only the first step, which clears old operation results of {string.Join(", ", ids)}. After that, the cluster tries again to start {string.Join(", ", ids)}." : "";
 
     private static bool EndsMaintenance(CibChange change) => change switch
     {

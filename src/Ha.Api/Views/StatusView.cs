@@ -148,8 +148,8 @@ internal static class StatusView
                 .All(one => one.Name == view.Self || view.LinkMembers.Contains(one.Name) || running.Contains(one.Name));
             yield return new AttentionReply(
                 isOnlyCause
-                    ? $"No quorum until the connection problem above is fixed. Do not confirm {string.Join(" or ", running)} as powered off (ha node confirm-off), "
-                        + "because the connection attempts show that ha is running there."
+                    ? $"No quorum, because this node cannot connect to {string.Join(" or ", running)} (a blocked port or a different cluster key, as reported above). "
+                        + $"Do not confirm {string.Join(" or ", running)} as powered off (ha node confirm-off), because ha is still running there."
                     : inactive.Reason,
                 "");
         }

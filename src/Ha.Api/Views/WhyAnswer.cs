@@ -26,7 +26,9 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             var origin = string.IsNullOrEmpty(resource.Origin.File) ? first?.Origin ?? Origin.None : resource.Origin;
             return With(
                 PlacementText(resource) + (PlannedChange(resource) is { } change ? $" and {change}" : ""),
-                new CauseReply(resource.Code, first?.Node ?? "", DetailedText(view, resource), SourceText.Of(origin)));
+                new CauseReply(
+                    resource.Code, first?.Node ?? "", DrainedText(view, resource) + DetailedText(view, resource),
+                    SourceText.Of(origin)));
         }
 
         return new WhyAnswer(
@@ -69,7 +71,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
 
     /// <summary>Returns a warning to append to a state that may be out of date; empty if the state is
     /// current.</summary>
-    public static string StaleNote(ReplicaView view) => view.IsActive ? "" : $" (last state known to {view.Self}, possibly out of date)";
+    public static string StaleNote(ReplicaView view) => view.IsActive ? "" : $" (according to the CIB on {view.Self}, possibly out of date)";
 
     /// <summary>Describes the state of a node.</summary>
     public static string OfNodeState(NodePlan node, int resourceCount) => node.Code.Length > 0
@@ -156,15 +158,15 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var state = PlacementText(resource) + StaleNote(view);
         if (HealthRules.UnloggedFailures(view).FirstOrDefault() is { } failed)
         {
-            return With(
+            return WithOutlook(
                 state,
                 new CauseReply(
-                    Cause.WaitsForFencing, failed.Target, $"fencing of {failed.Target} failed{CauseText.Detail(failed.Error)}", ""));
+                    Cause.WaitsForFencing, failed.Target, $"{view.Self} cannot manage resources, because fencing of {failed.Target} failed{CauseText.Detail(failed.Error)}", ""));
         }
 
         if (inactive.HasVotes)
         {
-            return With(
+            return WithOutlook(
                 state,
                 new CauseReply(Cause.NodePending, view.Self, $"{view.Self} is waiting for the cluster membership to form. {inactive.Reason.TrimEnd('.')}", ""));
         }
@@ -177,23 +179,32 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var (code, then) = policy?.Value switch
         {
             "freeze" => (Cause.NoQuorumFreeze, "it keeps its running resources but starts no others"),
-            "ignore" => (Cause.NoQuorumFreeze, "it keeps its running resources but, unlike Pacemaker, starts no others even with no-quorum-policy = ignore"),
+            "ignore" => (Cause.NoQuorumFreeze, "it keeps its running resources but starts no others. Unlike in Pacemaker, this also applies with your setting no-quorum-policy = ignore"),
             "demote" => (Cause.NoQuorumDemote, "it demotes its promoted resources and stops the others"),
-            _ => (Cause.NoQuorumStop, "it stops its resources"),
+            _ => (Cause.NoQuorumStop, "it stops any resources that it still runs"),
         };
         if (!resource.ActiveOn.IsEmpty && !resource.ActiveOn.Contains(view.Self))
         {
             then = $"it cannot tell whether {resource.Id} still runs there. Check on a node that has quorum, if there is one";
         }
 
-        return With(
+        return WithOutlook(
             state,
             new CauseReply(
                 code, view.Self, $"{view.Self} has no quorum, so {then}", policy?.Origin.ToString() ?? ""));
     }
 
+    // The cause says what happens next and does not explain the state, so it is a sentence of its own.
+    private static WhyAnswer WithOutlook(string state, CauseReply cause) =>
+        new(CauseText.Sentence($"{state}. {StepView.WithSource(cause.Text, cause.Source)}"), cause);
+
     private static WhyAnswer With(string state, CauseReply cause) =>
         new(CauseText.Sentence($"{state}: {StepView.WithSource(cause.Text, cause.Source)}"), cause);
+
+    // This clause comes first, so that the constraint's file position directly follows the clause about the constraint.
+    private static string DrainedText(ReplicaView view, ResourcePlan resource) =>
+        resource.Code == Cause.AntiColocation && WhyNext.OnlyDrained(view, resource).ToList() is [_, ..] drained
+            ? $"{CauseText.Join(drained)} could run it but {(drained.Count == 1 ? "is" : "are")} drained (in standby), and " : "";
 
     // Expands the scheduler's reason text with details from the CIB.
     private static string DetailedText(ReplicaView view, ResourcePlan resource) => resource.Text + resource.Code switch
@@ -204,8 +215,6 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             $"; the last fencing attempt failed{CauseText.Detail(failed.Error)}",
         Cause.Running => DescribePending(view, resource),
         Cause.Location => ByRule(view, resource),
-        Cause.AntiColocation when WhyNext.OnlyDrained(view, resource).ToList() is [_, ..] drained =>
-            $"; {CauseText.Join(drained)}, where the resource could otherwise run, {(drained.Count == 1 ? "is" : "are")} drained (in standby)",
         _ => "",
     };
 
@@ -260,7 +269,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         { ActiveOn.IsEmpty: true } => $"{resource.Id} is stopped",
         _ when resource.FailedOn == resource.ActiveOn => $"{resource.Id} has failed on {CauseText.Join(resource.FailedOn)}",
         { Code: Cause.WaitsForFencing or Cause.NodeUnclean, ActiveOn: [var node] } when node == resource.Subject =>
-            $"{resource.Id} was last known to be running on {node}",
+            $"{resource.Id} was last known to be running on {node}{(resource.Code == Cause.WaitsForFencing ? " and cannot be recovered yet" : "")}",
         { Code: Cause.Running, ActiveOn: [var node] } when resource.InFlight == $"{OperationName.Start} on {node}" =>
             $"{resource.Id} is starting on {node}",
         _ => $"{resource.Id} is started on {CauseText.Join(resource.ActiveOn)}",

@@ -153,7 +153,7 @@ internal static class WhyNext
     // A rule on a node attribute usually works as intended, and the fault is in what the attribute measures.
     private static IEnumerable<string> CheckAttributes(ReplicaView view, string? constraint) =>
         WhyAnswer.RuleAttributes(view.Cib, constraint).Select(name =>
-            $"Check why node attribute {name} has this value (if a ping resource sets it, check the network). The ban ends by itself when the rule no longer matches.");
+            $"Check the value of node attribute {name} (if a ping resource sets it, check the network). Location constraint {constraint} bans the resource only while its rule matches.");
 
     private static IEnumerable<string> EditConfiguration(string code, Origin origin)
     {
@@ -165,7 +165,7 @@ internal static class WhyNext
             Cause.UtilizationLacking => "lowered the resource's utilization or raised a node's capacity",
             Cause.Unmanaged => "removed is-managed = false",
             Cause.DiscoveryExclusive => "changed the location constraints that have resource-discovery = exclusive",
-            _ => "changed or removed the dependency on the other resource",
+            _ => "changed or removed the constraint or group membership that makes this resource depend on another",
         };
         return SourceText.Of(origin) is { Length: > 0 } place ? [$"ha apply     after you have {edit} ({place})"] : [];
     }

@@ -179,7 +179,7 @@ internal static class WhyView
             node = view.Hosts.Contains(node.Name)
                 ? WithState(node, Cause.NodePending, "unseen (state unknown)", NodeExplanations.OfReachableHost(view, node.Name))
                 : NodeExplanations.IsInMinority(view)
-                ? WithState(node, Cause.NodeUnclean, "unseen (state unknown)", $"it is unreachable from {view.Self}, which has no quorum")
+                ? WithState(node, Cause.NodeUnclean, "unseen (state unknown)", $"it is unreachable from {view.Self}, which has no quorum and cannot tell whether {node.Name} has failed or is still running")
                 : WithState(node with { IsUnclean = true }, Cause.NodeUnclean, "unclean", $"it is unreachable from {view.Self}");
         }
 

@@ -50,7 +50,8 @@ internal static class AddressServiceChecks
         {
             yield return (
                 "HA2189",
-                $"the dnsupdate agent always reports 'stopped' when probed, so each restart of the ha daemon starts this resource again and restarts the members after it in group '{group.Id}'",
+                $"each restart of the ha daemon also restarts the resources that follow '{primitive.Id}' in group '{group.Id}'. "
+                + "The daemon probes all resources when it starts, and the dnsupdate agent always answers a probe with 'stopped'",
                 $"make '{primitive.Id}' the group's last member");
         }
         else if (group is not null && !BooleanText.IsFalse(MetaAttributes.Of(configuration, primitive.Id, "critical")))

@@ -47,7 +47,7 @@ internal static class AlertReader
 
         if (!alert.Attributes.IsEmpty && !alert.Events.Contains("attributes"))
         {
-            ReportError(body, "attributes", "has no effect, because this alert is not sent for changes of node attributes", "add 'attributes' to the alert's 'events' list");
+            ReportError(body, "attributes", "has no effect, because this alert's 'events' list does not include changes of node attributes", "add the event type 'attributes' to that list");
         }
 
         CheckSecrets(parameters, alert);

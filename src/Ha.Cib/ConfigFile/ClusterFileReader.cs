@@ -139,7 +139,8 @@ public static class ClusterFileReader
     private static void RejectUnsupportedSections(FileScope scope)
     {
         foreach (var (section, fix) in ((string, string)[])[
-            ("bundles", "remove the bundles section"), ("acls", "remove the acls section, and use the cluster options access-admins, access-operators and access-viewers")])
+            ("bundles", "remove the bundles section"),
+            ("acls", "remove the acls section. To grant access, list Unix users and @groups in the cluster options access-admins, access-operators and access-viewers")])
         {
             if (scope.Object(section) is { Fields.Count: > 0 } later)
             {

@@ -48,7 +48,7 @@ public sealed record ClusterNodes(Configuration Committed, MemberList Members, b
             {
                 diagnostics.Error(
                     "HA2048", at, $"the file sets votes = {node.Votes} for '{node.Name}', but that node's vote count in the running cluster is {VotesOf(node)}",
-                    $"remove the setting, or first run 'ha node add {node.Name} --votes {node.Votes}', which for an existing node changes its votes");
+                    $"applying a file cannot change votes. Remove the setting, or first change the votes with 'ha node add {node.Name} --votes {node.Votes}' (this also works for an existing node)");
             }
         }
     }

@@ -14,8 +14,8 @@ internal static class FalseSuccessChecks
         {
             Warn(
                 device.Origin, $"{agent} only disables a switch port, so the node keeps running and can still use any IP addresses and disks that do not depend on that port",
-                $"add a power fence device to the same fencing level as '{device.Id}'. Alternatively, set up watchdog fencing and set meta.provides = unfencing on '{device.Id}', "
-                + "so that the cluster also waits for the watchdog to reset the node");
+                $"add a power fence device to the same fencing level as '{device.Id}'. Alternatively, set up watchdog fencing and set meta.provides = unfencing on '{device.Id}'. "
+                + "With that setting, ha (unlike Pacemaker) counts the node as fenced only after its watchdog has also had time to reset it");
         }
 
         if (WeaknessOf(agent) is var (weakness, remedy))

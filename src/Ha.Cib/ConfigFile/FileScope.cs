@@ -249,7 +249,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
             // position as its key.
             var isDotted = unknown.At == body.At && path.Length > 0;
             var fix = isDotted
-                ? $"put a name that contains dots in quotes: \"{path[(path.LastIndexOf('.') + 1)..]}.{unknown.Name}\""
+                ? $"an unquoted dot starts a nested key, so put a name that contains dots in quotes: \"{path[(path.LastIndexOf('.') + 1)..]}.{DottedName(unknown)}\""
                 : Suggestion.For(unknown.Name, names);
             Diagnostics.Error(
                 "HA2009", unknown.At, path.Length == 0 ? $"unknown key {unknown.Name}"
@@ -349,9 +349,15 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
         Diagnostics.Error(
             "HA2010", item.At, $"{Join(item.Name)} must be a string, not {item.Value.Kind}",
-            item.Value is HoconObject ? $"if you meant a name that contains dots, put the whole name in quotes, as in \"{item.Name}.example\" = VALUE" : "");
+            item.Value is HoconObject { Fields: [var first, ..] }
+                ? $"an unquoted dot starts a nested object, so put a name that contains dots in quotes, as in \"{item.Name}.{DottedName(first)}\" = VALUE" : "");
         return (false, null);
     }
+
+    // Rejoins the rest of a name that was split at unquoted dots.
+    private static string DottedName(HoconField part) =>
+        part.Value is HoconObject { Fields: [var next] } inner && next.At == inner.At
+            ? $"{part.Name}.{DottedName(next)}" : part.Name;
 
     private void RefuseSecondDefinition(FileScope scope, HoconField item)
     {

@@ -15,7 +15,7 @@ public static class NameChecks
     private const string ForbiddenCharacters = "\"'`\\/$;|&<>";
 
     /// <summary>The suggested fix for an invalid name.</summary>
-    public const string Fix = "use letters, digits, '_', '-', '.' and ':'";
+    public const string Fix = "start with a letter or digit, and use at most 256 letters, digits, '_', '-', '.' and ':'";
 
     /// <summary>Returns the reason why a name is invalid, as a clause for an error message; null if it is
     /// valid.</summary>

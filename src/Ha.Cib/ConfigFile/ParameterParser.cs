@@ -82,25 +82,27 @@ internal sealed class ParameterParser(ValueMap<string> parameters)
             return fallback;
         }
 
-        if (HoconUnits.TryDuration(text, "s", out var length).Length == 0 && length >= min && length <= max)
+        var isDuration = HoconUnits.TryDuration(text, "s", out var length).Length == 0;
+        if (isDuration && length >= min && length <= max)
         {
             return length;
         }
 
-        AddError(name, "", $"write a duration from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
+        var problem = !isDuration ? "" : length < min ? "this duration is too short" : "this duration is too long";
+        AddError(name, problem, $"write a duration from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
         return fallback;
     }
 
     /// <summary>Records an error, unless the parameter already has one.</summary>
     /// <param name="name">The parameter.</param>
-    /// <param name="text">The explanation; empty if showing the value is enough.</param>
+    /// <param name="text">The explanation; empty to say only that the value is not valid.</param>
     /// <param name="fix">The suggested fix.</param>
     public void AddError(string name, string text, string fix)
     {
         if (!Errors.Exists(error => error.Name == name))
         {
             var subject = SecretChecks.IsSecret(name) || Text(name).Length == 0 ? name : $"{name} is '{Text(name)}'";
-            Errors.Add(new ParameterError(name, text.Length == 0 ? subject : $"{subject}: {text}", fix));
+            Errors.Add(new ParameterError(name, text.Length == 0 ? $"{subject}, which is not valid" : $"{subject}: {text}", fix));
         }
     }
 }

@@ -67,8 +67,8 @@ public static class PropertyCatalog
             "stonith-action"),
         new("fencing-timeout", ValueKind.Duration, "60s", "Time limit for one fencing action on a fence device, including retries, unless the device sets its own timeout",
             Alias: "stonith-timeout"),
-        new("fencing-max-attempts", ValueKind.Integer, "", "Number of failed attempts to fence a node after which retries slow down to one per cluster-recheck-interval. "
-            + "Until then, or indefinitely if this is unset, fencing is retried at least once a minute",
+        new("fencing-max-attempts", ValueKind.Integer, "", "Failed fencing is retried at least once a minute, and the cluster never gives up. "
+            + "If this is set, retries slow down to one per cluster-recheck-interval after this many failed attempts",
             Alias: "stonith-max-attempts"),
         new("fencing-reaction", ValueKind.Word, "stop", "In Pacemaker, what a node does when it is notified that it has been fenced; has no effect",
             ["stop", "panic"], "fence-reaction"),
@@ -114,8 +114,8 @@ public static class PropertyCatalog
         new("placement-strategy", ValueKind.Word, "default",
             "How node capacity affects placement: ignore it (default), require enough of it (utilization), also spread the load (balanced), or use few nodes (minimal)",
             ["default", "utilization", "balanced", "minimal"]),
-        new("node-health-strategy", ValueKind.Word, "none", "How node attributes named #health... affect placement: not at all (none), red bans resources "
-            + "(migrate-on-red), red and yellow ban them (only-green), or they add scores (progressive, custom)",
+        new("node-health-strategy", ValueKind.Word, "none", "How node attributes named #health... affect placement. With none, they are ignored. With migrate-on-red, a red one bans resources from the node. "
+            + "With only-green, a yellow one does too. With custom, each attribute's score is added to the node's score. With progressive, node-health-base is added as well",
             ["none", "migrate-on-red", "only-green", "progressive", "custom"]),
         new("node-health-base", ValueKind.Score, "0", "Score to which a node's #health attributes are added. Used only if node-health-strategy is progressive"),
         new("node-health-green", ValueKind.Score, "0", "Score of a #health node attribute whose value is green. Used if node-health-strategy is progressive or custom"),
@@ -130,8 +130,8 @@ public static class PropertyCatalog
         new("access-viewers", ValueKind.Text, "", "Unix users (NAME) and groups (@NAME) that have read-only access, with secrets hidden"),
         new("enable-acl", ValueKind.Boolean, "false", "Accepted for compatibility with Pacemaker configurations, but has no effect. To restrict access, use access-admins, access-operators and access-viewers instead"),
         new("cluster-ipc-limit", ValueKind.Integer, "500", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("have-watchdog", ValueKind.Boolean, "false", "Whether the nodes have watchdogs for fencing. Do not set this yourself. To enable watchdog fencing, "
-            + "set fencing-watchdog-timeout; the cluster then detects the watchdogs and overrides this option"),
+        new("have-watchdog", ValueKind.Boolean, "false", "Whether the nodes have watchdogs for fencing. Leave this unset, and enable watchdog fencing with "
+            + "fencing-watchdog-timeout instead. The cluster then detects the watchdogs itself and ignores the value given here"),
     ];
 
     /// <summary>True for a cluster property in which an agent stores its own data, such as replication state. Such a
@@ -156,14 +156,16 @@ public static class PropertyCatalog
     [
         new("priority", ValueKind.Score, "0", "If not all resources can run, those with a higher priority are placed first"),
         new("critical", ValueKind.Boolean, "true",
-            "Applies to a resource A that is colocated with a resource B. If true for A, both move to another node when A reaches its migration-threshold. If false, A stops and B stays where it is"),
+            "Set this on the dependent resource of a colocation. If true, both resources move to another node when this one reaches its migration-threshold. "
+            + "If false, this one stops and the other stays where it is"),
         new("target-role", ValueKind.Word, "Started", "Whether the cluster should keep the resource started, stopped, promoted or unpromoted",
             ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"]),
         new("is-managed", ValueKind.Boolean, "true", "Whether the cluster may start and stop the resource. An unmanaged resource is still monitored"),
         new("maintenance", ValueKind.Boolean, "false", "Whether the resource is in maintenance mode, in which it is not started, stopped or monitored"),
         new("resource-stickiness", ValueKind.Score, "0", "Score for staying on the current node. A value above the location scores prevents automatic failback"),
         new("requires", ValueKind.Word, "fencing",
-            "What is needed before the resource can start: nothing, quorum, or quorum and the fencing of failed nodes (fencing). The value unfencing has the same effect as fencing",
+            "What the resource needs before it can start. With fencing, the cluster must have quorum and must have fenced all failed nodes. "
+            + "The value unfencing means the same, because a node that needs unfencing always waits for it before starting resources",
             ["nothing", "quorum", "fencing", "unfencing"]),
         new("provides", ValueKind.Word, "", "Set to unfencing on a fence device that cuts off storage or network access, so that each node is unfenced "
             + "(regains access) before it starts resources. Automatic for fence_scsi and fence_mpath",
@@ -171,8 +173,8 @@ public static class PropertyCatalog
         new("migration-threshold", ValueKind.Score, "INFINITY", "Number of failures on a node after which the resource is banned from that node"),
         new("failure-timeout", ValueKind.Duration, "0", "Time after the last failure at which the fail count is reset; 0 for never"),
         new("flapping-window", ValueKind.Duration, "30s",
-            "A resource that fails again within this time after a restart is flapping, and further restarts on that node are delayed by up to a minute. "
-            + "After three failures in such quick succession, the resource moves to another node, unless migration-threshold is set. With flapping-window = 0, a failed monitor never counts as flapping"),
+            "A resource that fails again within this time after a restart is flapping, and its next restart on that node is delayed by 1 s, doubling each time up to 60 s. "
+            + "After three such failures it moves to another node; if migration-threshold is set, that decides instead. 0 turns this off for failed monitors, but not for failed starts"),
         new("multiple-active", ValueKind.Word, "stop_start",
             "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected)",
             ["stop_start", "block", "stop_only", "stop_unexpected"]),
@@ -181,7 +183,7 @@ public static class PropertyCatalog
         new("limit-tasks", ValueKind.Integer, "", "Maximum number of the resource's processes and threads. This meta attribute is another way to write limits { tasks = ... } in the resource"),
         new("allow-unhealthy-nodes", ValueKind.Boolean, "false", "Whether the resource may run on nodes that node-health-strategy would ban"),
         new("container-attribute-target", ValueKind.Text, "", "In Pacemaker, whether a resource in a bundle uses the node attributes of its host. Accepted for compatibility; has no effect"),
-        new("remote-node", ValueKind.Text, "", "In Pacemaker, the name of the guest node that this resource provides; not supported"),
+        new("remote-node", ValueKind.Text, "", "In Pacemaker, the name of the guest node that this resource provides. Guest nodes are not supported, so setting this is an error"),
         new("remote-addr", ValueKind.Text, "", "In Pacemaker, the address of a guest node. Accepted for compatibility; has no effect"),
         new("remote-port", ValueKind.Integer, "3121", "In Pacemaker, the TCP port of a guest node. Accepted for compatibility; has no effect"),
         new("remote-connect-timeout", ValueKind.Duration, "60s", "Pacemaker's timeout for connecting to a guest node; has no effect"),
@@ -202,12 +204,14 @@ public static class PropertyCatalog
     /// <summary>The settings of an operation, which are set in a resource's op section or in op-defaults.</summary>
     public static IReadOnlyList<PropertyDefinition> Operation { get; } =
     [
-        new("name", ValueKind.Text, "", "The agent action to run (default: the operation's key under 'op'). For example, op { deep-check { name = monitor } } defines a monitor operation labeled deep-check"),
+        new("name", ValueKind.Text, "", "The agent action to run, such as monitor. Needed only if the operation's block is not named after its action, as in op { deep-check { name = monitor } }"),
         new("interval", ValueKind.Duration, "0", "Time between runs of a recurring operation; 0 if it does not recur"),
         new("timeout", ValueKind.Duration, "20s", "Time after which the agent is killed and the operation fails"),
         new("role", ValueKind.Word, "", "The role that the resource must have for this recurring operation to run",
             ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"]),
-        new("on-fail", ValueKind.Word, "", "What the cluster does if the operation fails (default: restart). For a failed stop, the default is fence, or block if fencing is disabled",
+        new("on-fail", ValueKind.Word, "", "What the cluster does if the operation fails (default: restart). For a failed stop, the default is fence, or block if fencing is disabled. "
+            + "The cluster can ignore the failure, stop managing the resource (block), stop, restart or demote the resource, fence the node, or put the node in standby. "
+            + "The value restart-container is for Pacemaker's guest nodes and bundles, which are not supported",
             ["ignore", "block", "stop", "restart", "demote", "fence", "standby", "restart-container"]),
         new("enabled", ValueKind.Boolean, "true", "Whether the operation is enabled. Set this to false to suspend a recurring monitor"),
         new("start-delay", ValueKind.Duration, "0", "Delay before the first run of the operation"),

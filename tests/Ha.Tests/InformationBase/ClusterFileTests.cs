@@ -166,7 +166,7 @@ public sealed class ClusterFileTests
         "1:22 HA2009 unknown key fencing-enbled in cluster.properties; did you mean fencing-enabled?")]
     [InlineData("resorces { }", "1:1 HA2009 unknown key resorces; did you mean resources?")]
     [InlineData("bundles { b { } }", "1:9 HA2014 bundles are not supported; remove the bundles section")]
-    [InlineData("acls { role { } }", "1:6 HA2014 acls are not supported; remove the acls section, and use the cluster options access-admins, access-operators and access-viewers")]
+    [InlineData("acls { role { } }", "1:6 HA2014 acls are not supported; remove the acls section. To grant access, list Unix users and @groups in the cluster options access-admins, access-operators and access-viewers")]
     [InlineData(
         "resources.vip.op { monitor { interval = 10s }, m2 { name = monitor, interval = 10s } }",
         "1:48 HA2024 resources.vip.op.m2 is a second monitor operation with the interval 10s; operations with the same action need different intervals, "
@@ -197,10 +197,10 @@ public sealed class ClusterFileTests
     [Theory]
     [InlineData(
         "nodes.web1.example.com { id = 3 }",
-        "unknown key example in nodes.web1; put a name that contains dots in quotes: \"web1.example\"")]
+        "unknown key example in nodes.web1; an unquoted dot starts a nested key, so put a name that contains dots in quotes: \"web1.example.com\"")]
     [InlineData(
         "fencing.f.params.a.b = 1",
-        "fencing.f.params.a must be a string, not an object; if you meant a name that contains dots, put the whole name in quotes, as in \"a.example\" = VALUE")]
+        "fencing.f.params.a must be a string, not an object; an unquoted dot starts a nested object, so put a name that contains dots in quotes, as in \"a.b\" = VALUE")]
     public void H1_a_name_with_dots_needs_quotes(string text, string expected) =>
         Assert.Contains(
             ClusterFileReader.ReadText(Start + text).Diagnostics, item => $"{item.Message}; {item.Fix}" == expected);

@@ -173,7 +173,7 @@ public sealed class CommandOutcomeTests
         Assert.Null(FeasibilityView.WhyUnachievable(_world.Cib, restart, _world.Now));
         Do("lose n2");
         Assert.StartsWith(
-            "Resources that this command stops cannot start again until n2 is fenced",
+            "This command would stop resources, and they cannot start again until n2 is fenced",
             FeasibilityView.WhyUnachievable(_world.Cib, restart, _world.Now), StringComparison.Ordinal);
     }
 

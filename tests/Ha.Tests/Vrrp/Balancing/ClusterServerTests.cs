@@ -166,7 +166,7 @@ public sealed class ClusterServerTests : IResourceAgents
         Assert.EndsWith(
             "10.0.0.100:80/tcp. n1 has that IP address, and new connections go to backend server n2. Backend server n3 is out of service: it is drained.", why.Answer,
             StringComparison.Ordinal);
-        Assert.Equal("ha balancer undrain web n3", why.Next[0]);
+        Assert.Equal("ha balancer undrain web n3     to send new connections to backend server n3 again", why.Next[0]);
         Assert.Equal(AccessRole.Operator, AccessRoles.RequiredFor(drain));
         Assert.True(ClusterServerRules.IsDrained(_world.Cib.Configuration, "web", "n3"));
     }

@@ -155,6 +155,6 @@ public sealed class RouterAgentTests
         using var world = new RouterAgentWorld("free", "vrid", "300");
         var result = await world.Run("start");
         Assert.Equal(6, result.ExitCode);
-        Assert.Contains("vrid is '300'; write a number from 1 to 255", result.ExitReason, StringComparison.Ordinal);
+        Assert.Contains("vrid is '300', which is not valid; write a number from 1 to 255", result.ExitReason, StringComparison.Ordinal);
     }
 }
