@@ -263,7 +263,8 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         if (s_recoveryTargets.Any(name => ServerConfiguration.ValueOf(both, name).Length > 0)
             && account.Impersonate(() => File.Exists(PathOf("recovery.signal"))))
         {
-            return $"the point-in-time recovery in {settings.Data} has not finished. Run the server by hand until it accepts writes, then stop it";
+            return $"{settings.Data} is set up for a point-in-time recovery that has not finished (it has recovery.signal and a recovery target). "
+                + "Stop the resource with 'ha stop', run PostgreSQL with pg_ctl until it accepts writes, shut it down, and start the resource again";
         }
 
         // An empty value is written only where needed. It is copied into backups, and would override a later target.

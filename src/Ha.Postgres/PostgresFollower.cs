@@ -7,6 +7,9 @@ namespace Ha.Postgres;
 /// replicating.</summary>
 internal sealed class PostgresFollower(PostgresServer server)
 {
+    private const string NeedsFullCopy =
+        "This node needs a full copy of the primary's data. The cluster makes one if the resource parameter 'rejoin' is 'clone'; otherwise run 'ha db reclone'";
+
     private static readonly TimeSpan s_divergedAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_jobTimeout = TimeSpan.FromHours(12);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(60);
@@ -353,7 +356,8 @@ internal sealed class PostgresFollower(PostgresServer server)
         if (server.DataDirectory.Directories.FirstOrDefault(directory => server.Account.Impersonate(
             () => Directory.Exists(Path.Combine(directory, KeptData.Name)))) is { } crowded)
         {
-            return new RepairResult($"pg_rewind was skipped, because it would delete the backup of this node's previous data in {crowded}/{KeptData.Name}");
+            return new RepairResult("this node's data has diverged from the primary's, but pg_rewind was skipped, "
+                + $"because it would delete the old data that an earlier re-clone saved in {crowded}/{KeptData.Name}. {NeedsFullCopy}");
         }
 
         if (await StopForRepair(primary, cancel) is { Length: > 0 } refusal)
@@ -376,8 +380,9 @@ internal sealed class PostgresFollower(PostgresServer server)
         {
             // pg_rewind changes nothing, and writes no backup label, if the WAL ends before the new timeline begins.
             // But crash recovery has just ended that WAL with a checkpoint where the primary has other records.
-            error = $"this node's data is older than it was when {primary} was promoted (its disk may have been restored from a snapshot), and pg_rewind cannot repair that";
+            error = $"this node's data has gone back to a state from before the promotion of {primary} (its disk may have been restored from a snapshot), and pg_rewind cannot repair that";
             _damaged = new Divergence(error);
+            error += $". {NeedsFullCopy}";
         }
 
         if (error.Length == 0)
@@ -402,7 +407,8 @@ internal sealed class PostgresFollower(PostgresServer server)
         var taken = tablespaces.Select(path => (Path: path, User: server.Process.UserOf(path)))
             .FirstOrDefault(one => one.User is not null);
         var refusal = taken.User is { } other
-            ? $"the primary's data cannot be copied to this node: {taken.Path} is a tablespace of the primary, but another server on this host (process {other}) uses it. Move that server's tablespace"
+            ? $"the primary's data cannot be copied to this node: the copy needs the directory {taken.Path} for a tablespace, "
+                + $"but another PostgreSQL instance on this host (process {other}) uses that directory. Move the other instance's tablespace"
             : await StopForRepair(record.Primary, cancel);
         if (refusal.Length > 0)
         {

@@ -50,7 +50,7 @@ public static class PostgresHostInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "if PostgreSQL is not installed on this host, install it. Otherwise set the resource's 'user' parameter to the account that runs PostgreSQL")];
+            return [new HostFinding(BadDataDirectory, error, "set the resource's 'user' parameter to the account that runs PostgreSQL, usually postgres. Installing PostgreSQL creates that account")];
         }
 
         if (!StatWithTimeout.Try(settings.Data, () => Directory.Exists(settings.Data), out _))

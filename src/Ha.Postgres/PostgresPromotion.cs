@@ -169,7 +169,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
             {
                 if (server.Time.GetElapsedTime(began) > limit / 4)
                 {
-                    return "the server was not promoted, because it did not load the new synchronous_standby_names in time";
+                    return $"the agent set synchronous_standby_names for the new primary, but the server did not load that setting within {(limit / 4).TotalSeconds:0.#} s";
                 }
 
                 await Task.Delay(s_pollInterval, server.Time, cancel);
@@ -207,7 +207,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
                 var waited = server.Time.GetElapsedTime(began);
                 if (waited > limit)
                 {
-                    return $"the promotion timed out: the server is still in recovery after {limit.TotalSeconds:0} s" + (await session.QueryBool(ReadsArchiveSql, cancel)
+                    return $"the server was told to promote, but is still in recovery after {limit.TotalSeconds:0} s" + (await session.QueryBool(ReadsArchiveSql, cancel)
                         ? ", because its restore_command does not return. Make the WAL archive reachable, or remove that setting" : "");
                 }
 
@@ -230,7 +230,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         }
         catch (Exception e) when (PostgresServer.IsExpected(e))
         {
-            return SafeText.Of($"ha lost its connection to the local PostgreSQL server during the promotion: {e.Message}");
+            return SafeText.Of($"ha lost its connection to the local PostgreSQL server during the promotion, so it is unknown whether the server became a primary: {e.Message}");
         }
     }
 }

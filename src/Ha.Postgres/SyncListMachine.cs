@@ -158,8 +158,8 @@ public static class SyncListMachine
     // An excluded standby stays in the list, and acknowledges commits, until another one can replace it.
     private static string Shortage(SyncView view, SyncList list, int connected) =>
         list.Standbys.Where(view.Excluded.Contains).ToList() is var kept && connected + kept.Count >= list.Needed
-            ? $"commits still wait for {string.Join(", ", kept)}, although 'ha db mark NODE no-sync' was run to remove {string.Join(", ", kept)} from the synchronous standbys. "
-                + $"The removal takes effect when at least {list.Needed} of the other standbys can acknowledge commits"
+            ? $"commits still wait for {string.Join(", ", kept)}, despite the 'no-sync' mark (set with 'ha db mark'), because too few other standbys are connected. "
+                + $"The mark takes effect when at least {list.Needed} of the unmarked standbys can acknowledge commits"
             : list.Standbys.Count == 1 && connected + kept.Count == 0
             ? $"commits are blocked: they need the standby {list.Standbys[0]} to acknowledge them, and it is not connected. Start or reconnect that standby"
             : $"commits are blocked: they need {list.Needed} of the standbys {string.Join(", ", list.Standbys)} to acknowledge them, and {connected + kept.Count} "

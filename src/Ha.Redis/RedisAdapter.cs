@@ -352,7 +352,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         {
             if (reply is RespReply.Items { Values: [_, RespReply.Text actual] } && actual.Value != setting.Value)
             {
-                drifts.Add(new SettingDrift(setting.Name, $"{setting.Name} is '{actual.Value}' instead of {setting.Value}", true));
+                drifts.Add(new SettingDrift(setting.Name, $"{setting.Name} is '{actual.Value}' instead of the required '{setting.Value}'", true));
             }
         }
 

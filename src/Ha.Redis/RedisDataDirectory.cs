@@ -118,8 +118,8 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     /// <summary>Returns a warning if the ACL file has the users with which replicas connect, otherwise empty.</summary>
     public string SavedReplicaUsers(RedisConfig config) => config.Value("aclfile") is { Length: > 0 } file
         && Read(file).Split('\n').Any(line => line.StartsWith($"user {RedisServer.UserOf("")}", StringComparison.Ordinal))
-            ? SafeText.Of($"ACL SAVE has saved the cluster's replication users in the ACL file, but they must exist only in the running primary's memory. If this server is "
-            + "later restarted outside the cluster's control, it can come up with older data, and those users would let the replicas log in and copy that older data over their own. "
+            ? SafeText.Of("ACL SAVE has saved the replicas' logins in the ACL file, but the agent creates them only for a running primary. "
+            + "If this server is later started by hand with outdated data, the replicas could log in and replace their data with it. "
             + $"In {file}, remove the lines that begin with 'user ha-'")
             : "";
 
@@ -167,7 +167,8 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
         }
         else if (Libc.link(from, to) != 0 && Marshal.GetLastPInvokeError() is var error && File.Exists(from))
         {
-            throw new IOException($"cannot link {from} to {to}: {Marshal.GetPInvokeErrorMessage(error)}");
+            throw new IOException("this replica cannot copy the primary's data yet, because its current data could not be backed up first. "
+                + $"Creating the hard link {to} to {from} failed: {Marshal.GetPInvokeErrorMessage(error)}");
         }
 
         DurableFile.SyncDirectory(Path.GetDirectoryName(to)!);

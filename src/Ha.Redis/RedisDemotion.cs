@@ -97,7 +97,8 @@ internal sealed class RedisDemotion(RedisServer server)
         }
         catch (Exception e) when (RedisServer.IsExpected(e))
         {
-            server.Log($"the demotion continues without waiting for the replica at {address}, because ha cannot check whether it has caught up: {SafeText.Of(e.Message)}");
+            server.Log($"the demotion continues without waiting for the replica at {address}, which may therefore lack the latest writes. "
+                + $"The query to that replica failed: {SafeText.Of(e.Message)}");
         }
     }
 }

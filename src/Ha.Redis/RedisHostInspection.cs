@@ -111,7 +111,7 @@ public static class RedisHostInspection
         var config = account.Impersonate(() => RedisConfig.Read(settings.ConfigFile, RedisConfig.LinesOf));
         var files = new RedisDataDirectory(settings.Data, account);
         return files.Marker is not null ? "" : files.DataFiles(config) is [_, ..] names
-            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (if these files contain no Redis keys, the cluster treats this node as having no data)")
+            ? DataPlans.Filled(settings.Data, $"{string.Join(" and ", names)} (a database without keys counts as no data)")
             : IsRunning(settings, account) ? DataPlans.Filled(settings.Data, "no RDB snapshot yet, but the running Redis server may have keys in memory, which count as this node's data")
             : DataPlans.Empty(settings.Data);
     }

@@ -8,7 +8,7 @@ namespace Ha.Redis;
 internal sealed class RedisPrimaryLoop(RedisServer server)
 {
     /// <summary>The name of the drift for the replicas' ACL users.</summary>
-    public const string AclDrift = "the replicas' ACL users";
+    public const string AclDrift = "the replicas' logins (ACL users) on this primary";
 
     // The additional time for a replica that was just allowed to connect, which is its longest pause between attempts.
     private const int ConnectSeconds = 2;
@@ -70,7 +70,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             ? found is null || !((string[])["on", server.PasswordHash, "+psync"]).All(found.Contains)
             : found is not null && found.Contains("on")).ToList();
         return wrong.Count == 0 ? [] :
-            [new SettingDrift(AclDrift, $"the ACL users that the cluster created on the primary, for replication to {PromotionChecks.Names(wrong)}, were missing or changed", CanRestore: true)];
+            [new SettingDrift(AclDrift, $"the replication login of {PromotionChecks.Names(wrong)} is missing or was changed in this primary's ACL", CanRestore: true)];
     }
 
     /// <summary>Rebuilds the replicas' ACL users from the record. Returns an error message, or empty on
@@ -107,7 +107,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
                 return next.Count == 0 ? "" : await AllowReplicas(next, cancel);
             case RedisSyncStandbyStep.Deny shut:
                 server.Log($"{string.Join(", ", shut.Nodes)} disconnected from the primary. "
-                    + "Until it reconnects, a disconnected replica is removed from the cluster's list of replicas that may be promoted in a failover");
+                    + $"The cluster is removing {string.Join(", ", shut.Nodes)} from the replicas that a failover may promote, until the connection is back");
                 var commands = shut.Nodes.SelectMany(RedisServer.DenyReplica).ToList();
                 if ((await server.Execute(cancel, commands)).Length == 0
                     && await server.QueryStatus(cancel) is { } now)

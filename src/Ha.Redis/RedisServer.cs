@@ -456,7 +456,7 @@ internal sealed class RedisServer : DatabaseServer
             var (address, port) = (Facts.Cluster.AddressOf(Facts.Cluster.Self), Settings.Port);
             LastError = e is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
                 ? $"the server does not listen on {address}:{port}. Check the 'bind' setting in {Settings.ConfigFile}"
-                : SafeText.Of($"the server at {address}:{port} does not respond: {e.Message}");
+                : SafeText.Of($"the request to the server at {address}:{port} failed: {e.Message}");
             return null;
         }
     }

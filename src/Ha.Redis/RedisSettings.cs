@@ -41,9 +41,9 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "max_lag", IsReloadable = true, Type = "second",
-                ShortDescription = "Set this to any duration, such as 10s, to make a replica fail the HTTP health check /replica while it is disconnected from the primary. "
-                    + "ha serves that check to load balancers if health.listen is set in node.conf. "
-                    + "By default, such a replica still passes the check. The length of the duration is ignored, because the agent does not measure the lag of Redis replicas",
+                ShortDescription = "For Redis, an on/off switch: any duration, such as 10s, turns it on, because the agent does not measure replication lag. "
+                    + "When it is on, a replica that is disconnected from the primary fails the HTTP health check /replica, "
+                    + "which ha serves to load balancers if health.listen is set in node.conf. It is off by default",
             },
         ],
         Actions =

@@ -32,8 +32,8 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
         {
             if (Parse(KernelFile.Read(path)) is not var (resource, definition))
             {
-                warn($"Ignoring {path}, which cannot be read. The file records the parameters that a resource was started with. "
-                    + "If that resource's parameters have changed since it started, the cluster may not detect the running service, and so may never stop it.");
+                warn($"Ignoring {path}, which is unreadable or damaged. It recorded the parameters that {Uri.UnescapeDataString(Path.GetFileNameWithoutExtension(path))} was started with. "
+                    + "The cluster will probe with the current parameters instead. If you have changed them since the start, check for a service that still runs with the old ones, and stop it by hand.");
             }
             else if (started.MayRun(resource))
             {
@@ -56,8 +56,8 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
                     _warn($"Cannot record the parameters of {resource} in {_directory}: {e.Message.TrimEnd('.')}. "
-                        + $"If you change those parameters in maintenance mode and then restart the ha daemon, the cluster will probe {resource} with the new values, "
-                        + "so it may not detect the running service and may never stop it.");
+                        + $"Check that this directory is writable and has free space. {resource} is not affected now. "
+                        + "But do not change its parameters in maintenance mode: after a restart of the ha daemon, the cluster could miss the service that runs with the old ones.");
                 }
             }
         }

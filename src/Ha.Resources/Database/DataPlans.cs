@@ -10,9 +10,9 @@ internal static class DataPlans
     /// <summary>Describes a directory with data of its own.</summary>
     /// <param name="contents">What the directory has, such as "the databases shop, blog".</param>
     public static string Filled(string directory, string contents) =>
-        $"{directory} has {contents}. This existing data could conflict with another node's. No action is needed if the other nodes have no data or have replicas of the same "
-        + "database: the cluster promotes the node with the newest data. If another node has unrelated data, both are kept until you choose: "
-        + "'ha db adopt' makes this node the primary, and 'ha db reclone' replaces its data with the primary's";
+        $"{directory} has {contents}. You need to act only if another node has a different database, or if the data has diverged. The cluster then keeps each node's data until you "
+        + "run 'ha db adopt' for the node whose data you want, and 'ha db reclone' for the node whose data is to be replaced. "
+        + "If the other nodes are empty or are replicas of this database, the cluster promotes the node with the newest data";
 
     /// <summary>Describes a directory with the data of a replica.</summary>
     public static string Replica(string directory, string source) =>

@@ -87,6 +87,6 @@ internal sealed partial class DatabaseInstance
             directories.ToList().ForEach(directory => KeptData.Remove(directory, names));
             return true;
         });
-        await Announce($"deleted old data that was moved aside when this node's data was replaced with a copy of the primary's: {string.Join(", ", names)}", _serverLock.Stopping);
+        await Announce($"deleted old data that was saved before this node copied the primary's data. Deleted backup directories: {string.Join(", ", names)}", _serverLock.Stopping);
     }
 }

@@ -124,7 +124,7 @@ internal sealed partial class DatabaseInstance
         {
             _isRoleAssumed = found != ServerRole.Primary;
             observed = !_isRoleAssumed ? observed
-                : observed with { Failure = "the cluster treated this node's unresponsive database server as the primary, which was its last known role. The server now responds, but is not running as the primary" };
+                : observed with { Failure = "the cluster assumed that this unresponsive server was still the primary. It now responds and is not a primary, so it counts as failed and needs recovery" };
         }
 
         if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)

@@ -32,7 +32,7 @@ internal sealed partial class DatabaseInstance
         if (decision.Action == DatabaseAction.WeakenRecord && (await _facts.CommitRecord(
             record, record with { Serial = record.Serial + 1, Needed = 0 }, cancel)).Length == 0)
         {
-            await Announce("the primary's commits no longer wait for a replica, and the resource agent does not correct that in maintenance mode. "
+            await Announce("the primary's settings have changed so that commits no longer wait for a replica. The resource is in maintenance mode, so the agent does not correct that. "
                 + "A failover could lose those commits, so the cluster will not fail over until maintenance mode has ended and a replica has caught up", cancel);
         }
 

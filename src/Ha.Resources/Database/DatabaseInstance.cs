@@ -201,7 +201,7 @@ internal sealed partial class DatabaseInstance : IDisposable
 
         if (await TakeOver(limit / 2, cancel) is { Length: > 0 } error)
         {
-            _server.Log($"promotion refused: {error}");
+            _server.Log($"promotion failed: {error}");
             return (Failed, error);
         }
 
@@ -398,8 +398,8 @@ internal sealed partial class DatabaseInstance : IDisposable
         var refused = await committing;
         if (refused.Length > 0 || error.Length > 0)
         {
-            return refused.Length > 0 ? $"the promotion could not be recorded in the CIB, where the agent keeps the database's replication state in a cluster option of its own. "
-                + $"The update failed with this error: {refused}" : error;
+            return refused.Length > 0 ? "the server was not promoted, because the agent could not make sure that the CIB records this node as the new primary. "
+                + $"Cause: {refused}" : error;
         }
 
         // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to

@@ -153,7 +153,7 @@ public static class DatabaseMachine
     {
         if (server is { Phase: ServerPhase.Up, IsWritable: true })
         {
-            return new DatabaseDecision(DatabaseAction.Seal, "the server accepts writes although the cluster did not promote it, so the cluster is stopping further writes to it");
+            return new DatabaseDecision(DatabaseAction.Seal, "the server accepts writes although the cluster did not promote it. The agent now makes it reject writes or, for PostgreSQL, reports it as failed");
         }
 
         if (server is { Phase: ServerPhase.Down, DiskWarning: "", Divergence: null } && state.WasUp)
@@ -226,7 +226,7 @@ public static class DatabaseMachine
         }
 
         return !isKnown && server.Divergence is null ? null : Hold(
-            $"the data on {cluster.Self} may contain committed transactions that the new primary lacks, because the two nodes' data was not compared before the promotion",
+            $"the data on {cluster.Self} may contain committed transactions that the new primary lacks, because that primary was promoted without checking whether {cluster.Self} had newer data",
             cluster);
     }
 

@@ -43,7 +43,7 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
     public TimeSpan Unanswered => Volatile.Read(ref _queriedAt) is var at and not 0 ? Time.GetElapsedTime(at) : default;
 
     /// <summary>Why the most recent failed request to the server failed.</summary>
-    public string LastError { get; protected set; } = "the server does not respond";
+    public string LastError { get; protected set; } = "the agent has received neither a reply nor an error from the server";
 
     /// <summary>Identifies the primary from which a promise keeps the server disconnected.</summary>
     protected string? PromisedAgainst => Facts.Record?.PromotionId;

@@ -98,8 +98,8 @@ public static class PromotionChecks
                 .Where(node => node != cluster.Self);
             return new PromotionAnswer.No(
                 $"{cluster.Self} has {(view.Own.SystemId == 0 ? "no data" : "the data of another database installation, not a replica of the one that the cluster manages")}",
-                $"Bring a node that has the cluster's data online (other nodes last known to have it: {Names(holders)}). "
-                    + $"To give up that data and serve the current data of a node that you choose, run '{cluster.AdoptCommand}'");
+                $"Start a node that has the cluster's database (last seen on: {Names(holders)}). "
+                    + $"To give up the cluster's database and use the data of a node that you choose, run '{cluster.AdoptCommand}'");
         }
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
@@ -116,7 +116,7 @@ public static class PromotionChecks
         var own = view.Own;
         if (MoreAdvanced(view, record) is { } ahead)
         {
-            return $"{ahead.Node} has newer data (replication position {ahead.Position.Describe()}) than the last primary {own.Node} (position {own.Position.Describe()})";
+            return $"{ahead.Node} has newer data (replication position {ahead.Position.Describe()}) than {own.Node} (position {own.Position.Describe()}), although {own.Node} was the last primary";
         }
 
         // A volatile server that has restarted knows only roughly how far its data reaches.
@@ -186,8 +186,8 @@ public static class PromotionChecks
 
         if (RollbackEvidence(view, record) is { Length: > 0 } evidence)
         {
-            return new PromotionAnswer.No(evidence, $"The disk of {own.Node} may have been restored from a snapshot, so commits may be missing. "
-                + $"{orAccept}. To choose which node's data the cluster will serve, run '{cluster.AdoptCommand}'");
+            return new PromotionAnswer.No(evidence, $"The disk of {own.Node} may have been restored from a snapshot, so the latest commits may be missing on every node. "
+                + $"{orAccept}. To choose the node yourself instead, run '{cluster.AdoptCommand}'");
         }
 
         if (own.Trust == DataTrust.Complete)
@@ -200,7 +200,8 @@ public static class PromotionChecks
             var successors = peers.Where(report => report.Trust == DataTrust.Complete && report.Position != default
                 && record.SyncStandbys.Contains(report.Node)).Select(report => report.Node).ToList();
             return new PromotionAnswer.No(reason, successors.Count == 0 ? orAccept
-                : $"Wait for {string.Join(" or ", successors)} to be promoted, and act only if that does not happen. {orAccept}");
+                : $"Wait for {string.Join(" or ", successors)} to be promoted, which the cluster does automatically. "
+                    + $"Only if that promotion fails, run '{cluster.AcceptLossCommand}' to accept possible data loss and promote the available node with the newest data");
         }
 
         var missing = record.SyncStandbys.Where(node => !HasReported(cluster, node)).ToList();
@@ -221,7 +222,7 @@ public static class PromotionChecks
     {
         var complete = peers.Where(report => report.Trust == DataTrust.Complete && report.Position != default
             && record.SyncStandbys.Contains(report.Node)).Select(report => report.Node).ToList();
-        return !view.Policy.IsVolatile || view.Own.Position == default ? $"the data of {view.Own.Node} may lack acknowledged transactions"
+        return !view.Policy.IsVolatile || view.Own.Position == default ? $"the agent cannot confirm that the data of {view.Own.Node} is complete (for example, after a crash), so it may lack acknowledged transactions"
             : complete.Count > 0 ? $"the server on {view.Own.Node} has restarted, and {Names(complete)} may have writes that {view.Own.Node} lost in the restart"
             : !view.Policy.HasLog ? "all Redis servers have restarted and keep only snapshots on disk (appendonly no), so recent writes may be lost" : "";
     }
@@ -261,7 +262,7 @@ public static class PromotionChecks
             var missing = record.SyncStandbys.Append(record.Primary).Distinct(StringComparer.Ordinal)
                 .Where(node => !voters.Exists(report => report.Node == node)).ToList();
             var advice = missing.TrueForAll(cluster.Members.Contains)
-                ? $"On at least one of the nodes {Names(missing)}, make sure that the database server runs and still has its data, and that the resource is not in maintenance mode"
+                ? $"The cluster needs the replication position of {string.Join(" or ", missing)}. A node reports it only if its database server runs, has its data, and is not in maintenance mode"
                 : $"Bring node {string.Join(" or ", missing)} back online";
             return new PromotionAnswer.No(
                 $"an acknowledged transaction may exist only on {Names(missing)}", $"{advice}. {orAccept}");
@@ -269,12 +270,12 @@ public static class PromotionChecks
 
         return Best(voters) is { } best && best.Position > own.Position
             ? new PromotionAnswer.AfterCatchUp(best.Node, best.Position)
-            : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the primary's data yet", $"{HowToRecoverPrimary(view, record)}. {orAccept}")
+            : own.Position == default ? new PromotionAnswer.No($"{own.Node} has no copy of the primary's data yet",
+                $"{HowToRecoverPrimary(view, record)}. {orAccept}. If no available node has a copy, that command can lose all data")
             : record.Needed == 0 ? DecideAsynchronous(view, record, orAccept)
             : new PromotionAnswer.Yes(
-                $"this node is the most up-to-date of the {voters.Count} synchronous {(voters.Count == 1 ? "standby" : "standbys")} that reported a replication position "
-                    + $"(synchronous standbys in total: {record.SyncStandbys.Count}). "
-                + "Every synchronously replicated commit reached at least one of those standbys")
+                $"this node is the most up-to-date of the {voters.Count} synchronous {(voters.Count == 1 ? "standby" : "standbys")} that reported a replication position. "
+                    + $"Reports from {voters.Count} of {record.SyncStandbys.Count} are enough to be sure that this node has every synchronously replicated commit")
             {
                 MayLackUnreplicatedWrites = view.Policy.MayWriteAlone,
             };

@@ -116,7 +116,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
         var asking = _server.Facts.SetPoll(pollId, cancel);
         var isFree = await adapter.Detach(isCandidate: true, cancel);
         var refused = await asking;
-        return isFree ? refused : "this node cannot be promoted, because its server did not disconnect from the old primary";
+        return isFree ? refused : "the agent could not disconnect this server from the old primary, so the old primary might still get commits acknowledged. Check the database server's log";
     }
 
     // True if the primary's server has exited, which its Unfit score shows. Demoting the failed primary can clear that

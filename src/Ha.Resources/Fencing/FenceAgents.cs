@@ -30,7 +30,8 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
         {
             // The watchdog device represents each node's own watchdog, so there is no agent to run.
             return request.Action is "off" or "reboot" or "on"
-                ? new FenceResult(false, $"the watchdog of {request.Target} cannot be triggered from another node. {request.Target} is reset only if {request.Target} itself stops feeding its watchdog", "", TimeSpan.Zero)
+                ? new FenceResult(false, "a watchdog cannot be triggered from another node. "
+                    + $"Watchdog fencing works only by waiting for {request.Target} to reset itself, which requires the cluster option fencing-watchdog-timeout", "", TimeSpan.Zero)
                 : new FenceResult(true, "", "", TimeSpan.Zero);
         }
 

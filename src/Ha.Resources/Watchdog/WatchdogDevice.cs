@@ -53,7 +53,8 @@ public sealed class WatchdogDevice : IWatchdog
                 refused.Disarm();
             }
 
-            throw new IOException($"the driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s ({Marshal.GetPInvokeErrorMessage(error)})");
+            throw new IOException($"The driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s ({Marshal.GetPInvokeErrorMessage(error)}). "
+                + "See the driver's documentation for the timeouts that it supports");
         }
 
         return new WatchdogDevice(file, TimeSpan.FromSeconds(seconds));

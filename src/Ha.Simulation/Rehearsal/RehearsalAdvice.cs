@@ -260,7 +260,7 @@ public static class RehearsalAdvice
             var (schedule, outage) = lost.First();
             yield return new Advice(
                 "not-recovered", lost.Key, $"{lost.Key} stayed down after a single simulated fault ({schedule.Describe()}). Reason: {outage.Why}",
-                $"Replay the simulation with 'ha rehearse FILE --seed {schedule.Seed}'");
+                $"To investigate, replay this simulation with 'ha rehearse FILE --seed {schedule.Seed}', where FILE is the cluster configuration file");
         }
     }
 }

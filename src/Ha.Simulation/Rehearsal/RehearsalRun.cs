@@ -329,7 +329,7 @@ public sealed class RehearsalRun
             var missing = _subject.Hosts.Where(host => on.All(other => other.Name != host)).ToList();
             return VotesOf(on) < _subject.Quorum && (_subject.Hosts.Count > 2 || on.Count == 0)
                 ? $"no quorum ({VotesOf(on)} of {_subject.Votes.Sum()} votes, {_subject.Quorum} required)"
-                : $"fencing of {string.Join(", ", missing)} did not succeed, so the remaining nodes cannot run resources";
+                : $"fencing of {string.Join(", ", missing)} did not succeed, and the remaining nodes wait for that fencing before they start any resource";
         }
 
         var unfenced = view.Cib.Status.Nodes.FirstOrDefault(node => node.IsMember != true && node.History.Any(history =>

@@ -16,7 +16,8 @@ internal static class BalancerParameters
         Parameters = BalancerSchema.Balancer.Keys.Select(key => new AgentParameter
         {
             Name = NameOf(key.Name),
-            ShortDescription = $"See balancers.ID.{key.Name}{(key.Kind == ValueKind.Object ? "; written as HOCON text" : "")}",
+            ShortDescription = key.Meaning.Replace("; required", "", StringComparison.Ordinal)
+                + (key.Kind == ValueKind.Object ? ". Write the value as an object in the syntax of cluster.conf (HOCON)" : ""),
             IsRequired = key.Name == "listen",
             IsReloadable = true,
         }).ToValueList(),
@@ -65,8 +66,8 @@ internal static class BalancerParameters
             if ((key.Kind == ValueKind.Object ? HoconDocument.ParseText(text).Root : HoconWriter.Text(text))
                 is not { } value)
             {
-                return (null, $"the value of the parameter '{NameOf(key.Name)}' of load balancer '{id}' is not valid HOCON (the syntax of cluster.conf); "
-                    + "define the load balancer in the 'balancers' section of cluster.conf instead of as a resource with parameters");
+                return (null, $"the parameter '{NameOf(key.Name)}' of load balancer '{id}' has a syntax error: its value is not valid HOCON (the syntax of cluster.conf). "
+                    + "Correct the value, or define the load balancer in the 'balancers' section of cluster.conf, where errors are reported with their line");
             }
 
             fields.Add((key.Name, value));

@@ -25,8 +25,8 @@ internal static class BalancerReader
         {
             if (body.Raw("servers-of") is HoconScalar { IsNull: false })
             {
-                ReportError(body, "servers-of", $"{body.Join("servers-of")} needs a cluster, because it names a cluster resource, but this file is for 'ha vrrp run', which runs without a cluster",
-                    "list the servers in servers { NAME { address = ... } }");
+                ReportError(body, "servers-of", $"the setting '{body.Join("servers-of")}' takes the backend servers from a cluster resource, but this file is for 'ha vrrp run', which runs without a cluster",
+                    "remove that setting, and list the servers in servers { NAME { address = ... } }");
             }
 
             if (Read(id, body) is { } balancer)
@@ -93,7 +93,7 @@ internal static class BalancerReader
             diagnostics.Warning(
                 "HA2183", PlaceOf(balancer.Origin),
                 $"MariaDB and MySQL count each TCP check of the balancer '{balancer.Id}' as a connection error, and block the load balancer's host after max_connect_errors such errors",
-                "set skip-name-resolve on the servers, or use a check command that logs in");
+                "set skip-name-resolve on the database servers, which also turns off that error count, or set the balancer's check.command to a script that logs in");
         }
 
         if (balancers.Count > Balancer.MaxBalancers

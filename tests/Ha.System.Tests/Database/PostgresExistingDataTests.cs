@@ -132,7 +132,7 @@ public sealed class PostgresExistingDataTests
         await farm.Done("n2", "stop");
         await File.AppendAllTextAsync($"{farm.DataOf("n1")}/postgresql.auto.conf", "recovery_target_name = 'never'\n");
         await ServerFarm.As("/bin/touch", $"{farm.DataOf("n1")}/recovery.signal");
-        Assert.Contains("recovery in", (await farm.Order("n1", "start")).Reason, StringComparison.Ordinal);
+        Assert.Contains("point-in-time recovery that has not finished", (await farm.Order("n1", "start")).Reason, StringComparison.Ordinal);
 
         File.Delete($"{farm.DataOf("n1")}/recovery.signal");
         await farm.Done("n1", "start");
@@ -362,7 +362,7 @@ public sealed class PostgresExistingDataTests
         await StartAll(farm);
         await farm.Healthy("n1", "n2");
         farm.Cluster.Mark("n2", DatabaseNames.NoSync);
-        await farm.Reports("n1", "commits still wait for n2, although 'ha db mark NODE no-sync' was run");
+        await farm.Reports("n1", "commits still wait for n2, despite the 'no-sync' mark");
         Assert.Equal("1", await farm.Ask("n1", "create table t (i int); select 1"));
     }
 

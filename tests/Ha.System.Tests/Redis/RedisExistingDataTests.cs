@@ -209,7 +209,7 @@ public sealed class RedisExistingDataTests
         using var farm = await RedisFarm.Make("n1", "n2");
         await farm.Ask("n1", "acl deluser ha-n2", "config set min-replicas-to-write 0");
         await farm.Answers("n1", "OK 1", "set a 1", "wait 1 500");
-        Assert.Contains("min-replicas-to-write is '0' instead of 1", farm.Log, StringComparison.Ordinal);
+        Assert.Contains("min-replicas-to-write is '0' instead of the required '1'", farm.Log, StringComparison.Ordinal);
 
         var script = farm.Shell(
             "n1", $"redis-cli -h 127.0.77.1 -p {farm.Port} --no-auth-warning -a \"it's \\\\ secret\" eval "

@@ -44,8 +44,8 @@ public static class DatabaseFileChecks
         {
             Warn(
                 "HA2119", limit.Origin,
-                $"'{primitive.Id}': with migration-threshold = {count}, a healthy replica can be banned from its node, because each promotion that the agent refuses counts as a failure. "
-                + "The agent refuses any promotion that could lose data. Without the banned replica, commits on the primary can block",
+                $"'{primitive.Id}': the agent refuses any promotion that could lose data, and each refusal counts as a failure. "
+                + $"With migration-threshold = {count}, these failures can stop a healthy replica. Commits on the primary can then block while they wait for a replica",
                 $"set meta.migration-threshold = INFINITY for '{primitive.Id}'", diagnostics);
         }
     }

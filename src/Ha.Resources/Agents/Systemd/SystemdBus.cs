@@ -254,7 +254,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
         var (bus, busError) = await DbusConnection.Open(BusSocket, isBus: true, cancel);
         if (bus is null)
         {
-            return (null, $"{error}; {busError}");
+            return (null, $"cannot connect to systemd through either of its sockets. {error}; {busError}");
         }
 
         foreach (var rule in (string[])

@@ -39,7 +39,7 @@ internal static class UnitDropIn
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return $"cannot write the systemd drop-in for {unit}, so systemd may restart or stop it outside the cluster's control: {SafeText.Of(e.Message)}";
+            return $"the start succeeded, but systemd may restart or stop {unit} outside the cluster's control, because ha cannot write the drop-in {path}: {SafeText.Of(e.Message)}";
         }
     }
 

@@ -155,7 +155,8 @@ internal sealed class UnitRun(
                 case UnitStep.Answer answer:
                     return answer;
                 case UnitStep.Submit when ++_jobs > maxJobs:
-                    return new UnitStep.Answer(1, $"{UnitMachine.Show(_last!)}; gave up after asking systemd {maxJobs} times to {action} the unit");
+                    return new UnitStep.Answer(1, $"gave up after asking systemd {maxJobs} times to {action} the unit; {UnitMachine.Show(_last!)}"
+                        + (action == OperationName.Stop ? ". Check whether something keeps starting it, such as a timer or another unit" : ""));
                 case UnitStep.Submit submit:
                     var (asked, answerNow) = await Submit(connection, submit.Method, path);
                     if (asked is null)

@@ -57,7 +57,7 @@ public static class WorkloadChecks
                 + $" was acknowledged {Seconds(pair.Attempt.EndedAt)} into the test on timeline {pair.Attempt.Timeline} and "
                 + (pair.Timelines.Count == 0
                     ? "is missing from the final data"
-                    : $"was lost; the row exists now only because the test wrote it again on timeline {pair.Timelines[0]}")));
+                    : $"was then lost. This is data loss, even though the test wrote the row again on timeline {pair.Timelines[0]}")));
     }
 
     private static ValueList<string> Foreign(List<WorkloadAttempt> attempts, ValueList<WorkloadRow> rows)

@@ -130,7 +130,7 @@ public sealed class ResourceCgroups : IDisposable
         {
             Status = OperationStatus.Error,
             ExitCode = 1,
-            ExitReason = $"a killed process is stuck in the kernel and may still hold files or devices: PID {CgroupRules.Show(hanging)}",
+            ExitReason = $"the resource's PID {CgroupRules.Show(hanging)} did not exit after SIGKILL. Such a process is stuck in the kernel and may still hold files or devices",
         };
     }
 

@@ -282,7 +282,7 @@ internal sealed class DbusConnection : IDisposable
                 var text = line.ToString().TrimEnd('\r');
                 return text.StartsWith("OK ", StringComparison.Ordinal)
                     ? ""
-                    : $"D-Bus authentication was rejected: {SafeText.Of(text)}";
+                    : $"D-Bus authentication was rejected for ha's user ID {user} (the reply was '{SafeText.Of(text)}')";
             }
 
             line.Append((char)one[0]);

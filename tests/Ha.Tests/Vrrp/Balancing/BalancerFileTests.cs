@@ -92,7 +92,7 @@ public sealed class BalancerFileTests
     {
         const string File = "balancers.web { listen = \"192.0.2.100:80\", servers-of = site }";
         Assert.Contains(
-            "needs a cluster", Assert.Single(VrrpReader.ReadFile("f", Encoding.UTF8.GetBytes(File)).Diagnostics).Message,
+            "without a cluster", Assert.Single(VrrpReader.ReadFile("f", Encoding.UTF8.GetBytes(File)).Diagnostics).Message,
             StringComparison.Ordinal);
         Assert.Contains("no such resource", ErrorsOf(File), StringComparison.Ordinal);
     }
