@@ -54,10 +54,18 @@ internal static class PcsCrmHints
         {
             if (string.Equals(old, first, StringComparison.OrdinalIgnoreCase) || old == $"{parent} {first}")
             {
-                return $" Use '{instead}' instead.";
+                return $" Use '{instead}' instead.{NoteOn(old)}";
             }
         }
 
         return "";
     }
+
+    private static string NoteOn(string verb) => verb switch
+    {
+        "constraint" => " FILE is your cluster.conf, in which you define the constraints.",
+        "config init" => " RECIPE is the kind of service to create a configuration for (see 'ha init --help').",
+        "fence list" => " It lists the agents whose names contain 'fence_'.",
+        _ => "",
+    };
 }

@@ -81,8 +81,11 @@ internal static class UsageErrors
     private static string Missing(Command command, ParseError error) =>
         ((error.SymbolResult as ArgumentResult)?.Argument
             ?? command.Arguments.FirstOrDefault(one => one.Arity.MinimumNumberOfValues > 0)) is { } argument
-            ? $"'{NameOf(command)}' requires the argument {argument.Name.ToUpperInvariant()}. {argument.Description}."
+            ? $"'{NameOf(command)}' requires the argument {argument.Name.ToUpperInvariant()}: {LowerFirst(argument.Description)}."
             : Text(error.Message);
+
+    private static string? LowerFirst(string? text) =>
+        text is [var first, var second, ..] && !char.IsUpper(second) ? char.ToLowerInvariant(first) + text[1..] : text;
 
     private static string DidYouMean(string written, IEnumerable<string> known) =>
         Suggestion.For(written, known) is { Length: > 0 } meant ? $" {char.ToUpperInvariant(meant[0])}{meant[1..]}" : "";

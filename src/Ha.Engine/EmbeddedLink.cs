@@ -341,7 +341,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
         var members = view.Members.Select(member => member.NodeId).ToList();
         var others = view.Hosts.Where(host => !members.Contains(host)).ToList();
         return $"Membership: {NamesOf(members)}{(members.Count == 1 ? " only" : "")}."
-            + (others.Count == 0 ? "" : $" The ha daemon is not responding on {NamesOf(others)}, although {(others.Count == 1 ? "the host is" : "those hosts are")} reachable.");
+            + (others.Count == 0 ? "" : $" Not in the membership: {NamesOf(others)} (the host is reachable, but its ha daemon is not responding).");
     }
 
     // Checks the connections, and reloads the node list if an administrator or a command has changed its file.
@@ -408,8 +408,8 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
 
         if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
         {
-            OnWarning($"This node ignores the node list stored in the cluster (the shared copy of nodes.conf), because that list is invalid ({error}). "
-                + $"To replace it, write a correct list to nodes.conf on this node, and set 'revision = {list.Revision + 1}' in the file, one higher than the invalid list's revision.");
+            OnWarning($"The cluster's shared node list is invalid ({error}), so this node keeps using its own nodes.conf. "
+                + $"To replace the shared list, make sure that nodes.conf on this node is correct, and set 'revision = {list.Revision + 1}' in that file.");
             return;
         }
 
@@ -482,7 +482,7 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             }
             else
             {
-                link.OnWarning($"The node with ID {from.NodeId} (see nodes.conf) sent a message that cannot be decoded ({error}). Install the same version of ha on all hosts.");
+                link.OnWarning($"The node with ID {from.NodeId} (see nodes.conf) sent a message that cannot be decoded ({error}). That node may run a different version of ha. Install the same version on all hosts.");
             }
         }
 

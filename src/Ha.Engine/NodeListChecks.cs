@@ -25,7 +25,8 @@ public static class NodeListChecks
             _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"the node '{name}' is listed twice",
             _ when FirstDuplicate(nodes.Select(node => $"{node.Id}")) is { } id => $"two nodes have the id {id}",
             _ when nodes.Any(node => node.Id == 0) => "a node has the id 0, but ids start at 1",
-            _ when nodes.Any(node => node.Id > list.LastId) => "the last-id setting is lower than the id of a listed node; set it to the highest node id that this cluster has ever used",
+            _ when nodes.Any(node => node.Id > list.LastId) =>
+                $"last-id is {list.LastId}, but a node has the id {nodes.Max(node => node.Id)}; last-id keeps ids from being reused, so set it to at least that id, or higher if a removed node had a higher id",
             _ when nodes.All(node => node.Votes == 0) => "no node has a quorum vote; set 'votes = 1' for at least one node",
             _ when nodes.FirstOrDefault(node => node.Votes is < 0 or > 255) is { } node => $"'{node.Name}' has {node.Votes} votes; the valid range is 0 to 255",
             _ when nodes.FirstOrDefault(node => node.Addresses.Count is 0 or > NodeList.MaxNetworks) is { } node =>

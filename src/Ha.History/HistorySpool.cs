@@ -58,7 +58,7 @@ internal sealed class HistorySpool(string database)
             var length = file.Length;
             if (length + bytes.Length > MaxBytes)
             {
-                throw new IOException($"{AppendPath}, which buffers events for the history database, has reached its limit of {MaxBytes / 1024 / 1024} MB");
+                throw new IOException($"the buffer file {AppendPath} is full, with {MaxBytes / 1024 / 1024} MB of events that have not yet been saved to the history database");
             }
 
             try

@@ -247,7 +247,8 @@ public sealed class HistoryStore : IDisposable
         _last.Clear();
         _marks.Set(_last);
         var place = Database().SetAside([.. _streams.Select(stream => stream.Name)]);
-        _report(new HistoryStatusMessage(IsError: false, $"This node's event history belongs to an earlier cluster and was moved to {place}. Starting a new event history."));
+        _report(new HistoryStatusMessage(
+            IsError: false, $"This node's event history is ahead of the cluster's, as happens when a cluster is created again. The old history was moved to {place}. Starting a new event history."));
     }
 
     private void ReportStatus(string error)

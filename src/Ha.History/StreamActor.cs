@@ -13,7 +13,7 @@ internal sealed class StreamActor(string stream, long limit, IReadOnlyList<Histo
 {
     private const int MaxItemsAtOnce = 500;
 
-    private string _error = "the task that writes the event history stopped unexpectedly";
+    private string _error = "the last write to the history database ended early for an unknown reason";
     private int _written;
 
     /// <inheritdoc/>

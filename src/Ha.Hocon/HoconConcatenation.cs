@@ -41,13 +41,14 @@ internal static class HoconConcatenation
         if (text is { Value: HoconScalar scalar })
         {
             diagnostics.Error(
-                "HA1405", text.At, $"the text '{scalar.Text}' and {kind} cannot form one value", "separate the two values with a comma or a new line, or put the whole value in quotes",
+                "HA1405", text.At, $"the text '{scalar.Text}' is directly next to {kind}, but a value cannot be both",
+                "move the text inside the brackets, put a comma between two separate values, or put the whole value in quotes",
                 length: Math.Max(1, scalar.Text.Length));
         }
         else
         {
             diagnostics.Error(
-                "HA1406", defined[^1].At, "a list and an object cannot form one value", "separate the list and the object with a comma");
+                "HA1406", defined[^1].At, "a list [...] is directly next to an object {...}, but a value cannot be both", "remove one of them, or give each its own key");
         }
 
         return [];

@@ -222,8 +222,10 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
         var name = string.Join('.', path);
         var isAfterComma = text.IsAfterComma(before);
         diagnostics.Error(
-            "HA1006", parts[0].At, $"'{name}' has no value: expected '=' or '{{' after the key",
-            isAfterComma ? "the preceding comma starts a new key; if that comma is part of a value, put the whole value in quotes"
+            "HA1006", parts[0].At,
+            isAfterComma ? $"the comma ends the previous setting, so '{name}' is read as a new key, which has no value"
+                : $"'{name}' has no value: expected '=' or '{{' after the key",
+            isAfterComma ? "if the comma is part of a value, put the whole value in quotes"
                 : "", length: Math.Max(1, parts[^1].Name.Length));
         return null;
     }

@@ -348,7 +348,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
 
         diagnostics.Error(
             "HA1402", source?.At ?? at, $"{source?.Text ?? "this value"} refers to itself",
-            "remove the circular reference, or make the substitution optional with ${?...}", length: source?.Text.Length ?? 1);
+            "replace the reference with a value, or write it as ${?...} so that it is ignored when it has no value", length: source?.Text.Length ?? 1);
     }
 
     // Increments the recursion depth, which the caller must decrement. Returns false if the limit is exceeded.

@@ -22,7 +22,8 @@ internal static class IncludeStatement
         if (text.Here is '=' or ':' or '{')
         {
             diagnostics.Error(
-                "HA1008", at, "a key cannot begin with the word include", "write \"include\" in quotes if it is a key, or write include \"name.conf\" to include a file", length: 7);
+                "HA1008", at, $"the word include starts an include statement, so '{text.Here}' cannot follow it",
+                "to include a file, write only its name after the word, as in include \"name.conf\"; for a key named include, put the key in quotes", length: 7);
             return false;
         }
 

@@ -37,7 +37,7 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
         file = null;
         if (path.Contains('\0', StringComparison.Ordinal))
         {
-            return "is not a valid path";
+            return "is not a valid path, because it contains a NUL character";
         }
 
         using var handle = new SafeFileHandle(Open(path, ReadOnlyWithoutWaiting), ownsHandle: true);
@@ -68,7 +68,7 @@ public sealed partial record RegularFile(byte[] Bytes, uint UserId, UnixFileMode
                 length += read;
                 if (length > maxBytes)
                 {
-                    return $"is larger than {maxBytes} bytes";
+                    return $"is larger than the limit of {maxBytes} bytes";
                 }
 
                 if (length == bytes.Length)

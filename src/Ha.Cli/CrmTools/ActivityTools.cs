@@ -38,7 +38,7 @@ internal static class ActivityTools
     {
         if (!options.Has("live-check"))
         {
-            return new ToolOutcome.Fail(ExitCode.Unknown, "Only the live cluster (-L) is supported. Use 'ha simulate' for files.");
+            return new ToolOutcome.Fail(ExitCode.Unknown, "The option -L is required, because HaCluster's crm_simulate simulates only the live cluster. To simulate a CIB file, run 'ha simulate FILE'.");
         }
 
         var result = PolicySimulation.Run(context.Cib, new SimulationRequest

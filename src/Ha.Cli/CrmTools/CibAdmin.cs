@@ -98,7 +98,7 @@ internal static class CibAdmin
 
         if (CibEdit.Section(cib, options["scope"]) is not { } section)
         {
-            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"{Schema}. There is no section '{options["scope"]}'.");
+            return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"{Schema}. The --scope value '{options["scope"]}' is not a section of the CIB, such as resources or constraints.");
         }
 
         switch (verb)
@@ -166,7 +166,8 @@ internal static class CibAdmin
         {
             return new ToolOutcome.Fail(
                 ExitCode.Refused,
-                "Attribute sets whose ID starts with 'live-' are read-only in cibadmin. They hold values set by commands such as 'ha stop'. Change these values with 'crm_resource --meta' or crm_attribute.");
+                "This edit changes an attribute set whose ID starts with 'live-'. Such sets hold values from commands like 'ha stop', and are read-only in cibadmin. "
+                + "Change the values with 'crm_resource --meta' or crm_attribute.");
         }
 
         if (s_readOnlySections.FirstOrDefault(name => !IsSame(before, after, name)) is { } closed

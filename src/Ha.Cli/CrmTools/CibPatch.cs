@@ -80,7 +80,7 @@ internal static class CibPatch
             {
                 return new ToolOutcome.Fail(
                     ExitCode.BadConfiguration,
-                    $"Call failed: Application of an update diff failed: {change.Attribute("path")?.Value}");
+                    $"Call failed: Application of an update diff failed. The element {change.Attribute("path")?.Value} does not exist, or the patch's change to it is invalid.");
             }
         }
 

@@ -67,7 +67,7 @@ internal static class ClusterTools
         return (asked, found) switch
         {
             ("cluster-id", { } node) => new ToolOutcome.Print(node.Id),
-            ("cluster-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{context.Node} has no node ID."),
+            ("cluster-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, $"{context.Node} has no node ID, because it is not in the nodes section of the CIB."),
             ("name-for-id", { } node) => new ToolOutcome.Print(node.Name),
             ("name-for-id", null) => new ToolOutcome.Fail(ExitCode.NoSuchObject, "No cluster node has the specified node ID."),
             _ => new ToolOutcome.Print(context.Node),

@@ -64,7 +64,7 @@ internal static class FencingTools
                 Id = id,
                 Target = node,
                 Action = action,
-                Reason = $"{options["tag"] ?? "a program"} requested it with stonith_admin",
+                Reason = $"{options["tag"] ?? "a user or program"} ran stonith_admin to fence this node",
                 RequestedAt = context.Now,
             }),
             id);

@@ -40,7 +40,7 @@ internal static class ChangeText
         var counts = new[] { (Sign: '+', Word: "added"), (Sign: '~', Word: "changed"), (Sign: '-', Word: "removed") }
             .Select(kind => (kind.Word, Count: differences.Count(line => line[0] == kind.Sign)))
             .Where(kind => kind.Count > 0).Select(kind => $"{kind.Count} {kind.Word}");
-        return differences.Count == 0 ? "no settings changed" : string.Join(", ", counts);
+        return differences.Count == 0 ? "no settings changed (editing only comments or formatting also creates a revision)" : string.Join(", ", counts);
     }
 
     /// <summary>Returns the last line of a list of differences.</summary>
@@ -79,7 +79,7 @@ internal static class ChangeText
     };
 
     private static string Exclusion(CibChange.SetAttribute set, string from) => set.Value is null
-        ? $"The mark {set.Name["db-".Length..]} has been removed from node {set.Node}."
+        ? $"The databases on node {set.Node} are no longer excluded from {from}."
         : $"The databases on node {set.Node} are now excluded from {from}.";
 
     private static string Maintenance(string subject, string? value) =>

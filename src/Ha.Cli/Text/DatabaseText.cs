@@ -17,7 +17,7 @@ internal static class DatabaseText
     private static string NoteOf(DatabaseReply server) => PlainText.Line(string.Join("; ", new[]
     {
         server is { Role: "replica", LagSeconds: null } ? "not replicating" : "",
-        server is { Role: "replica", Readable: false } ? "not serving reads" : "",
+        server is { Role: "replica", Readable: false } ? "not serving reads (usually because it lags or is marked no-reads)" : "",
         server.Marks is { } marks ? $"marked {string.Join(", ", marks)}" : "",
         server.Request is { } request ? $"{request} requested" : "",
         server.RestartPending.Length > 0 ? $"restart pending ({server.RestartPending})" : "",

@@ -55,8 +55,8 @@ internal static class FailoverText
         Line($"reads      {reply.Reads}, of which {reply.BackwardReads} did not find rows that an earlier read had returned");
         if (reply.EarlyReads > 0)
         {
-            Line($"           {reply.EarlyReads} {(reply.EarlyReads == 1 ? "read" : "reads")} on a new primary did not find test rows that had been read on the old primary. Their writes were never acknowledged.");
-            Line($"           Losing unacknowledged rows is not an error. It is expected with Redis, or if PostgreSQL's postmaster is killed.");
+            Line($"           {reply.EarlyReads} {(reply.EarlyReads == 1 ? "read" : "reads")} on a new primary did not find test rows that had been visible on the old primary.");
+            Line($"           This is not an error, because the database never confirmed those rows to the client that wrote them. It is expected with Redis, or if PostgreSQL's postmaster is killed.");
         }
 
         Line($"longest write outage: {reply.LongestGapMs:0} ms for the worst-affected client (starting {reply.GapBeganMs / 1000:0.000} s into the test)");

@@ -38,7 +38,7 @@ internal static class FenceText
         var text = new StringBuilder();
         foreach (var level in reply.Levels)
         {
-            var missing = level.Missing.Count > 0 ? $"   this level is skipped: unknown device {string.Join(", ", level.Missing)}" : "";
+            var missing = level.Missing.Count > 0 ? $"   this level is skipped (fence device not configured or disabled: {string.Join(", ", level.Missing)})" : "";
             var nodes = level.Nodes is [var one] && one == level.Target ? "" : level.Nodes.Count == 0 ? "   no node matches the target of this fencing level"
                 : $"   for {string.Join(", ", level.Nodes)}";
             text.Append(CultureInfo.InvariantCulture, $"{level.Target,-16} level {level.Index}  {string.Join(" and ", level.Devices)}{nodes}{missing}\n");
@@ -88,7 +88,8 @@ internal static class FenceText
         text.Append(reply.Probes.Count == 0
             ? "No fence device is configured.\n"
             : reply.Good ? $"All fence devices responded when tested from {reply.From}. No node was fenced.\n"
-            : $"{(failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "check")} failed when run from {reply.From}" : $"The fence devices were tested from {reply.From}")}. No node was fenced.\n");
+            : failed > 0 ? $"{failed} of {Count(reply.Probes.Count, "fence device check")} failed when run from {reply.From} (marked ✘ below). No node was fenced.\n"
+            : $"The fence device test from {reply.From} found the problems marked ! below. No node was fenced.\n");
         foreach (var finding in reply.Findings)
         {
             text.Append($"  ! {finding}\n");

@@ -43,16 +43,18 @@ internal static class RehearsalPage
         var name = report.Subject.Configuration.ClusterName is { Length: > 0 } own ? own : Path.GetFileName(path);
         html.AppendLine("<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">");
         html.AppendLine("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">");
-        html.AppendLine($"<title>Failure simulation of {Encode(name)}</title><style>{Style}</style></head><body>");
-        html.AppendLine($"<h1>Failure simulation of {Encode(name)}</h1>");
+        html.AppendLine($"<title>Failure simulation of the cluster {Encode(name)}</title><style>{Style}</style></head><body>");
+        html.AppendLine($"<h1>Failure simulation of the cluster {Encode(name)}</h1>");
         var safety = report.Problems.IsEmpty
-            ? "No resource ever ran on more nodes than allowed." : "<span class=\"bad\">The simulated cluster behaved unsafely. This is a bug in HaCluster; please report it.</span>";
+            ? "No resource ever ran on more nodes than allowed."
+            : "<span class=\"bad\">The simulated cluster broke a safety rule, such as never running a resource on more nodes than allowed. This is a bug in HaCluster; please report it.</span>";
         html.AppendLine(string.Create(CultureInfo.InvariantCulture,
             $"<p class=\"lead\">{Encode(path)}: {report.Subject.Hosts.Count} nodes, {report.Subject.Resources.Count} resources, "
             + $"{report.Outcomes.Count} simulation runs, {report.Hours:0.0} simulated hours. {safety}</p>"));
         foreach (var never in report.NeverRan)
         {
-            html.AppendLine($"<p class=\"lead bad\">In at least one simulation, {Encode(never)} was already down before the simulated failure, so that simulation did not measure its downtime.</p>");
+            html.AppendLine($"<p class=\"lead bad\">In at least one simulation, {Encode(never)} was already down before the simulated failure, so its downtime was not measured there. "
+                + "Run 'ha simulate' on the same file to see whether it can start.</p>");
         }
 
         AppendAdvice(html, report.Advice);

@@ -29,16 +29,17 @@ internal static class RehearsalText
         text.AppendLine(report.Problems.IsEmpty ? "No resource ever ran on more nodes than allowed." : "THE SIMULATED CLUSTER BEHAVED UNSAFELY. This is a bug in HaCluster; please report it.");
         foreach (var problem in report.Problems)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"  Violated safety check {problem.Problem} (replay with --seed {problem.Schedule.Seed})");
+            text.AppendLine(CultureInfo.InvariantCulture, $"  Violated HaCluster's internal safety check {problem.Problem} (replay with --seed {problem.Schedule.Seed})");
         }
 
         foreach (var name in report.NeverRan)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"In at least one simulation, {name} was already down before the simulated failure, so that simulation did not measure its downtime.");
+            text.AppendLine(CultureInfo.InvariantCulture,
+                $"In at least one simulation, {name} was already down before the simulated failure, so its downtime was not measured there. Run 'ha simulate' on the same file to see whether it can start.");
         }
 
         Table(text, "outage by fault", report.ByFault);
-        Table(text, "outage by resource (only simulations with an outage)", report.ByResource);
+        Table(text, "outage by resource (counts only simulations in which it was down)", report.ByResource);
         AppendSecondFailures(text, report.SecondFailures);
         text.AppendLine().AppendLine($"To replay a run, use 'ha rehearse {path} --seed N' with a seed shown above. 'ha rehearse --help' explains the fault names.");
         Advice(text, report.Advice);
@@ -60,7 +61,7 @@ internal static class RehearsalText
 
         if (outcome.Problem.Length > 0)
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"The simulated cluster behaved unsafely (violated safety check {outcome.Problem}). This is a bug in HaCluster; please report it.");
+            text.AppendLine(CultureInfo.InvariantCulture, $"The simulated cluster behaved unsafely (violated HaCluster's internal safety check {outcome.Problem}). This is a bug in HaCluster; please report it.");
         }
 
         return text.ToString();
@@ -87,12 +88,12 @@ internal static class RehearsalText
         }
 
         var width = Math.Max(title.Length, rows.Max(row => row.Name.Length));
-        text.AppendLine().AppendLine($"{title.PadRight(width)}  simulations  median outage  worst outage  simulations not recovered");
+        text.AppendLine().AppendLine($"{title.PadRight(width)}  simulations  median outage  worst outage  simulations ending in outage");
         foreach (var row in rows)
         {
             text.Append(CultureInfo.InvariantCulture,
                 $"{row.Name.PadRight(width)}  {row.Runs,11}  {(row.WorstSeed < 0 ? "-" : FormatDuration(row.Median)),13}  "
-                + $"{(row.WorstSeed < 0 ? "-" : FormatDuration(row.Worst)),12}  {(row.Lost == 0 ? "-" : row.Lost),25}");
+                + $"{(row.WorstSeed < 0 ? "-" : FormatDuration(row.Worst)),12}  {(row.Lost == 0 ? "-" : row.Lost),28}");
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"{(row.WorstSeed < 0 || row.Worst == TimeSpan.Zero ? "" : $"   worst: --seed {row.WorstSeed}")}{(row.Lost == 0 ? "" : $"   not recovered: --seed {row.LostSeed}")}");
             foreach (var why in row.Why.Take(3))

@@ -96,7 +96,7 @@ internal static class StatusText
             text.Append(CultureInfo.InvariantCulture,
                 $"{indent}    on {usage.On}: {usage.Processes} {(usage.Processes == 1 ? "process" : "processes")}, ");
             text.Append(CultureInfo.InvariantCulture,
-                $"{usage.MemoryBytes / 1e6:0.0} MB, {usage.ProcessorSeconds:0.0} s of CPU time in {FormatAge((long)usage.AgeSeconds)}\n");
+                $"{usage.MemoryBytes / 1e6:0.0} MB of memory, {usage.ProcessorSeconds:0.0} s of CPU time, running for {FormatAge((long)usage.AgeSeconds)}\n");
         }
 
         foreach (var member in resource.Members)

@@ -27,7 +27,7 @@ internal static class WhyText
         AppendScores(text, why, isVerbose);
         if (why.NextRule is { } turn)
         {
-            var change = $"At {turn.At}, the time-based rule of the constraint or attribute set {turn.Id} {(turn.Holds ? "starts" : "ceases")} to apply";
+            var change = $"At {turn.At}, the time-based rule in {turn.Id} {(turn.Holds ? "starts" : "ceases")} to apply, which may change this resource's placement or settings";
             text.Append('\n').Append(StepView.WithSource(change, turn.Source)).Append(".\n");
         }
 

@@ -141,7 +141,7 @@ public static class EngineCodec
     {
         if (!IPAddress.TryParse(reader.Text(), out var address))
         {
-            reader.Fail("an invalid address");
+            reader.Fail("it contains an invalid IP address");
         }
 
         return address ?? IPAddress.None;

@@ -36,7 +36,7 @@ internal static class Frames
                 var length = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start));
                 if (length is < 0 or > EngineCodec.MaxBytes)
                 {
-                    throw new InvalidDataException($"a message from another node has {length} bytes, and the limit is {EngineCodec.MaxBytes}");
+                    throw new InvalidDataException($"the remote host tried to send a message of {length} bytes, which exceeds ha's fixed limit of {EngineCodec.MaxBytes} bytes");
                 }
 
                 needed = HeaderBytes + length;

@@ -55,10 +55,10 @@ internal sealed class LinkProblems
         { Outbound: 0, Inbound: 0 } => [],
         { Outbound: 0 } => [new PeerProblem(
             node, PeerProblemKind.PortClosed,
-            $"ha is running on {node}, but this node cannot connect to it. Open TCP port {port} in the firewall of {node}.")],
+            $"{node} can connect to this node, but this node cannot connect to {node}. Open TCP port {port} in the firewall of {node}.")],
         { Inbound: 0 } => [new PeerProblem(
             node, PeerProblemKind.PortClosed,
-            $"ha is running on {node}, but {node} cannot connect to this node. Open TCP port {port} in this host's firewall.")],
+            $"This node can connect to {node}, but {node} cannot connect to this node. Open TCP port {port} in this host's firewall.")],
         _ => links.Down.Select(down => new PeerProblem(
             node, PeerProblemKind.LinkDown,
             $"The link to {node} at {down.Address} is down. The cluster continues on another network. Repair the link to restore redundancy.")

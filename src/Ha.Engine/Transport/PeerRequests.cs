@@ -147,7 +147,7 @@ public static class PeerRequests
         var length = BinaryPrimitives.ReadInt32BigEndian(header);
         var bytes = length is >= 0 and <= MaxBytes
             ? new byte[length]
-            : throw new InvalidDataException($"a request or reply from another node has {length} bytes, and the limit is {MaxBytes}");
+            : throw new InvalidDataException($"the remote host tried to send a message of {length} bytes, which exceeds ha's fixed limit of {MaxBytes} bytes");
         await stream.ReadExactlyAsync(bytes, cancel);
         return bytes;
     }

@@ -35,8 +35,8 @@ public sealed class RegularFileTests : IDisposable
     [Theory]
     [InlineData(0, "")]
     [InlineData(100, "")]
-    [InlineData(101, "is larger than 100 bytes")]
-    [InlineData(100_000, "is larger than 100 bytes")]
+    [InlineData(101, "is larger than the limit of 100 bytes")]
+    [InlineData(100_000, "is larger than the limit of 100 bytes")]
     public void A_file_is_read_up_to_its_limit(int length, string error)
     {
         var path = Path.Combine(_folder, "file");

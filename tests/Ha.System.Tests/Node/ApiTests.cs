@@ -43,7 +43,7 @@ public sealed class ApiTests : IAsyncLifetime
         var reply = JsonSerializer.Deserialize(
             await _http.GetStringAsync("/v1/status?usage=true"), ReplyJson.Default.StatusReply)!;
         Assert.Equal(new UsageReply("n1", 3, 52_400_000, 7.25, 1320), reply.Resources.Single(one => one.Id == "a").Usage);
-        Assert.Contains("    on n1: 3 processes, 52.4 MB, 7.3 s of CPU time in 22 min\n", StatusText.Of(reply));
+        Assert.Contains("    on n1: 3 processes, 52.4 MB of memory, 7.3 s of CPU time, running for 22 min\n", StatusText.Of(reply));
         Assert.DoesNotContain("usage", await _http.GetStringAsync("/v1/status"));
     }
 

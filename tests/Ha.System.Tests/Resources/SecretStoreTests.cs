@@ -37,7 +37,7 @@ public sealed class SecretStoreTests : IDisposable
     [InlineData("cred://good", "", "topsecret")]
     [InlineData("file://FOLDER/open", "FOLDER/open is accessible to other users, so ha refuses to read the secret from it; run 'chmod 600 FOLDER/open'", "")]
     [InlineData("file://FOLDER/empty", "FOLDER/empty is empty", "")]
-    [InlineData("file://FOLDER/huge", "FOLDER/huge is larger than 65536 bytes", "")]
+    [InlineData("file://FOLDER/huge", "FOLDER/huge is larger than the limit of 65536 bytes", "")]
     [InlineData("file://FOLDER/none", "the secret referenced as file://FOLDER/none is not set on this node; FOLDER/none does not exist", "")]
     [InlineData("file://relative", "file://relative needs an absolute path, as in file:///path", "")]
     [InlineData(

@@ -178,7 +178,7 @@ public sealed class HistoryStoreTests : IDisposable
         keeper.NotifyNewItems();
         await _told.WaitAsync();
         await Until(keeper, "1 2");
-        Assert.Contains($"earlier cluster and was moved to {FilePath}.old-1", Assert.Single(_news), StringComparison.Ordinal);
+        Assert.Contains($"The old history was moved to {FilePath}.old-1", Assert.Single(_news), StringComparison.Ordinal);
     }
 
     [Fact]

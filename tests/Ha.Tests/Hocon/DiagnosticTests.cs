@@ -23,8 +23,8 @@ public sealed class DiagnosticTests
     [InlineData("a = +INFINITY", "1:5 unquoted text may not contain '+'", "write INFINITY")]
     [InlineData(
         "opts = rw,noatime\nx = 1",
-        "1:11 'noatime' has no value: expected '=' or '{' after the key",
-        "the preceding comma starts a new key; if that comma is part of a value, put the whole value in quotes")]
+        "1:11 the comma ends the previous setting, so 'noatime' is read as a new key, which has no value",
+        "if the comma is part of a value, put the whole value in quotes")]
     [InlineData("é😀 = a:b", "1:7 unquoted text may not contain ':'", "put the text in quotes: \"a:b\"")]
     [InlineData(
         "a = 1\n\tb = ${x.y}",

@@ -116,8 +116,9 @@ internal static class CommandManual
             ("Show the events of the last hour", "ha events --since 1h"),
             ("Follow the events of one resource", "ha events --follow --resource web")),
         new("web", Inspect, """
-            Serves the web UI on the loopback address and prints a link that signs you in once. To reach it from another
-            computer, forward the port with ssh. For permanent access, set page.listen in node.conf and use 'ha token'.
+            Serves the web UI on the loopback address and prints a single-use sign-in link. To reach it from another
+            computer, forward the port with ssh. For permanent access, set the web UI's address (page.listen) in
+            node.conf, and create sign-in tokens with 'ha token'.
             """,
             ("Serve the web UI on a fixed port", "ha web --port 8123")),
         new("report", Inspect, """
@@ -132,8 +133,8 @@ internal static class CommandManual
             """,
             ("Show all versions", "ha version")),
         new("start", Resources, """
-            Sets the resource's target-role to Started. This is a runtime override: it takes precedence over the file
-            and survives 'ha apply'. If the resource does not start, run 'ha why RESOURCE'.
+            Sets the resource's target-role to Started. This is a runtime override: it takes precedence over
+            cluster.conf and survives 'ha apply'. If the resource does not start, run 'ha why RESOURCE'.
             """,
             ("Start a resource and wait for the result", "ha start web --wait")),
         new("stop", Resources, """
@@ -149,9 +150,9 @@ internal static class CommandManual
             """,
             ("Restart a resource", "ha restart web")),
         new("move", Resources, """
-            Moves a resource once. For a promotable clone it moves the promoted role (a switchover). No location
-            constraint remains, so the command is refused if the resource would move straight back. Set
-            resource-stickiness to prevent that.
+            Moves a resource to another node. For a promotable clone it moves the promoted role (a switchover). Unlike
+            Pacemaker's move, it leaves no location constraint behind. The command is therefore refused if the resource
+            would move straight back. Set resource-stickiness to keep the resource on its new node.
             """,
             ("Move a resource to n2", "ha move web --to n2"),
             ("Move the primary role of the database db-clone to another node. --allow confirms that the colocated resource vip also moves; without it, the command refuses", "ha move db-clone --allow vip")),
@@ -183,7 +184,7 @@ internal static class CommandManual
             ("Put n1 in maintenance mode", "ha node maintenance n1"),
             ("Add a node", "ha node add n3=10.0.0.13"),
             ("Add a witness, a host that votes for quorum but runs no resources", "ha node add w=10.0.0.19 --witness"),
-            ("Move all resources off this node, upgrade its packages and reboot it. Waits while another node runs 'ha node patch'", "ha node patch --reboot -- apt-get -y upgrade"),
+            ("Move all resources off this node, upgrade its packages and reboot it. If another node is being patched, the command waits for its turn", "ha node patch --reboot -- apt-get -y upgrade"),
             ("Replace a failed host with a new one of the same name", "ha node replace n3"),
             ("Allow a failover after fencing failed and you powered n2 off yourself", "ha node confirm-off n2")),
         new("db", Resources, """
@@ -193,8 +194,9 @@ internal static class CommandManual
             ("Restart all servers of the database db, one at a time", "ha db restart db"),
             ("Rebuild the replica on n2 from the primary", "ha db reclone db n2")),
         new("balancer", Resources, """
-            Drains a server of a load balancer on all nodes, for example before you update it. 'ha status' lists the
-            servers, and 'ha why' explains why one gets no connections. Without a cluster, use 'ha vrrp drain'.
+            Stops a load balancer, on all nodes, from sending new connections to a backend server, for example before
+            you update that server. 'ha status' lists the backend servers, and 'ha why' explains why a backend server
+            gets no connections. Without a cluster, use 'ha vrrp drain'.
             """,
             ("Send no new connections to the backend server 'a' of the load balancer www", "ha balancer drain www a"),
             ("Send new connections to the backend server 'a' of the load balancer www again", "ha balancer undrain www a")),
@@ -212,21 +214,22 @@ internal static class CommandManual
             """,
             ("Compare /etc/ha/cluster.conf with the cluster's active configuration", "ha diff")),
         new("apply", Configure, """
-            Checks the file and the drop-ins in conf.d beside it, prints the differences and the planned actions, and
-            makes it the configuration of all nodes. Resources that are not in the file are stopped and deleted. Runtime
-            overrides, such as those of 'ha stop' and 'ha node drain', are kept. An unchanged file creates no new
-            revision.
+            Makes a file, together with the drop-ins in the conf.d directory beside it, the configuration of all nodes.
+            The command first checks these files, and prints the differences and the planned actions. Resources that are
+            not in the file are stopped and deleted. Runtime overrides, such as those of 'ha stop' and 'ha node drain',
+            are kept. An unchanged file creates no new revision.
 
-            At a terminal, the command asks before it stops, deletes or fences anything, and if the file would undo a
-            recent revision that was not applied from it. Without a terminal it does not ask. Use --expect-rev to
-            protect a script against concurrent changes.
+            At a terminal, the command asks before it stops, deletes or fences anything. It also asks if the file looks
+            outdated, because it would undo a recent change that was made elsewhere. Without a terminal it does not ask.
+            Use --expect-rev to protect a script against concurrent changes.
             """,
             ("Preview the effects of applying /etc/ha/cluster.conf", "ha apply --dry-run"),
             ("Apply /etc/ha/cluster.conf", "ha apply"),
             ("In a script, apply cluster.conf only if the cluster's configuration is still at revision 7", "ha apply cluster.conf --expect-rev 7 --wait --json")),
         new("config", Configure, """
-            The cluster stores the text of the applied file, so 'ha config show' returns it on any node. Drop-ins and
-            included files are not stored as text, but 'ha config export --as conf' includes their settings.
+            Shows, imports or exports the cluster's configuration. On any node, 'ha config show' prints the text of the
+            last applied file. For drop-ins and included files, the cluster stores only the settings, not the text. 'ha
+            config export --as conf' prints those settings too.
             """,
             ("Save the cluster's current configuration to this node's cluster.conf", "ha config show --out /etc/ha/cluster.conf"),
             ("Convert a Pacemaker configuration", "ha config import cib cib.xml --out cluster.conf"),
@@ -240,8 +243,8 @@ internal static class CommandManual
             ("Compare revisions 5 and 8", "ha history 5 8")),
         new("rollback", Configure, """
             Applies an earlier configuration as a new revision, with the same preview and confirmation as 'ha apply'. It
-            does not change the nodes of the cluster or any file on disk. Afterward, update your file with 'ha config
-            show'.
+            does not add or remove nodes, and does not change cluster.conf on disk. Afterward, update that file with 'ha
+            config show --out /etc/ha/cluster.conf'.
             """,
             ("Preview a rollback", "ha rollback 7 --dry-run"),
             ("Roll back", "ha rollback 7")),
@@ -257,13 +260,13 @@ internal static class CommandManual
             ("Preview a restore", "ha restore /root/ha-backup.tar --dry-run"),
             ("Restore a reinstalled host's settings, cluster key and secrets from its backup", "ha restore /root/ha-backup.tar --host")),
         new("test", Verify, """
-            Acts as a client while you, or the --run command, cause a failover. Run it on a host that stays up. It needs
-            no ha daemon.
+            Measures how a failover affects a service. It connects to the service as a client while you, or the --run
+            command, cause the failover. Run it on a host that stays up. It needs no ha daemon.
 
             For http and tcp, it opens a new connection for each request and reports the longest outage. An HTTP status
-            of 400 or above counts as a failure. For a database, it writes numbered rows and verifies that every
-            acknowledged row survived. The exit status is 1 if the service did not recover, data was lost, or the --run
-            command failed.
+            of 400 or above counts as a failure. For a database, it writes numbered test rows to that database and
+            verifies that every acknowledged row survived. The exit status is 1 if the service did not recover, data was
+            lost, or the --run command failed.
             """,
             ("Fence n1, and measure the resulting outage of a web service", "ha test failover http://10.0.0.100/ --run 'ha node fence n1 --yes'"),
             ("Measure the outages of a TCP service for two minutes", "ha test failover 10.0.0.100 --kind tcp --port 25 --for 2m"),
@@ -286,10 +289,10 @@ internal static class CommandManual
             ("Show on which nodes the resources in cluster.conf would start", "ha simulate cluster.conf"),
             ("Show what would happen if n1 failed", "ha simulate cib.xml --node-fail n1")),
         new("rehearse", Verify, """
-            Runs a configuration through many simulated failures, and reports the outages and the risks. It runs no
-            agents and changes nothing. On a node of the cluster that the file describes, it uses that cluster's failure
-            detection time. Elsewhere it uses --detection-time, or corosync's timing from the file's totem section or
-            defaults.
+            Runs a configuration file through many simulated failures, and reports the outages and the risks. It runs no
+            agents and changes nothing. The time to detect a failed node comes from --detection-time, if given.
+            Otherwise it comes from the running cluster, if that cluster has all the nodes in the file. Failing that, it
+            comes from the file's totem section, or from corosync's defaults.
             """,
             ("Test /etc/ha/cluster.conf against simulated failures, without affecting the real cluster", "ha rehearse"),
             ("Simulate 200 failure scenarios and write an HTML report with charts", "ha rehearse cluster.conf --runs 200 --html report.html")),

@@ -25,8 +25,11 @@ internal static class QueryCommands
     {
         var names = Arguments.Names("name", "The resources and nodes to show (default: all)");
         var watch = new Option<bool>("--watch", "-w") { Description = "Refresh the status whenever it changes, until Ctrl-C" };
-        var check = new Option<bool>("--check") { Description = "Print one line and exit like a Nagios plugin: 0 healthy, 1 resources run but there is a problem, 2 an enabled resource is down, 3 unknown" };
-        var exitCode = new Option<bool>("--exit-code") { Description = "Exit with status 20 if resources run but there is a problem such as an offline node, or 21 if an enabled resource is down" };
+        var check = new Option<bool>("--check")
+        {
+            Description = "Print one line and exit with a Nagios status: 0 (healthy), 1 (resources run, but there is a problem), 2 (a resource that should run is down) or 3 (unknown)",
+        };
+        var exitCode = new Option<bool>("--exit-code") { Description = "Exit with status 20 if resources run but there is a problem such as an offline node, or 21 if a resource that should run is down" };
         var command = new Command("status", "Show the state of the cluster, its nodes and its resources")
         {
             names, watch, check, exitCode,
@@ -142,8 +145,8 @@ internal static class QueryCommands
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
         var kind = new Option<string>("--kind")
         {
-            Description = "Show only events of this kind: config, plan (actions that a transition requested), op (operation results), fence, member (membership), "
-                + "history (problems with the history store, which keeps past events and revisions)",
+            Description = "Show only events of this kind: config, plan (actions that the scheduler planned), op (operation results), fence, member (membership), "
+                + "history (problems with saving past events and configuration revisions)",
         };
         var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };
         var cause = new Option<bool>("--cause") { Description = "Also show what caused each event, and the scheduler transition that it belongs to" };

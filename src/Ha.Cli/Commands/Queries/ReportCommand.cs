@@ -243,7 +243,7 @@ internal static partial class ReportCommand
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 process.Kill();
-                return $"{words[0]} timed out after {s_commandTimeout.TotalSeconds} s\n";
+                return $"{words[0]} timed out after {s_commandTimeout.TotalSeconds} s, so none of its output is included\n";
             }
         }
         catch (Win32Exception e)

@@ -24,7 +24,7 @@ internal static class WhyCommand
 
     private static readonly Option<string?> s_at = new("--at", "-t")
     {
-        Description = "Explain the state at a past time (UTC), such as 03:12:05, 2026-02-28T03:12, or 20m for 20 minutes ago. With --cib, evaluate rules at this time",
+        Description = "Explain the state at a past time (UTC), such as 03:12:05, 2026-02-28T03:12, or 20m for 20 minutes ago. With --cib, this only sets the time at which time-based rules are evaluated",
     };
 
     private static readonly Option<string[]> s_allow = new("--allow-env")

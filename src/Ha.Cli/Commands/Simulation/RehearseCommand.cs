@@ -43,12 +43,12 @@ internal static class RehearseCommand
 
     private static readonly Option<string> s_detection = Arguments.DurationOption(
         "--detection-time", "Assume that a failed node is detected after this long "
-            + "(default: the running cluster's detection time if all simulated nodes belong to that cluster, otherwise token plus consensus from the totem section of the simulated configuration)");
+            + "(default: the running cluster's value if that cluster has all the nodes in the file; otherwise token plus consensus from the file's totem section, or from corosync's defaults)");
 
     private static readonly Option<int?> s_seed = new("--seed")
     {
-        Description = "Replay one simulation run and show its timeline. Use a seed number that 'ha rehearse' printed, and always name the configuration file, as in 'ha rehearse /etc/ha/cluster.conf --seed 15'. "
-            + "If you use --seed without a file, a built-in test cluster for HaCluster developers is simulated instead of yours",
+        Description = "Replay the simulation run with this number, as shown in the report of 'ha rehearse', and show its timeline. Always name the file, as in 'ha rehearse /etc/ha/cluster.conf --seed 15'. "
+            + "Without a file, --seed replays one of HaCluster's own tests, not your configuration",
     };
 
     private static readonly Option<int> s_lines = new("--lines")
@@ -202,8 +202,10 @@ internal static class RehearseCommand
             .Where(kind => wanted.Count == 0 || wanted.Contains(RehearsalSchedule.NameOf(kind))).ToValueList();
         if (kinds.IsEmpty)
         {
+            var lack = subject.Hosts.Count > 1 ? "no fence device"
+                : subject.Devices.IsEmpty ? "only one node and no fence device" : "only one node";
             return call.Fail(
-                ExitCode.Usage, $"The selected failures ({string.Join(", ", wanted)}) cannot be simulated with this configuration, because it has only one node or no fence device.");
+                ExitCode.Usage, $"The failures selected with --fault ({string.Join(", ", wanted)}) cannot be simulated, because this configuration has {lack}.");
         }
 
         var began = TimeProvider.System.GetTimestamp();

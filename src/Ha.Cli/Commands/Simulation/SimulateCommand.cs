@@ -37,7 +37,7 @@ internal static class SimulateCommand
 
     private static readonly Option<bool> s_crm = new("--simulate", "-S")
     {
-        Description = "Print the summary in the format of 'crm_simulate -S'",
+        Description = "Print the result in the format of 'crm_simulate -S' instead of the default format",
     };
 
     private static readonly Option<string?> s_batch = new("--batch")

@@ -17,7 +17,7 @@ internal sealed class SimulateOptions
     private readonly Option<string[]> _fail =
         Many("--op-fail", "-F", "Make a planned operation fail, written as RESOURCE_ACTION_INTERVALMS@NODE=EXITCODE");
 
-    private readonly Option<string?> _quorum = new("--quorum") { Description = "Simulate that the cluster has or lacks quorum", HelpName = "true|false" };
+    private readonly Option<string?> _quorum = new("--quorum") { Description = "Simulate that the cluster has quorum (true) or lacks it (false)", HelpName = "true|false" };
     private readonly Option<string[]> _grant = Many("--ticket-grant", "-g", "Grant this ticket");
     private readonly Option<string[]> _revoke = Many("--ticket-revoke", "-r", "Revoke this ticket");
     private readonly Option<string[]> _standby = Many("--ticket-standby", "-b", "Put this ticket in standby");

@@ -72,7 +72,8 @@ internal static class VrrpBalancerCommands
         }
 
         code = call.Fail(
-            ExitCode.Unreachable, $"'ha vrrp run' runs no load balancer on this host ({socket} does not exist). For a cluster's balancers, use 'ha status' and 'ha balancer'.");
+            ExitCode.Unreachable, $"No standalone load balancer is running on this host (the control socket {socket} does not exist). Either 'ha vrrp run' is not running, or its file defines no load balancer. "
+                + "For a cluster's balancers, use 'ha status' and 'ha balancer'.");
         return null;
     }
 }

@@ -23,7 +23,7 @@ internal static class VrrpCommands
         {
             Description = "Show whether the virtual routers in this configuration file would accept each frame, and the reason for each rejection",
         };
-        var name = Arguments.NameOption("--name", "With --config, check the frames as if the host with this name had received them (default: the only host in that file, otherwise the local hostname)");
+        var name = Arguments.NameOption("--name", "With --config, check the frames as if the host with this name had received them (default: the local hostname, or, if the file names only one host, that host)");
         var command = new Command("decode", "Decode a packet capture and print one JSON object per frame")
         {
             file, config, name,

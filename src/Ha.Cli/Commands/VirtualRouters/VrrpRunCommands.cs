@@ -38,7 +38,7 @@ internal static class VrrpRunCommands
     };
 
     private static Option<string> Name() =>
-        Arguments.NameOption("--name", "The name of this host in the member lists of the virtual routers in the configuration file (default: the hostname)");
+        Arguments.NameOption("--name", "The name under which the configuration file lists this host, in the 'members' section of each virtual router (default: the hostname)");
 
     private static Argument<string> File() => new("file") { Description = "Configuration file with a vrrp section" };
 
@@ -127,7 +127,7 @@ internal static class VrrpRunCommands
 
                 foreach (var (router, reason) in waiting)
                 {
-                    call.Note($"warning: router '{router}' would wait and not start until this problem is fixed: {reason}");
+                    call.Note($"warning: router '{router}' would wait instead of starting if you ran this file now. {reason}");
                 }
 
                 plan = plan.Without([.. waiting.Select(pair => pair.Key)]);

@@ -198,7 +198,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             }
             catch (LinkException e)
             {
-                log.Write(LogLevel.ErrorLevel, "vrrp", $"The reload failed, so the virtual routers keep their previous configuration: {e.Message}");
+                log.Write(LogLevel.ErrorLevel, "vrrp", $"The reload failed, so the virtual routers keep their previous configuration. Cause: {e.Message}");
             }
         }
     }
