@@ -90,7 +90,8 @@ public sealed class HostReportActor(IActorRef replica, ReplicaConfig config, Sta
         }
 
         var peers = LinkReport.ValueOf(_view!.PeerProblems
-            .Where(problem => problem.Kind is PeerProblemKind.LinkDown or PeerProblemKind.PortClosed)
+            .Where(problem => problem.Kind is PeerProblemKind.LinkDown or PeerProblemKind.PortClosed
+                or PeerProblemKind.LeftOut)
             .Select(problem => problem.Node));
         if (peers != LinkReport.ValueOf(LinkReport.PeersOf(joined)))
         {
