@@ -117,7 +117,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
     // block forever.
     private static byte[] DropIn(string path) =>
         RegularFile.Read(path, HoconDocument.MaxBytes, out var file) is { Length: > 0 } refused
-            ? throw new IOException($"{path} {refused}")
+            ? throw new IOException($"its drop-in file {path} {refused}")
             : file!.Bytes;
 
     // A pipe that the user named explicitly is read without a timeout, because its writer may be slow.

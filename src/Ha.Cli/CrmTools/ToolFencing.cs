@@ -37,7 +37,8 @@ internal static class ToolFencing
         while (clock.GetElapsedTime(start) < TimeSpan.FromSeconds(seconds == 0 ? DefaultTimeoutSeconds : seconds))
         {
             var (_, cib, _) = await client.ReadCib(default);
-            switch (cib?.Status.Fencing.FirstOrDefault(record => record.Id == step.Id))
+            switch (cib?.Status.Fencing.Where(record => record.Id == step.Id)
+                .Select(record => LateFencing.Corrected(record, cib.Status)).FirstOrDefault())
             {
                 case { State: FencingState.Succeeded }:
                     return new ToolOutcome.Print("");

@@ -181,7 +181,7 @@ internal sealed class EventLog
             [New("config", $"{committed.Principal} {Describe(set)}{ReasonSuffix(set.Reason)}") with { Node = set.Node }],
         CibChange.SetAttribute { Value: { } text } set
             when AgentAttributes.ResourceOfFailover(set.Name, BuiltInAgents.Catalog.Types) is { } resource =>
-            [New("op", $"{resource} on {set.Node} {text}") with { Node = set.Node, Resource = resource }],
+            [New("op", $"{resource} on {set.Node}: {text}") with { Node = set.Node, Resource = resource }],
         CibChange.SetMeta { Name: RestartRequests.Attribute, Value: null } => [],
         CibChange.SetMeta { Name: RestartRequests.Attribute } set =>
             [New("config", $"{committed.Principal} requested a restart of {set.ResourceId}{ReasonSuffix(set.Reason)}")

@@ -20,6 +20,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     private Cib _cib = Cib.Empty;
     private StatusReply _status = null!;
     private ErrorReply? _error;
+    private bool _isOutcomeUnknown;
 
     private static long Now => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
 
@@ -148,8 +149,14 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     private async Task<int> TakeLock(bool reboots)
     {
         var (freeSince, waitingFor) = (Now, "");
+        var unconfirmed = new List<PatchLock?>();
         for (; ; await Pause())
         {
+            if (unconfirmed.Contains(Held))
+            {
+                return ExitCode.Ok;
+            }
+
             if (Held is { } held && (held.Phase == PatchPhase.Failed) != (held.Node == Self))
             {
                 return call.Fail(ExitCode.Refused, held.Phase == PatchPhase.Failed ? $"{held.FailureText} {held.Advice}"
@@ -178,6 +185,8 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
                 return ExitCode.Ok;
             }
 
+            // A request that timed out may still be committed, and this command then holds the lock.
+            unconfirmed.AddRange(obstacle is null && _isOutcomeUnknown ? [own] : []);
             if (_error is { Code: ExitCode.NotPermitted } || Now - freeSince >= s_readyTimeout.TotalSeconds)
             {
                 var need = _status.State == "HEALTHY" ? "" : "Patching requires a cluster without problems such as offline nodes or failed resources. ";
@@ -314,6 +323,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
         var error = sent.Error
             ?? (sent.Value!.Outcome == "ok" ? null : new ErrorReply { Code = ExitCode.Failed, Text = sent.Value.Text });
+        _isOutcomeUnknown = sent.Value?.Outcome == "unknown" || sent.Error?.Code == ExitCode.TimedOut;
         await Refresh();
         _error = error ?? _error;
         return error is null;
