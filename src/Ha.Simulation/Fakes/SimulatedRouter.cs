@@ -265,7 +265,7 @@ internal sealed class SimulatedRouter
 
             Propose(
                 new CibChange.TakeRole(
-                    Host.Name, Id, $"{Host.Name}-{_all.NextNumber()}", "the active router stopped advertising",
+                    Host.Name, Id, $"{Host.Name}-{_all.NextNumber()}", "the active VRRP router stopped advertising",
                     Host.Seconds),
                 () => _isReported = true);
         }

@@ -31,8 +31,8 @@ public sealed record RoleChange(
     {
         RoleCause.Started => "started",
         RoleCause.Stopped => "stopped",
-        RoleCause.Silence => "the active router stopped advertising",
-        RoleCause.Resign => "the active router gave up its role",
+        RoleCause.Silence => "the active VRRP router stopped advertising",
+        RoleCause.Resign => "the active VRRP router gave up its role",
         RoleCause.Preempt => "this router preempted a router with a lower priority",
         RoleCause.Outranked => "a router with a higher priority is active",
         RoleCause.Granted => "promoted by the cluster",

@@ -55,7 +55,8 @@ public sealed class AlertFileTests
     [InlineData("path = \"ha:journal\", recipients = [x]", "1:46 HA2011 alerts.a.recipients is not used by ha:journal; remove it")]
     [InlineData("path = \"ha:journal\", params { server = x }", "1:42 HA2009 unknown key server in alerts.a.params")]
     [InlineData("path = /x, timestamp-format = \"%H:%Q\"", "1:42 HA2011 alerts.a.timestamp-format contains the unsupported format '%Q'; the supported formats are %Y")]
-    [InlineData("path = /x, attributes = [p]", "1:36 HA2011 alerts.a.attributes has no effect, because this alert's 'events' list does not include changes of node attributes; add the event type 'attributes' to that list")]
+    [InlineData("path = /x, attributes = [p]",
+        "1:36 HA2011 alerts.a.attributes has no effect, because this alert's 'events' list does not include changes of node attributes; add the event type 'attributes' to that list")]
     [InlineData("path = /x, params { password = hunter2 }", "1:43 HA2104 alerts.a.params.password is a secret in plain text; store the value with 'ha secret set NAME'")]
     public void A_mistake_is_said_with_its_place_and_what_to_do(string body, string expected)
     {

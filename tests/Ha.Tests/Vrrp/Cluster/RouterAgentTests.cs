@@ -75,7 +75,7 @@ public sealed class RouterAgentTests
         await world.Run("start");
         world.Process.Become(VirtualRouterRole.Active, RoleCause.Silence);
         await world.Until("the cluster to know", () => world.Taken.Count == 1);
-        Assert.Equal("the active router stopped advertising", world.Taken[0]);
+        Assert.Equal("the active VRRP router stopped advertising", world.Taken[0]);
         Assert.Equal(0, (await world.Run("monitor", recurring: true, expected: 0)).ExitCode);
         Assert.Equal(8, (await world.Run("monitor", recurring: true, expected: 8)).ExitCode);
         Assert.Equal(8, (await world.Run("monitor")).ExitCode);
