@@ -185,7 +185,7 @@ internal static class MembershipCommands
     {
         var code = await session.Commit(() => session.Members.Find(name) is { } member
             ? MemberRequestRules.MakeWitness(session.Cib, session.Members, member, session.Reason)
-            : new MemberDecision(null, $"Cannot make {name} a witness, because {name} is no longer a node of the cluster."));
+            : new MemberDecision(null, $"Cannot make {name} a witness, because another command has removed {name} from the cluster, or is removing it. Check with 'ha status'."));
         return code != ExitCode.Ok ? code
             : session.Done(session.IsDryRun ? $"Would make {name} a witness. A witness only votes, and runs no resources." : $"{name} is now a witness. It only votes, and runs no resources.");
     }
@@ -259,7 +259,7 @@ internal static class MembershipCommands
 
         var code = await session.Commit(() => session.Members.Find(name) is { IsLeaving: false } member
             ? MemberRequestRules.SetVotes(session.Cib, session.Members, member, votes, session.Present, session.Reason)
-            : new MemberDecision(null, $"Cannot set the quorum votes of {name}, because {name} is no longer a node of the cluster."));
+            : new MemberDecision(null, $"Cannot set the quorum votes of {name}, because another command has removed {name} from the cluster, or is removing it. Check with 'ha status'."));
         return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
             ? $"Would set the votes of {name} to {votes}."
             : $"The cluster accepted the request to set the quorum votes of {name} to {votes}, and applies it in the background.{(votes == 0 ? "" : " An increase waits until the node is online.")}");
@@ -285,7 +285,7 @@ internal static class MembershipCommands
     private static Task<int> RevokeTokens(MemberSession session, string name, string description) =>
         session.Commit(() => session.Members.Find(name) is { } member
             ? MemberRequestRules.RevokeTokens(session.Cib, session.Members, member, description, session.Reason)
-            : new MemberDecision(null, $"Cannot issue or revoke join tokens for {name}, because {name} is no longer a node of the cluster."));
+            : new MemberDecision(null, $"Cannot issue or revoke join tokens for {name}, because another command has removed {name} from the cluster, or is removing it. Check with 'ha status'."));
 
     private static int Invite(MemberSession session, string name, bool isRepeat = false)
     {

@@ -74,7 +74,7 @@ internal static class RecoverCommand
 
         var running = await SetupSteps.Listening(list, list.Nodes, cancel);
         return running.Count == 0 ? ""
-            : $"ha is still running on {string.Join(", ", running)}. Continuing with this node alone could cause split brain. Stop ha there first.";
+            : $"The ha daemon is still running on {string.Join(", ", running)}. Stop it there first. A one-node cluster on the local host could otherwise cause split brain.";
     }
 
     // The log is written before nodes.conf. After a crash in between, the node has no quorum and the command can be run

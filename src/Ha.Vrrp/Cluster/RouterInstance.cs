@@ -104,8 +104,8 @@ internal sealed class RouterInstance : IDisposable
 
             if (grantNumber == 0)
             {
-                return (OcfExit.Failed, "the agent cannot confirm that the cluster ordered this promotion, because the CIB does not list this promote action as pending on this node; "
-                    + "with class = fenced, the agent refuses an unconfirmed promotion, so that two nodes never hold the virtual IPs");
+                return (OcfExit.Failed, "the agent did not take the virtual IPs, because the CIB lists no pending promote action for this node, and another node may hold them. "
+                    + "This happens if the agent is called by hand, or if the action was canceled. Run 'ha status' to see which node is promoted");
             }
         }
 

@@ -158,7 +158,7 @@ internal static class ChangeRun
             case GuardVerdict.Unreachable unreachable:
                 return call.Fail(
                     ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Nothing was changed. "
-                    + "To skip this check, repeat your original command with --yes. That does not solve the problem."
+                    + "Remove the cause first. With --yes, the command is submitted anyway, but the cause remains."
                     + (request.Change is CibChange.RequestMove ? " The cluster drops a move that it cannot carry out, and does not retry it later." : ""));
             default:
                 return null;
