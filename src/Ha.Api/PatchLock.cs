@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Api;
 
@@ -27,7 +28,11 @@ internal enum PatchPhase
 internal sealed record PatchLock(string Node, PatchPhase Phase, long Deadline, string Error = "")
 {
     /// <summary>The name of the cluster option.</summary>
-    public const string Option = "patch-lock";
+    public const string Option = PolicyEngine.PatchLockOption;
+
+    /// <summary>The boot of the host during which the command took the lock; empty if it is not known. It is stored in
+    /// the place of the error.</summary>
+    public string Boot { get; init; } = "";
 
     /// <summary>The message for a failed patch.</summary>
     public string FailureText => $"Patching of {Node} failed: {Error}. Until this failure is resolved, 'ha node patch' refuses to run on other nodes.";
@@ -42,7 +47,9 @@ internal sealed record PatchLock(string Node, PatchPhase Phase, long Deadline, s
     public static PatchLock? Parse(string? text) => text?.Split(' ', 4) is [var node, var word, var number, .. var rest]
         && Enum.TryParse<PatchPhase>(word, out var phase)
         && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var deadline)
-            ? new PatchLock(node, phase, deadline, string.Concat(rest)) : null;
+            ? phase == PatchPhase.Failed ? new PatchLock(node, phase, deadline, string.Concat(rest))
+                : new PatchLock(node, phase, deadline) { Boot = string.Concat(rest) }
+            : null;
 
     /// <summary>Returns the change that replaces the lock. It is rejected if the lock has changed since.</summary>
     /// <param name="seen">The state from which the new lock was derived.</param>
@@ -50,10 +57,11 @@ internal sealed record PatchLock(string Node, PatchPhase Phase, long Deadline, s
     /// <param name="description">The text of the event, without its subject.</param>
     public static CibChange Replace(Cib seen, PatchLock? next, string description) => new CibChange.SetProperty(
         Option,
-        next is null ? null : FormattableString.Invariant($"{next.Node} {next.Phase} {next.Deadline} {next.Error}").TrimEnd(),
+        next is null ? null : FormattableString.Invariant($"{next.Node} {next.Phase} {next.Deadline} {next.Error}{next.Boot}").TrimEnd(),
         description, seen.Configuration.Property(Option) ?? "");
 
     /// <summary>Returns the change that marks this patch as failed.</summary>
     public CibChange Fail(Cib seen, string error) => Replace(
-        seen, this with { Phase = PatchPhase.Failed, Error = error }, $"recorded that 'ha node patch' failed on {Node}: {error}");
+        seen, this with { Phase = PatchPhase.Failed, Error = error, Boot = "" },
+        $"recorded that 'ha node patch' failed on {Node}: {error}");
 }

@@ -39,7 +39,8 @@ internal static class PatchRules
     /// <param name="hasRebooted">True if the host has booted since the command requested a reboot.</param>
     /// <param name="isReady">True if <see cref="WhyNotReady"/> has found nothing for several seconds.</param>
     /// <param name="now">The Unix time.</param>
-    public static CibChange? Next(ReplicaView view, bool hasRebooted, bool isReady, long now)
+    /// <param name="boot">The name of this host's current boot; empty if it is not known.</param>
+    public static CibChange? Next(ReplicaView view, bool hasRebooted, bool isReady, long now, string boot = "")
     {
         if (!view.IsActive || PatchLock.Of(view.Cib) is not { Phase: not PatchPhase.Failed } held)
         {
@@ -61,6 +62,8 @@ internal static class PatchRules
                 && set.Values.Any(pair => pair.Name == "standby")));
         return held.Node != view.Self ? null : held.Phase switch
         {
+            PatchPhase.Running when boot.Length > 0 && held.Boot.Length > 0 && held.Boot != boot =>
+                held.Fail(view.Cib, $"{held.Node} was reset or rebooted before the command had finished"),
             PatchPhase.Rebooting when hasRebooted =>
                 PatchLock.Replace(view.Cib, held with { Phase = PatchPhase.Returning }, "has rebooted during 'ha node patch'"),
             PatchPhase.Returning when isDrained => Drain(held.Node, isOn: false),

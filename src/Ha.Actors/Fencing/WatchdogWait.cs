@@ -79,7 +79,8 @@ public static class WatchdogWait
         if (WatchdogPromise.Of(view.Cib.Status.Find(target)) is not { } promise)
         {
             return new WatchdogNext.Never(
-                $"{target} had not reported a working watchdog before it became unreachable, so it cannot be assumed to have reset itself");
+                $"{target} had not reported a working watchdog before it became unreachable, so it cannot be assumed to have reset itself "
+                + $"(a clean stop of ha also disarms the watchdog). If {target} is off or runs no resources, run 'ha node confirm-off {target}'");
         }
 
         // A target that is still a member stops feeding its watchdog when it sees the request, and soon drops out.

@@ -208,7 +208,10 @@ internal static class StatusView
                 .Where(name => FencingDevices.Attempts(cib.Configuration, name).IsEmpty).ToList() is [_, ..] uncovered)
         {
             yield return new AttentionReply(
-                $"No fence device covers {string.Join(", ", uncovered)}. If such a node fails, no resource fails over until you confirm that it is powered off.",
+                $"No fence device covers {string.Join(", ", uncovered)}. If such a node fails, no resource fails over until you confirm that it is powered off."
+                    + (WatchdogPromise.ConfiguredTimeout(cib.Configuration) is not null
+                        && !WatchdogPromise.ToleratesOneFailure(WatchdogPromise.VotesOf(cib))
+                        ? " Watchdog fencing is off, because the votes are distributed so that the failure of one node can cost quorum." : ""),
                 "ha fence targets");
         }
     }

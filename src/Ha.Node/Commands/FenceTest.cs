@@ -77,8 +77,10 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
     {
         if (FencingDevices.IsWatchdog(device))
         {
-            return [.. nodes.Select(node => Reply(
-                device, node, "unasked", TimeSpan.Zero, "watchdog fencing has no device to query, because a failed node resets itself"))];
+            return [.. nodes.Select(node => Status.Find(node) is { IsProcessUp: true } state
+                && WatchdogPromise.Of(state) is null
+                ? Reply(device, node, "failed", TimeSpan.Zero, $"{node} has not reported a working watchdog; set 'watchdog' in its node.conf, and restart ha there")
+                : Reply(device, node, "unasked", TimeSpan.Zero, "watchdog fencing has no device to query, because a failed node resets itself"))];
         }
 
         var probes = new List<FenceProbeReply> { await RunAction(configuration, device, "monitor", "", cancel) };

@@ -257,6 +257,13 @@ internal static class MembershipCommands
             return AddAgain(session, same);
         }
 
+        if (WatchdogPromise.IsUsable(session.Cib.Configuration) && !WatchdogPromise.ToleratesOneFailure(
+            [.. session.Members.Members.Select(one => one.Name == name ? votes : one.WantedVotes ?? one.Votes)]))
+        {
+            session.Call.Note($"Warning: with {votes} votes for {name}, watchdog fencing is off, because the failure of one node could cost quorum. "
+                + "Without a fence device, no resource then fails over.");
+        }
+
         var code = await session.Commit(() => session.Members.Find(name) is { IsLeaving: false } member
             ? MemberRequestRules.SetVotes(session.Cib, session.Members, member, votes, session.Present, session.Reason)
             : new MemberDecision(null, $"Cannot set the quorum votes of {name}, because another command has removed {name} from the cluster, or is removing it. Check with 'ha status'."));

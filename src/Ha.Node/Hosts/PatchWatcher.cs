@@ -3,6 +3,7 @@ using Ha.Api.Views;
 using Ha.Node.Api;
 using Ha.Node.Settings;
 using Ha.Policy;
+using Ha.Resources.Agents;
 
 namespace Ha.Node.Hosts;
 
@@ -50,7 +51,7 @@ internal sealed class PatchWatcher(NodeSettings settings, INodeGateway node, Act
                 && PatchRules.WhyNotReady(status) is null;
             ready = isReady ? ready + 1 : 0;
             var hasRebooted = !File.Exists(PatchRules.RebootMarkerOf(settings.Socket));
-            if (PatchRules.Next(view, hasRebooted, ready >= ReadySamples, now) is { } change)
+            if (PatchRules.Next(view, hasRebooted, ready >= ReadySamples, now, HostBoot.CurrentName) is { } change)
             {
                 await node.Propose(change, settings.Name, ApiLimits.ChangeDeadline, cancel);
             }

@@ -105,31 +105,4 @@ public sealed class StartRecordFile : StartRecord
 
     private static bool IsWrittenSince(string directory, DateTimeOffset boot) => Directory.Exists(directory)
         && Directory.EnumerateFiles(directory, "log.db*").Any(file => File.GetLastWriteTimeUtc(file) >= boot.UtcDateTime);
-
-    /// <summary>One boot of the host, or one start of the container that acts as the host. No process survives from an
-    /// earlier boot.</summary>
-    /// <param name="Name">An identifier that changes at each boot; empty if it cannot be determined.</param>
-    /// <param name="At">The boot time.</param>
-    private sealed record HostBoot(string Name, DateTimeOffset At)
-    {
-        private const int TicksPerSecond = 100;
-
-        public static HostBoot Read(DateTimeOffset now)
-        {
-            try
-            {
-                var first = OperationJournal.StartOf(1);
-                var uptime = double.Parse(
-                    File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture);
-                var id = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
-                return new HostBoot(
-                    string.Create(CultureInfo.InvariantCulture, $"{id}/{first}"),
-                    now - TimeSpan.FromSeconds(uptime - ((double)first / TicksPerSecond)));
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
-            {
-                return new HostBoot("", DateTimeOffset.UnixEpoch);
-            }
-        }
-    }
 }

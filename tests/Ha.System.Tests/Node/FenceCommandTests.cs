@@ -114,6 +114,19 @@ public sealed class FenceCommandTests : IDisposable
         Assert.Equal(3, reply.Probes.Count);
     }
 
+    [Fact]
+    public async Task A_test_finds_a_node_without_a_watchdog()
+    {
+        var configuration = Configuration("nodes.n3.id = 3\ncluster.properties.fencing-watchdog-timeout = 20s");
+        var test = new FenceTest(new Scripted(""), new AgentDescriptions("", _folder, "", ""))
+        {
+            Status = Status.Empty.With(new NodeState { Id = "2", Name = "n2", IsProcessUp = true }),
+        };
+        var reply = await test.Run(configuration, null, "n1", ["n1", "n2"], default);
+        Assert.False(reply.Good);
+        Assert.Equal("n2", Assert.Single(reply.Probes, probe => probe.State == "failed").Node);
+    }
+
     private static Configuration Configuration(string text) => ClusterFileReader.Read(
         [("cluster.conf", Encoding.UTF8.GetBytes("cluster { name = t }\n" + Nodes + text))]).Configuration!;
 

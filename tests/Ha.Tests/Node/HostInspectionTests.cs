@@ -29,6 +29,7 @@ public sealed class HostInspectionTests
     [InlineData(Policy, $"resource r0 {{ handlers {{ {Unfence} }} }}", "no fence-peer handler")]
     [InlineData(Policy, $"resource r0 {{ handlers {{ {Fence} }} }}", "no unfence-peer handler")]
     [InlineData(Policy, $"resource r0 {{ handlers {{ fence-peer /usr/lib/drbd/crm-fence-peer.9.sh; {Unfence} }} }}", "not in its PATH")]
+    [InlineData(Policy, $"resource r0 {{ handlers {{ fence-peer crm-unfence-peer.9.sh; {Unfence} }} }}", "the opposite handler")]
     [InlineData($"{Policy} {Handlers}", "resource r0 { net { protocol A; } }", "uses protocol A")]
     [InlineData("", "} ; { \"", "do not define the DRBD resource r0")]
     [InlineData("", "include \"r0.res\";", "do not define the DRBD resource r0")]
@@ -80,6 +81,19 @@ public sealed class HostInspectionTests
         await AssertFinds(expected, Files);
         await AssertFinds(null, $"{Files}\nclones.c.of = r");
     }
+
+    [Fact]
+    public async Task An_inactive_volume_is_found_in_fstab_by_its_mapper_name()
+    {
+        _host.Files["/etc/fstab"] = "/dev/mapper/my--vg-data /mnt/old ext4 defaults";
+        await AssertFinds("line 1 of /etc/fstab", $"{Files}\nresources.r.params.device = /dev/my-vg/data");
+    }
+
+    [Theory]
+    [InlineData("ext4", "is in a clone")]
+    [InlineData("gfs2", null)]
+    public Task Only_a_cluster_file_system_may_be_cloned(string type, string? expected) =>
+        AssertFinds(expected, $"{Files}\nresources.r.params.fstype = {type}\nclones.c.of = r");
 
     [Theory]
     [InlineData("srv-data.mount", Files)]

@@ -20,7 +20,7 @@ public sealed class PatchTests
             cluster { name = t }
             nodes { n1 { id = 1 }, n2 { id = 2 }, n3 { id = 3 } }
             fencing { power { agent = fence_lab, targets = [n1, n2, n3] } }
-            resources { web { agent = "ocf:lab:web" } }
+            resources { web { agent = "systemd:nginx" } }
             """));
         _world.Do("join n1 n2 n3", "");
         _world.Apply(PatchRules.Drain("n2", isOn: true));
@@ -57,6 +57,32 @@ public sealed class PatchTests
         Assert.Equal("patch-failed", Assert.Single(AlertChecks.Of(change, before, _world.Cib.Status)).Details["desc"]);
         Assert.Contains(Status().Attention, item => item.Text.Contains("did not return from its reboot", StringComparison.Ordinal));
         Assert.Null(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: true, _world.Now + 602));
+    }
+
+    [Fact]
+    public void A_reset_during_the_command_fails_the_patch_at_once()
+    {
+        var running = new PatchLock("n2", PatchPhase.Running, _world.Now + 600) { Boot = "a/1" };
+        _world.Apply(PatchLock.Replace(_world.Cib, running, ""));
+        Assert.Equal(running, PatchLock.Of(_world.Cib));
+        Assert.Null(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: false, _world.Now, "a/1"));
+        Assert.Null(PatchRules.Next(ViewOf("n3"), hasRebooted: true, isReady: false, _world.Now, "b/1"));
+
+        _world.Apply(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: false, _world.Now, "b/1")!);
+        Assert.Equal("n2 was reset or rebooted before the command had finished", PatchLock.Of(_world.Cib)?.Error);
+    }
+
+    [Theory]
+    [InlineData(true, "n2")]
+    [InlineData(false, "n1 n2")]
+    public void A_service_that_a_package_starts_is_stopped_only_on_the_patched_node(bool isPatching, string stopped)
+    {
+        _world.Apply(PatchLock.Replace(_world.Cib, isPatching ? PatchLock.Of(_world.Cib) : null, ""));
+        _world.Do("run web on n2", "");
+        _world.Apply(new CibChange.Cleanup("web", "n2", ""));
+
+        var stops = _world.Do("settle", "").Split('\n').Where(line => line.StartsWith("stop web ", StringComparison.Ordinal));
+        Assert.Equal(stopped, string.Join(' ', stops.Select(line => line.Split(' ')[2]).Order()));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using System.Diagnostics;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 
 namespace Ha.Cli.Commands.Changes;
 
@@ -50,6 +51,12 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
                     : "Specify a command to run (as in 'ha node patch -- apt-get -y upgrade'), the option --reboot, or both.");
             }
 
+            if (program is [var name, ..] && !Exists(name))
+            {
+                return call.Fail(ExitCode.Usage, $"The program '{name}' was not found, so nothing was changed. "
+                    + "'ha node patch' always patches the host on which it runs, and takes no node name. Example: ha node patch -- apt-get -y upgrade");
+            }
+
             using var client = call.ConnectForChange();
             var limit = Arguments.Duration(parsed.GetValue(within)) ?? s_defaultLimit;
             var run = new PatchCommand(call, client, limit, cancel);
@@ -60,6 +67,10 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         });
         return command;
     }
+
+    private static bool Exists(string program) => File.Exists(program)
+        || (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
+            .Any(directory => File.Exists(Path.Combine(directory, program)));
 
     private int Preview(string[] program, bool reboots)
     {
@@ -179,7 +190,10 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             var isRetry = Held is not null && _status.State != "DOWN"
                 && _status.Nodes.All(node => node.State == "online" || node.Name == Self);
             var obstacle = _error?.Text.TrimEnd('.') ?? (isOthers ? "this node has no quorum" : isRetry ? null : WhyNotReady(reboots));
-            var own = new PatchLock(Self, PatchPhase.Running, Now + (long)limit.TotalSeconds);
+            var own = new PatchLock(Self, PatchPhase.Running, Now + (long)limit.TotalSeconds)
+            {
+                Boot = HostBoot.CurrentName,
+            };
             if (obstacle is null && await Commit(PatchLock.Replace(_cib, own, $"began to patch {Self}")))
             {
                 return ExitCode.Ok;

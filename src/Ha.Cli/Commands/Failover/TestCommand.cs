@@ -176,7 +176,8 @@ internal sealed class TestCommand(CommandRoot root)
         }
         catch (Exception e) when (e is DbException or OperationCanceledException or IOException)
         {
-            call.Note($"Cannot remove the test data ({plan.Table}): {(e is OperationCanceledException ? "the database did not respond in time" : UserText.Printable(e.Message).TrimEnd('.'))}. You can remove it manually.");
+            call.Note($"Cannot remove the test data ({plan.Table}): "
+                + $"{(e is OperationCanceledException ? "the database did not respond in time" : UserText.Printable(e.Message).TrimEnd('.'))}. You can remove it manually.");
         }
     }
 }

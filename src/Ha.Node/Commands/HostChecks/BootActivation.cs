@@ -96,6 +96,11 @@ internal static class BootActivation
             ["LABEL" or "-L" or "--label", var label] => $"/dev/disk/by-label/{label.Trim('"')}",
             ["PARTUUID", var id] => $"/dev/disk/by-partuuid/{id.Trim('"')}",
             ["PARTLABEL", var label] => $"/dev/disk/by-partlabel/{label.Trim('"')}",
+
+            // The links of an inactive volume do not exist, so both of its names must give the same path.
+            _ when text.Split('/') is ["", "dev", not ("mapper" or "disk" or "md") and var group, var volume]
+                && host.Resolve(text) == text =>
+                $"/dev/mapper/{group.Replace("-", "--", StringComparison.Ordinal)}-{volume.Replace("-", "--", StringComparison.Ordinal)}",
             _ => text,
         });
 }

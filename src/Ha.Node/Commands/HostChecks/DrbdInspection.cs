@@ -59,6 +59,10 @@ internal static class DrbdInspection
         {
             yield return new HostFinding(Code, $"the DRBD resource {resource} has a fencing policy, but no {handler} handler, so DRBD cannot tell the cluster which node is safe to promote", fix);
         }
+        else if (command.Contains(handler == "fence-peer" ? "crm-unfence-peer" : "crm-fence-peer", StringComparison.Ordinal))
+        {
+            yield return new HostFinding(Code, $"the {handler} handler of {resource} runs the script of the opposite handler", fix);
+        }
         else if (command.Contains($"crm-{handler}", StringComparison.Ordinal) && !command.Contains(Tools, StringComparison.Ordinal))
         {
             yield return new HostFinding(

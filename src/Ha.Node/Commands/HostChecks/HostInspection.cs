@@ -46,6 +46,9 @@ internal static partial class HostInspection
                 { Class: "ha", Type: "vip" or "virtual-router" } or { Class: "ocf", Type: "IPaddr2" or "IPaddr" } =>
                     AddressInspection.OfCloud(configuration, host),
 
+                { Class: "ocf", Type: "Filesystem" } when cloned.Contains(primitive.Id) =>
+                    OfClonedFileSystem(parameters),
+
                 // Cloned storage is meant to be active on several nodes.
                 { Class: "ocf" } agent when !cloned.Contains(primitive.Id) =>
                     await OfExclusiveStorage(agent.Type, parameters, host, cancel),
@@ -85,6 +88,13 @@ internal static partial class HostInspection
                 $"corosync names this node '{one.Name}', but its name in ha is '{self}', so the ha daemon will not join the cluster",
                 $"set 'name = {one.Name}' in /etc/ha/node.conf")).ToList();
     }
+
+    private static IEnumerable<HostFinding> OfClonedFileSystem(ValueMap<string> parameters) =>
+        parameters.GetValueOrDefault("fstype") is ("ext2" or "ext3" or "ext4" or "xfs" or "btrfs") and var type
+        && !BooleanText.IsTrue(parameters.GetValueOrDefault("force_clones"))
+        && !(parameters.GetValueOrDefault("options") ?? "").Split(',').Contains("bind")
+            ? [new HostFinding("HA2195", $"{type} is destroyed if two nodes mount it, but this file system is in a clone", "take the resource out of the clone, or use gfs2 or ocfs2")]
+            : [];
 
     private static async Task<IEnumerable<HostFinding>> OfExclusiveStorage(
         string agent, ValueMap<string> parameters, IHostReader host, CancellationToken cancel) => agent switch

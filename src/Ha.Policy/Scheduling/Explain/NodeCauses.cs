@@ -100,7 +100,7 @@ internal static class NodeCauses
         PacemakerReasons.PeerUnseen => "it has not been seen since the cluster started",
         PacemakerReasons.PeerProcessGone or PacemakerReasons.PeerDown => GoneText(run, node),
         PacemakerReasons.NoQuorum => "its partition lost quorum",
-        PacemakerReasons.FencingRequested => "its node attribute 'terminate' is set, or an earlier request to fence it is pending (see 'ha fence history')",
+        PacemakerReasons.FencingRequested => "its fencing was requested, by a command or by the node attribute 'terminate' (see 'ha fence history')",
         PacemakerReasons.PeerRejected => "the coordinator (DC) rejected its request to join the cluster",
         PacemakerReasons.JoinTimeout => "it did not join within node-pending-timeout",
         PacemakerReasons.PeerUnknown => "its join state in the CIB is missing or not recognized, although it is up",

@@ -45,6 +45,11 @@ internal static class ResourceSettings
             "block" => MultipleActive.Block,
             "stop_only" => MultipleActive.StopOnly,
             "stop_unexpected" => MultipleActive.StopUnexpected,
+
+            // A package's scripts start its service on the drained host. That must not restart the copy in production.
+            null when resource.Agent?.Class is "systemd" or "service" or "lsb"
+                && run.Cib.Configuration.Property(PolicyEngine.PatchLockOption) is not null =>
+                MultipleActive.StopUnexpected,
             _ => MultipleActive.StopStart,
         };
         resource.Stickiness = Scores.Parse(meta.GetValueOrDefault("resource-stickiness"), 0);

@@ -20,7 +20,7 @@ public static class DatabaseFileChecks
     public static void Check(Configuration configuration, Primitive primitive, DiagnosticList diagnostics)
     {
         var hasDevice = configuration.Resources.OfType<Primitive>().Any(device => device.IsFencingDevice);
-        if (!configuration.IsFencingEnabled || !hasDevice)
+        if (!configuration.IsFencingEnabled || !(hasDevice || WatchdogPromise.IsUsable(configuration)))
         {
             Warn(
                 "HA2133", primitive.Origin, $"'{primitive.Id}': without fencing, an unreachable primary may keep serving stale reads and keep the "
