@@ -26,7 +26,7 @@ internal sealed class HistorySpool(string database)
     public string FlushPath => database + ".taken";
 
     /// <summary>True if the spool is large enough to need an immediate flush.</summary>
-    public bool IsLarge => new FileInfo(AppendPath) is { Exists: true, Length: > MaxBytes / 8 };
+    public bool IsLarge => new FileInfo(AppendPath) is { Exists: true, Length: > MaxBytes / 3 };
 
     /// <summary>True if no items are waiting to be flushed.</summary>
     public bool IsEmpty => !File.Exists(AppendPath) && !File.Exists(FlushPath);

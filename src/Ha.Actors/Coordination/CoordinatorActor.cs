@@ -252,7 +252,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         {
             _inFlight++;
             replica.Tell(new ReplicaMessage.Propose(
-                $"{incarnation}-c{_requests++}", view.Self, change, s_changeDeadline)
+                $"{incarnation}-c{_requests++}", view.Self, change, view.Scaled(s_changeDeadline))
             {
                 OnlyInEpoch = onlyInEpoch,
             });

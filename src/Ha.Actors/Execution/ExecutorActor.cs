@@ -420,7 +420,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         {
             _replica.Tell(new ReplicaMessage.Propose(
                 $"{Incarnation}-r-{result.Intent.Id}-{result.Change.Entry.LastRun}-{_serial++}", _self, result.Change,
-                s_changeDeadline));
+                _view.Scaled(s_changeDeadline)));
         }
     }
 

@@ -61,6 +61,10 @@ public sealed record ReplicaView(
     /// <summary>The engine's failure detection time, from which <see cref="EngineTiming"/> derives timeouts.</summary>
     public TimeSpan DetectionTime { get; init; }
 
+    /// <summary>Returns the deadline for a change that is retried when it expires. It grows with the cluster, because
+    /// retries would add to the overload that delays the change.</summary>
+    public TimeSpan Scaled(TimeSpan deadline) => deadline * EngineTiming.SizeFactor(EngineNodes.Count);
+
     /// <summary>The last epoch whose base log this node adopted.</summary>
     public long LogEpoch { get; init; }
 

@@ -37,7 +37,8 @@ public sealed partial class ReplicaActor
             Step(new ReplicaInput.Silence(IsSilent: true));
         }
 
-        if (Context.Now - _echoedAt >= _config.EchoInterval)
+        // Every echo reaches every node. The silence timeout grows with the cluster by the same factor.
+        if (Context.Now - _echoedAt >= _config.EchoInterval * EngineTiming.SizeFactor(state.Nodes.Count))
         {
             _echoedAt = Context.Now;
             _inFlight = state.IsSilent ? 0 : _inFlight;

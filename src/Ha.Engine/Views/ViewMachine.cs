@@ -328,6 +328,13 @@ public static class ViewMachine
             return state;
         }
 
+        // While a large cluster starts, each new contact would otherwise cause a heartbeat between every two nodes.
+        if (!isDue && state.Nodes.Count > EngineTiming.SmallCluster && state.LastHeartbeat is { } sent
+            && OnlyAddsContacts(sent, heartbeat))
+        {
+            return state with { NextHeartbeatAt = NotAfter(state.NextHeartbeatAt, now + config.BatchDelay) };
+        }
+
         foreach (var node in Others(state))
         {
             effects.Add(new ViewEffect.Send(node.NodeId, heartbeat));
@@ -347,6 +354,11 @@ public static class ViewMachine
             NextHeartbeatAt = isDue ? now + config.HeartbeatInterval : state.NextHeartbeatAt,
         };
     }
+
+    private static bool OnlyAddsContacts(EngineMessage.Heartbeat before, EngineMessage.Heartbeat after) =>
+        before.Broken == after.Broken && before.LedView?.Ring == after.LedView?.Ring
+        && before.Receives.All(after.Receives.Contains) && before.Mutual.All(after.Mutual.Contains)
+        && before.Alive.All(host => after.Alive.Contains(host) || after.Mutual.Any(member => member.NodeId == host));
 
     // While a large cluster starts, a probe of every host at every heartbeat would open thousands of connections.
     private static bool HasJustAnswered(ViewConfig config, ViewState state, uint node, TimeSpan now) =>

@@ -26,6 +26,10 @@ public sealed record ViewConfig(TimeSpan HeartbeatInterval, TimeSpan LostAfter)
     /// <summary>The minimum interval between views that are created to repair message loss, so that a lossy link does
     /// not keep the cluster busy.</summary>
     public TimeSpan RepairInterval => HeartbeatInterval / 2;
+
+    /// <summary>How long a node of a large cluster collects new contacts before it announces them. It is well below
+    /// <see cref="AgreementTimeout"/>, which must cover two such announcements.</summary>
+    public TimeSpan BatchDelay => HeartbeatInterval / 3;
 }
 
 /// <summary>The complete, immutable state of <see cref="ViewMachine"/>.</summary>
