@@ -30,6 +30,15 @@ internal static class PatchRules
         : reboots && cib.Configuration.Nodes.Count > 1 && PreviewView.LosesQuorumWithout(cib, node)
             ? "the other nodes would lose quorum during the reboot" : null;
 
+    /// <summary>Returns why the drained node must not reboot now, or null. The administrator's command can take a long
+    /// time, so the checks before the drain may be out of date.</summary>
+    public static string? WhyNotReboot(Cib cib, StatusReply status) =>
+        !status.Quorate ? "this node has no quorum"
+        : cib.Configuration.Nodes.Count > 1 && PreviewView.LosesQuorumWithout(cib, status.Node)
+            ? "another node has gone offline, so the remaining nodes would lose quorum during the reboot"
+        : status.Nodes.Any(node => node.Name == status.Node && node.Tasks > 0)
+            ? "resources are running on it again" : null;
+
     /// <summary>Returns the change that drains or undrains a node.</summary>
     public static CibChange Drain(string node, bool isOn) =>
         new CibChange.SetAttribute(node, "standby", isOn ? "on" : null, IsPermanent: true, "ha node patch");

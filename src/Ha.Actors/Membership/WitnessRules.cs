@@ -21,6 +21,12 @@ public static class WitnessRules
             : null;
     }
 
+    /// <summary>Returns why a request to fence a witness must be refused; null for any other change.</summary>
+    public static string? FencingRefusal(Cib cib, CibChange change) =>
+        change is CibChange.RequestFencing { Record.Target: var target }
+        && Witnesses.Contains(cib.Configuration, target)
+            ? $"{target} is a witness. It only votes and runs no resources, so it is never fenced." : null;
+
     private static bool RunsNothing(Cib cib, string node, long now) => MembershipRules.IsDown(cib, node)
         || cib.Configuration.Resources.IsEmpty
         || (cib.Status.Find(node) is { IsProcessUp: true, Join: "member" } state

@@ -281,6 +281,8 @@ internal static class StatusView
 
     private static string SuggestedCommand(ReplicaView view, NodePlan node) =>
         NodeExplanations.NeedsStart(view, node) ? $"Power on {node.Name} if it is off, and run 'systemctl start ha' there."
+        : node.IsStandby && PatchLock.Of(view.Cib) is { Phase: not PatchPhase.Failed } patch && patch.Node == node.Name
+            ? ""
         : node.IsStandby ? $"ha node undrain {node.Name}"
         : node.IsMaintenance && !IsInMaintenance(view.Cib) ? $"ha node maintenance {node.Name} --off"
         : node.IsUnclean ? $"ha why {node.Name}"

@@ -263,7 +263,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         var view = node.View;
         var applied = CibChanges.Apply(view.Cib, change);
         PolicyEngine.Plan(applied.Cib, now(), withReasons: change is CibChange.SetConfiguration);
-        var why = WitnessRules.Refusal(view.Cib, applied.Cib, now()) ?? NodeBuild.WitnessError(view.Cib, applied.Cib)
+        var why = WitnessRules.FencingRefusal(view.Cib, change)
+            ?? WitnessRules.Refusal(view.Cib, applied.Cib, now()) ?? NodeBuild.WitnessError(view.Cib, applied.Cib)
             ?? NodeBuild.UnfencingError(view.Cib, applied.Cib)
             ?? ChangeGuard.WhyCleanupMustWait(view.Cib, change, now());
         if (why is not null)

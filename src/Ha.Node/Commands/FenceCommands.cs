@@ -90,6 +90,11 @@ internal static class FenceCommands
                 return code;
             }
 
+            if (Witnesses.Contains(found.Cib.Configuration, found.Self))
+            {
+                return call.Fail(ExitCode.Refused, $"{found.Self} is a witness, which never uses a fence device. Run 'ha fence test' on the other nodes.");
+            }
+
             var test = new FenceTest(
                 new FenceAgents(settings.FenceDirectory, settings.OpenSecrets()),
                 new AgentDescriptions(

@@ -86,6 +86,18 @@ public sealed class PatchTests
     }
 
     [Fact]
+    public void The_reboot_is_refused_if_another_node_was_lost_during_the_command()
+    {
+        Assert.Null(PatchRules.WhyNotReboot(_world.Cib, Status() with { Node = "n2" }));
+        _world.Do("lose n3", "");
+        Assert.Contains("would lose quorum", PatchRules.WhyNotReboot(_world.Cib, Status() with { Node = "n2" }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_reboot_is_refused_if_the_node_runs_resources() =>
+        Assert.Equal("resources are running on it again", PatchRules.WhyNotReboot(_world.Cib, Status()));
+
+    [Fact]
     public void Only_one_of_two_nodes_that_saw_the_lock_free_gets_it()
     {
         _world.Apply(PatchLock.Replace(_world.Cib, null, ""));

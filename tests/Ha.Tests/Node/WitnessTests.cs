@@ -73,6 +73,15 @@ public sealed class WitnessTests
         Assert.Null(Refusal());
     }
 
+    [Theory]
+    [InlineData("n3", true)]
+    [InlineData("n2", false)]
+    public void A_request_to_fence_the_witness_is_refused(string node, bool isRefused)
+    {
+        var record = new FencingRecord { Id = "f", Target = node, Action = "reboot", Reason = "", RequestedAt = _world.Now };
+        Assert.Equal(isRefused, WitnessRules.FencingRefusal(_world.Cib, new CibChange.RequestFencing(record, "")) is not null);
+    }
+
     [Fact]
     public void The_member_list_stores_the_mark()
     {

@@ -136,6 +136,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             error ??= probing;
         }
 
+        error ??= reboots ? await WaitUntilRebootIsSafe() : null;
         error ??= await HandOver(program.Length > 0, reboots);
         if (error is null && reboots)
         {
@@ -270,6 +271,20 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         }
 
         return null;
+    }
+
+    // Waits briefly, because the administrator's command may have restarted the daemon.
+    private async Task<string?> WaitUntilRebootIsSafe()
+    {
+        await Refresh();
+        for (var began = Now; ; await Pause())
+        {
+            var obstacle = _error?.Text.TrimEnd('.') ?? PatchRules.WhyNotReboot(_cib, _status);
+            if (obstacle is null || Now - began >= s_readyTimeout.TotalSeconds)
+            {
+                return obstacle is null ? null : $"only the reboot remains to be done, but it was not started, because {obstacle}";
+            }
+        }
     }
 
     private async Task<string?> HandOver(bool hasRun, bool reboots)
