@@ -11,7 +11,14 @@ public sealed partial class ReplicaActor
     /// An append after a quiet period is not delayed.</summary>
     private static readonly TimeSpan s_appendPausePerMember = TimeSpan.FromMilliseconds(4);
 
+    /// <summary>The pause grows by its base value after this many appends in a row, up to
+    /// <see cref="MaxPauseFactor"/>. A failover needs only a few appends, but the first probes of a large cluster need
+    /// thousands.</summary>
+    private const int AppendsPerPauseStep = 8;
+    private const int MaxPauseFactor = 10;
+
     private TimeSpan _nextAppendAt;
+    private int _appendsInARow;
 
     private void WriteNext()
     {
@@ -28,7 +35,10 @@ public sealed partial class ReplicaActor
                 return;
             }
 
-            _nextAppendAt = Context.Now + (s_appendPausePerMember * extra);
+            var pause = s_appendPausePerMember * extra;
+            _appendsInARow = Context.Now - _nextAppendAt > pause * MaxPauseFactor ? 0 : _appendsInARow + 1;
+            var factor = Math.Min(1 + (_appendsInARow / AppendsPerPauseStep), MaxPauseFactor);
+            _nextAppendAt = Context.Now + (pause * factor);
         }
 
         _writes.Dequeue();

@@ -154,6 +154,34 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
 
     private Started? Current => _started is { IsCompletedSuccessfully: true, Result: { } started } ? started : null;
 
+    // Akka's timeouts expire on a starved node, and the reconnects and gossip that follow add to the load. The engine
+    // needs none of them to detect a failure, so they grow with the square of a large cluster's size.
+    private static Config ConfigFor(int nodes)
+    {
+        var factor = EngineTiming.SizeFactor(nodes);
+        string Scaled(double seconds, double power) =>
+            FormattableString.Invariant($"{seconds * Math.Pow(factor, power) * 1000:0}ms");
+
+        return factor == 1 ? s_config : ConfigurationFactory.ParseString(
+            $$"""
+            akka.remote {
+              handshake-timeout = {{Scaled(15, 2)}}
+              transport-failure-detector {
+                heartbeat-interval = {{Scaled(4, 1)}}, acceptable-heartbeat-pause = {{Scaled(16, 2)}}
+              }
+            }
+            akka.cluster {
+              retry-unsuccessful-join-after = {{Scaled(1, 2)}}
+              gossip-interval = {{Scaled(1, 0.5)}}
+              gossip-time-to-live = {{Scaled(2, 2)}}
+              failure-detector {
+                heartbeat-interval = {{Scaled(2, 1)}}, acceptable-heartbeat-pause = {{Scaled(8, 2)}}
+                expected-response-after = {{Scaled(1, 2)}}, monitored-by-nr-of-members = 3
+              }
+            }
+            """).WithFallback(s_config);
+    }
+
     // Terminates the previous actor system and then starts a new one, unless the name is null. Restarts are chained,
     // because both steps take time.
     private async Task<Started?> Next(Task<Started?> before, MemberName? name)
@@ -172,8 +200,9 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
         var calls = new AssociationTable(self, (to, message) => _send(to, message));
         // Equivalent to ActorSystem.Create, but skips the App.config lookup, which would load an XML reader that stays
         // in memory.
+        var config = ConfigFor(_nodes.Count);
         var system = new ActorSystemImpl(
-            SystemName, s_config, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(s_config), calls));
+            SystemName, config, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), calls));
         system.Start();
         var (nodes, events) = (_nodes, (IMemberEvents)this);
         return new Started(

@@ -61,6 +61,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     private readonly MemberName _self;
     private readonly IMemberEvents _events;
     private readonly Cluster _cluster;
+    private readonly TimeSpan _startedAt = Now;
     private ValueList<uint> _nodes;
     private ValueList<LinkMember> _members = [];
     private JoinStatus? _asked;
@@ -68,6 +69,7 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     private MemberName? _founder;
     private TimeSpan _announcedAt;
     private TimeSpan? _missesSince;
+    private bool _isAnnouncementDue;
     private bool _isOver;
 
     public MemberActor(MemberName self, ValueList<uint> nodes, IMemberEvents events)
@@ -82,6 +84,8 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     private JoinStatus Own => new(_self, _founder);
+
+    private double Factor => EngineTiming.SizeFactor(_nodes.Count);
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
@@ -101,13 +105,15 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         switch (message)
         {
             case MemberMessage.StatusReceived received:
-                var isNew = !_others.TryGetValue(received.Status.Name.Daemon.NodeId, out var before)
-                    || before.Name != received.Status.Name;
+                var before = _others.GetValueOrDefault(received.Status.Name.Daemon.NodeId);
                 _others[received.Status.Name.Daemon.NodeId] = received.Status;
-                if (isNew)
+
+                // A new peer may not have this daemon's status yet.
+                _isAnnouncementDue |= before?.Name != received.Status.Name;
+                if (Factor > 1 && _members.Count < _nodes.Count)
                 {
-                    // The new peer may not have this daemon's status yet.
-                    Announce();
+                    // The next tick handles all the statuses that a large cluster sends while it starts.
+                    return;
                 }
 
                 break;
@@ -160,19 +166,20 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         // Gossip that still brings news is working, and it needs more rounds in a larger cluster.
         _missesSince = !JoinChecks.HasUnknownMember(Own, _others.Values, _members) ? null
             : known != _members ? Now : _missesSince ?? Now;
-        if (Now - _missesSince > s_gossipTimeout * Math.Max(1, _nodes.Count / 3))
+        if (Now - _missesSince > s_gossipTimeout * Math.Max(1, _nodes.Count / 3) * Factor)
         {
             Restart();
             return;
         }
 
         Join();
-        if (_founder != before || (_members.Count < _nodes.Count && Now - _announcedAt >= s_idleInterval))
+        if (_founder != before || _isAnnouncementDue
+            || (_members.Count < _nodes.Count && Now - _announcedAt >= s_idleInterval * Factor * Factor))
         {
             Announce();
         }
 
-        Wake(_members.Count == _nodes.Count ? s_idleInterval : s_joiningInterval);
+        Wake(_members.Count == _nodes.Count ? s_idleInterval : s_joiningInterval * Factor * Factor);
     }
 
     private static bool IsIn(Member member) =>
@@ -180,13 +187,13 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
 
     private void Announce()
     {
-        _announcedAt = Now;
+        (_announcedAt, _isAnnouncementDue) = (Now, false);
         _events.Announce(Own);
     }
 
     private void Join()
     {
-        if (_asked is not null && _founder is null && Now - _queriedAt < s_joinTimeout)
+        if (_asked is not null && _founder is null && Now - _queriedAt < s_joinTimeout * Factor * Factor)
         {
             return;
         }
@@ -194,6 +201,10 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
         var (step, whom) = JoinChecks.Choose(Own, _others.Values);
         switch (step)
         {
+            // Every surplus Akka cluster costs its members a restart, so a large cluster waits for its lowest node.
+            case JoinStep.Found when Factor > 1 && _nodes.Min() != _self.Daemon.NodeId
+                && Now - _startedAt < s_joinTimeout * Factor * Factor:
+                return;
             case JoinStep.Found:
                 whom = new JoinStatus(_self, _self);
                 break;

@@ -16,7 +16,13 @@ internal static class Handshake
 
     /// <summary>Returns the maximum duration of a handshake between cluster nodes. When a large cluster starts, all of
     /// them connect to each other at once, and a handshake that is abandoned must be repeated.</summary>
-    public static TimeSpan TimeoutAmong(int peers) => Timeout * Math.Max(1, peers / 4);
+    public static TimeSpan TimeoutAmong(int peers) =>
+        peers < EngineTiming.SmallCluster ? Timeout : Timeout * Math.Pow(peers / 4, 2);
+
+    /// <summary>Returns the maximum duration of a TCP connect. The timer can expire on a starved node although the
+    /// connect has succeeded, so a large cluster relies on the kernel's TCP_USER_TIMEOUT instead.</summary>
+    public static TimeSpan ConnectTimeoutAmong(int peers, TimeSpan stallLimit) =>
+        peers < EngineTiming.SmallCluster ? Timeout : stallLimit + TimeoutAmong(peers);
 
     // "HaE" followed by the protocol version.
     private const uint Magic = 0x48614501;

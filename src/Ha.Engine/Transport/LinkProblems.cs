@@ -38,10 +38,12 @@ internal sealed class LinkProblems
     /// changed.</summary>
     public bool Update(IEnumerable<(string Node, PeerLinks? Links)> peers, int port, TimeSpan now)
     {
-        var found = peers.SelectMany(peer => peer.Links is { } links ? Of(peer.Node, links, port) : []).ToList();
+        var all = peers.ToList();
+        var minDuration = s_minDuration * Math.Pow(EngineTiming.SizeFactor(all.Count), 2);
+        var found = all.SelectMany(peer => peer.Links is { } links ? Of(peer.Node, links, port) : []).ToList();
         _since = found.ToDictionary(problem => problem, problem => _since.GetValueOrDefault(problem, now));
         var before = Current;
-        Current = found.Where(problem => now - _since[problem] >= s_minDuration).ToValueList();
+        Current = found.Where(problem => now - _since[problem] >= minDuration).ToValueList();
         return Current != before;
     }
 

@@ -195,7 +195,7 @@ internal sealed class PeerConnection(
         Handshake.Prepare(socket, StallLimit(settings.LostAfter));
         Handshake.LimitSegmentSize(socket);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Handshake.Timeout);
+        limit.CancelAfter(Handshake.ConnectTimeoutAmong(settings.Peers.Count, StallLimit(settings.LostAfter)));
         await socket.ConnectAsync(address, limit.Token);
         limit.CancelAfter(Handshake.TimeoutAmong(settings.Peers.Count));
         await using var stream = new SslStream(new NetworkStream(socket));
